@@ -2277,7 +2277,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__mirror__subcmd__export)
-            opts="-C -j -q -v -h -V --since --mirror --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --since --include-misses --mirror --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2745,7 +2745,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__serve)
-            opts="-C -j -q -v -h -V --listen --tls-cert --tls-key --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --listen --tls-cert --tls-key --pull-through --upstream --list-ttl --token-file --signing-secret-file --public-url --access-log --keys --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2760,6 +2760,34 @@ _provender() {
                     return 0
                     ;;
                 --tls-key)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --upstream)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --list-ttl)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --token-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --signing-secret-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --public-url)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --access-log)
+                    COMPREPLY=($(compgen -W "text json" -- "${cur}"))
+                    return 0
+                    ;;
+                --keys)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;

@@ -1,4 +1,5 @@
 //! Shows what `provender` does in a few seconds, without the internet: `cargo run --example demo`.
+//! With `-- --keep`, its server stays up, so that you can open its page.
 //!
 //! A small registry with signed packages runs inside this program. The commands are real: for each
 //! of them, the program starts itself again and calls the library as the binary does. The
@@ -15,7 +16,8 @@ pub mod support;
 use std::error::Error;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
-use std::{env, fs};
+use std::time::{Duration, Instant};
+use std::{env, fs, thread};
 
 use provender::address::Platform;
 use provender::cli;
@@ -46,6 +48,12 @@ const CONFIGURATION: &str = r#"terraform {
 }
 "#;
 
+/// What an operator would add to the rules of a server.
+const DENIAL: &str = r#"deny "acme/net@2.1.0" { reason = "drops routes on upgrade" }"#;
+
+/// Longer than a server takes to notice new rules.
+const RELOAD_TIMEOUT: Duration = Duration::from_secs(30);
+
 fn main() -> ExitCode {
     if env::var_os(AS_PROVENDER).is_some() {
         let arguments = env::args_os().skip(1);
@@ -64,6 +72,11 @@ fn main() -> ExitCode {
 type Outcome = Result<(), Box<dyn Error>>;
 
 fn show() -> Outcome {
+    let keep = match &env::args().skip(1).collect::<Vec<_>>()[..] {
+        [] => false,
+        [option] if option == "--keep" => true,
+        _ => return Err("the only option is `--keep`".into()),
+    };
     let stage = Demo::create()?;
     let registry = registry();
     stage.write(&format!("home/{SETTINGS}"), &registry.host_block(HOST))?;
@@ -81,9 +94,16 @@ fn show() -> Outcome {
     println!("  export PROVENDER_TOOL=terraform");
 
     connected_side(&stage, &registry)?;
+    let mut cache = caching_server(&stage, &registry)?;
     drop(registry);
     air_gapped_side(&stage)?;
     print_next_steps(&stage);
+    if keep {
+        print_line(&format!("Open {} in a browser. Ctrl-C stops the server.", cache.url));
+        cache.wait();
+    } else {
+        println!("  See the server     cargo run --example demo -- --keep");
+    }
     Ok(())
 }
 
@@ -104,13 +124,72 @@ fn connected_side(stage: &Demo, registry: &TestRegistry) -> Outcome {
     print_line("Run it again: everything is there, so nothing is downloaded.");
     registry.clear_requests();
     stage.provender(".", &mirror)?;
-    let fetched = registry.request_lines();
-    let fetched = fetched.iter().filter(|line| line.contains("/archives/")).count();
-    println!("  (packages requested from the registry: {fetched})");
+    println!("  (packages requested from the registry: {})", package_requests(registry));
 
     print_line("Next to the packages, the mirror has their checksums and signatures:");
     stage.show_tree("mirror");
     Ok(())
+}
+
+/// A server that fills its own mirror: a miss, a hit and a denied version.
+fn caching_server(stage: &Demo, registry: &TestRegistry) -> Result<MirrorServer, Box<dyn Error>> {
+    print_line("A server can also fill its mirror itself. This one starts empty.");
+    stage.write("rules.hcl", "")?;
+    // A server ignores `provender.tfrc`, which usually points at itself.
+    stage.write("upstream.tfrc", &registry.host_block(HOST))?;
+    let arguments = "serve cache --pull-through --config rules.hcl";
+    println!("  $ TF_CLI_CONFIG_FILE=upstream.tfrc provender {arguments} &");
+    let mut command = stage.command(&env::current_exe()?, ".", arguments);
+    command.env("TF_CLI_CONFIG_FILE", stage.dir.join("upstream.tfrc"));
+    let server = MirrorServer::from_command(command);
+    let package = package_path("net", "2.1.0");
+
+    print_line("A miss: the server downloads the package, verifies it and stores it.");
+    for path in [&package_path("dns", "1.0.0"), &package_path("net", "2.0.0"), &package] {
+        show_download(&server, registry, path, 200)?;
+    }
+
+    print_line("A hit: the next client gets it from the mirror.");
+    show_download(&server, registry, &package, 200)?;
+
+    print_line("Deny a version. The server needs no restart.");
+    println!("  $ echo '{DENIAL}' >> rules.hcl");
+    stage.write("rules.hcl", &format!("{DENIAL}\n"))?;
+    let deadline = Instant::now() + RELOAD_TIMEOUT;
+    while server.send(&format!("HEAD /{package}"), &[]).status() == 200 && Instant::now() < deadline
+    {
+        thread::sleep(Duration::from_millis(50));
+    }
+    show_download(&server, registry, &package, 410)?;
+    Ok(server)
+}
+
+/// Where a server has a provider of `acme` for this machine.
+fn package_path(name: &str, version: &str) -> String {
+    format!("{HOST}/acme/{name}/terraform-provider-{name}_{version}_{}.zip", Platform::current())
+}
+
+/// Requests a package, and fails unless the response has the `expected` status.
+fn show_download(
+    server: &MirrorServer,
+    registry: &TestRegistry,
+    path: &str,
+    expected: u16,
+) -> Outcome {
+    println!("  $ curl -O {}{path}", server.url);
+    registry.clear_requests();
+    let response = server.get(path);
+    let status =
+        response.head.lines().next().and_then(|line| line.split_once(' ')).unwrap_or_default().1;
+    println!("  {status} (packages requested from the registry: {})", package_requests(registry));
+    if response.status() == expected {
+        return Ok(());
+    }
+    Err(format!("expected the status {expected}").into())
+}
+
+fn package_requests(registry: &TestRegistry) -> usize {
+    registry.request_lines().iter().filter(|line| line.contains(".zip")).count()
 }
 
 /// Across the air gap, with only the mirror.

@@ -14,7 +14,7 @@
 //! | layer | module | holds |
 //! |---|---|---|
 //! | interface | `cli` | arguments, one file per command, the `Session`, and all output |
-//! | | `server` | `serve`: the registry, network mirror and git protocols; settings for clients |
+//! | | `server` | `serve`: registry, mirror and git protocols; pull-through, tokens, the web page |
 //! | use cases | `mirror` | filling, pruning and verifying a mirror; which signing keys it trusts |
 //! | | `project` | `install`, `lock`, `verify`, `outdated` and `list` for root modules |
 //! | | `login` | `login`, `logout` and `auth status`: OAuth with PKCE, the callback server |

@@ -50,7 +50,9 @@ impl ZipReader {
         &self,
         sink: &mut impl EntrySink,
     ) -> Result<Vec<Sha256Digest>, ArchiveError> {
-        let mut buffer = ReadBuffer::new(BUFFER_SIZE);
+        let largest = self.entries().iter().map(|it| it.size).max();
+        let size = usize::try_from(largest.unwrap_or_default()).unwrap_or(BUFFER_SIZE);
+        let mut buffer = ReadBuffer::new(size.clamp(1, BUFFER_SIZE));
         let entries = self.entries().iter().enumerate();
         entries.map(|(index, entry)| self.extract_entry(index, entry, sink, &mut buffer)).collect()
     }

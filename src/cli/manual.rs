@@ -405,6 +405,10 @@ const MIRROR_FILES: &[(&str, &str)] = &[
     ("archives/DIGEST/SHA256.bin", "A module from any other source."),
     (".../catalog.json", "The catalog without its requests, for `--from https://...`."),
     (".../unlisted/", "The packages of denied and pruned versions. Do not serve them."),
+    (
+        "catalogs/misses.json",
+        "What the clients of `serve` have asked for in vain, for `mirror receipt`. It may be deleted.",
+    ),
     ("catalogs/.lock", "Locked while `provender` changes a catalog."),
     (
         "catalogs/.lock-writers",
@@ -446,6 +450,10 @@ const JSON_FIELDS: &[(&str, &str)] = &[
          `status` (an object with `kind`, which is `listed`, `denied`, `held_back` or `pruned`; for `prune`, before the run), `size` \
          (bytes), `signed` (a time or null), `wanted` (the day on which a run of `provender mirror` last asked for it, or null) and \
          `wanted_by` (the root modules, lock files, project files and modules that need it).",
+    ),
+    (
+        "export",
+        "Only for `mirror export`: `digest` (null if nothing is new), `packages`, `bytes`, and the `misses` of the receipt, if any.",
     ),
     (
         "policy",

@@ -25,6 +25,7 @@
 
 mod blocking;
 mod case;
+mod chunks;
 mod copy;
 mod copy_tree;
 mod detach;
@@ -62,6 +63,7 @@ mod write;
 
 pub(crate) use blocking::{run_blocking, run_cpu_bound};
 pub(crate) use case::is_case_insensitive;
+pub(crate) use chunks::ChunkReader;
 pub(crate) use copy::{copy_hashed_to, copy_into};
 pub(crate) use copy_tree::{CopyMethod, CopyOptions, copy_tree, copy_tree_hashed};
 pub(crate) use detach::{detach_subtree, lookup_cost};

@@ -246,6 +246,23 @@ pub(super) fn identity(_metadata: &std::fs::Metadata) -> Identity {
     Identity::default()
 }
 
+/// Reads at `offset` as far as the page cache has the bytes. `None` if it has none, or on an error,
+/// which an ordinary read reports.
+#[cfg(target_os = "linux")]
+pub(super) fn read_cached(file: &std::fs::File, buffer: &mut [u8], offset: u64) -> Option<usize> {
+    use rustix::io::{ReadWriteFlags, preadv2};
+
+    let read = preadv2(file, &mut [io::IoSliceMut::new(buffer)], offset, ReadWriteFlags::NOWAIT);
+    // Linux 5.9 and 5.10 can return 0 before the end of the file.
+    read.ok().filter(|len| *len > 0)
+}
+
+/// Other systems cannot promise that a read does not wait for the disk.
+#[cfg(not(target_os = "linux"))]
+pub(super) fn read_cached(_: &std::fs::File, _buffer: &mut [u8], _offset: u64) -> Option<usize> {
+    None
+}
+
 /// Makes the empty file `to` share the blocks of `from`; `false` if the system or file system does
 /// not support it.
 #[cfg(target_os = "linux")]

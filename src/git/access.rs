@@ -16,7 +16,7 @@ use crate::git::prompt::PromptGuard;
 use crate::git::remote::{FOREIGN_URL_MARKER, GitCredentials, GitRemote, is_http};
 use crate::git::source::{GitSource, SCHEMES};
 use crate::git::source_errors;
-use crate::git::user_config::{GitUserConfig, quote};
+use crate::git::user_config::{GitUserConfig, keep_url_config, quote};
 use crate::http::{AccessLevel, Client, DownloadPurpose, SpecifiedBy, host_and_port};
 use crate::secret::{RedactedUrl, Secret};
 
@@ -111,8 +111,11 @@ impl GitClient {
             return self.anonymous_remote(http, source, url).await;
         }
         let rewritten = self.apply_instead_of(&user_remote).await?;
-        let restriction =
+        let mut restriction =
             restrict_to_url_config(rewritten.expose(), Some(self.user_config().await?));
+        if self.bypasses_servers && rewritten == user_remote.address {
+            restriction.push_str(&keep_url_config(rewritten.expose()));
+        }
         Ok(user_remote.with_config(&restriction))
     }
 
@@ -124,7 +127,12 @@ impl GitClient {
         let workspace = self.create_workspace(Some(remote)).await?;
         let arguments = ["ls-remote", "--get-url", "--", remote.address.expose()];
         let address = workspace.git(CommandKind::Remote, &arguments, GitInput::Nothing).await?;
-        Ok(Secret::new(String::from_utf8_lossy(&address).trim_end()))
+        let address = String::from_utf8_lossy(&address);
+        let host = remote.source.fetch_url().as_ref().and_then(host_and_port).unwrap_or_default();
+        if self.bypasses_servers && address.contains(&format!("/git/{host}/")) {
+            return Ok(remote.address.clone());
+        }
+        Ok(Secret::new(address.trim_end()))
     }
 
     /// Prepares a source that the user has neither named nor allowed.

@@ -17,7 +17,7 @@ use crate::git::local_repository::create_sanitized_view;
 use crate::git::prompt::PromptTerminal;
 use crate::git::remote::{GitCredentials, GitRemote};
 use crate::git::user_config::{
-    ConfigEntry, GitUserConfig, parse_config_list, quote, secrets_in_address,
+    ConfigEntry, GitUserConfig, keep_url_config, parse_config_list, secrets_in_address,
 };
 use crate::http::Client;
 use crate::secret::Secret;
@@ -47,6 +47,9 @@ pub struct GitClient {
     pub stall_timeout: Duration,
     /// The maximum size of a repository with its history, in bytes.
     pub max_repository_size: u64,
+    /// Whether to ignore the user's `insteadOf` rules that lead to `provender serve`. A server
+    /// whose user is also its client would fetch from itself.
+    pub bypasses_servers: bool,
 }
 
 impl Default for GitClient {
@@ -63,6 +66,7 @@ impl Default for GitClient {
             stall_timeout: Duration::from_secs(30),
             // GitHub strongly recommends staying below this size.
             max_repository_size: 5 << 30,
+            bypasses_servers: false,
         }
     }
 }
@@ -163,9 +167,7 @@ impl GitClient {
         crate::fs::remove_dir_all(&view)?;
         if create_sanitized_view(&remote.source, &view)? {
             let url = format!("file://{}", view.unchecked().to_string_lossy().replace('%', "%25"));
-            // The longest match wins, so the user's `insteadOf` does not apply to the view.
-            let unchanged = format!("[url {0}]\n\tinsteadOf = {0}\n", quote(&url));
-            config.push_str(&unchanged);
+            config.push_str(&keep_url_config(&url));
             address = Secret::new(url);
         }
         let file = dir.join("settings");

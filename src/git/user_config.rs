@@ -132,6 +132,11 @@ fn render((key, value): &ConfigEntry) -> Option<String> {
     Some(format!("[{section}]\n\t{name} = {}\n", quote(value.expose())))
 }
 
+/// The setting that keeps the user's `insteadOf` from changing `url`: the longest match wins.
+pub(super) fn keep_url_config(url: &str) -> String {
+    format!("[url {0}]\n\tinsteadOf = {0}\n", quote(url))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

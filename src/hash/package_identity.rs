@@ -18,7 +18,7 @@ pub enum PackageIdentity {
 }
 
 /// The id of a commit: 40 lower-case hex digits, or 64 in SHA-256 repositories.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct CommitId(String);
 
 /// A text that is not a full commit id.

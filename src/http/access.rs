@@ -15,7 +15,8 @@
 //! [`AccessRules::allows_git_credentials`].
 //!
 //! `verify --mirror --fix` downloads from URLs in the mirror, which an attacker may have written.
-//! So it never treats a URL as chosen by the user, and a token does not allow its host.
+//! So it never treats a URL as chosen by the user, and a token does not allow its host. The same
+//! goes for what the clients of `serve` request.
 //!
 //! It does not matter whether a login was needed for the document that contains a URL, because
 //! anyone may be able to get one.
@@ -58,8 +59,9 @@ pub enum DownloadPurpose {
     LocalUse,
     /// They are published (`mirror`).
     Publish,
-    /// They are published, and the URLs come from the mirror itself (`verify --fix`).
-    Repair,
+    /// They are published, and the URLs come from the mirror itself (`verify --fix`) or from its
+    /// clients (`serve`).
+    PublishOnRequest,
 }
 
 /// A value of `--allow-host`: `HOST[:PORT][/PATH]`.
@@ -120,6 +122,11 @@ impl FromIterator<AllowedHost> for AllowedHosts {
 }
 
 impl AllowedHosts {
+    /// Whether the option was not given.
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     /// Whether any entry covers the host, port and path of `url`.
     pub fn contains(&self, url: &Url) -> bool {
         self.0.iter().any(|allowed| allowed.contains(url))
@@ -198,10 +205,14 @@ impl AccessRules {
             }
             (_, DownloadPurpose::LocalUse) if self.is_user_origin(url) => AccessLevel::Full,
             (_, DownloadPurpose::LocalUse) => AccessLevel::HostCredentials,
-            (_, DownloadPurpose::Publish | DownloadPurpose::Repair) if self.is_user_origin(url) => {
+            (_, DownloadPurpose::Publish | DownloadPurpose::PublishOnRequest)
+                if self.is_user_origin(url) =>
+            {
                 AccessLevel::PrivateNetwork
             }
-            (_, DownloadPurpose::Publish | DownloadPurpose::Repair) => AccessLevel::PublicNetwork,
+            (_, DownloadPurpose::Publish | DownloadPurpose::PublishOnRequest) => {
+                AccessLevel::PublicNetwork
+            }
         }
     }
 
@@ -213,7 +224,7 @@ impl AccessRules {
             DownloadPurpose::Publish => {
                 specified_by == SpecifiedBy::User || self.allowed.contains(url)
             }
-            DownloadPurpose::Repair => self.allowed.contains(url),
+            DownloadPurpose::PublishOnRequest => self.allowed.contains(url),
         }
     }
 
@@ -225,7 +236,9 @@ impl AccessRules {
                 AccessLevel::Full
             }
             DownloadPurpose::LocalUse => AccessLevel::HostCredentials,
-            DownloadPurpose::Publish | DownloadPurpose::Repair => AccessLevel::PrivateNetwork,
+            DownloadPurpose::Publish | DownloadPurpose::PublishOnRequest => {
+                AccessLevel::PrivateNetwork
+            }
         };
         self.access(specified_by, url).min(max_access)
     }
@@ -245,7 +258,7 @@ impl AccessRules {
 
     /// Whether to send the registry at `url` its token.
     pub fn allows_token(&self, url: &Url) -> bool {
-        self.purpose != DownloadPurpose::Repair || self.allowed.contains(url)
+        self.purpose != DownloadPurpose::PublishOnRequest || self.allowed.contains(url)
     }
 
     fn has_token(&self, url: &Url) -> bool {
@@ -369,7 +382,7 @@ mod tests {
     #[test]
     fn urls_in_a_mirror_never_count_as_user_specified() {
         let rules = AccessRules::new(
-            DownloadPurpose::Repair,
+            DownloadPurpose::PublishOnRequest,
             AllowedHosts::from_iter([allowed("git.corp")]),
         );
         rules.add_user_origin(&"https://own.corp/".parse().unwrap());
@@ -404,7 +417,7 @@ mod tests {
                 "{url}"
             );
             assert_eq!(
-                rules(DownloadPurpose::Repair).access(SpecifiedBy::ThirdParty, &url),
+                rules(DownloadPurpose::PublishOnRequest).access(SpecifiedBy::ThirdParty, &url),
                 AccessLevel::PublicNetwork
             );
         }

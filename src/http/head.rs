@@ -11,6 +11,7 @@ use crate::http::get::with_timeout;
 use crate::http::response::header_str;
 use crate::http::retry_loop::Attempts;
 use crate::http::retry_policy::RetryPolicy;
+use crate::secret::Secret;
 
 impl Client {
     /// The size of the package at `url`, if its server announces it. Uses the same credentials as a
@@ -18,12 +19,13 @@ impl Client {
     pub async fn content_length(
         &self,
         url: &Url,
+        bearer: Option<&Secret>,
         max_redirects: usize,
     ) -> Result<Option<u64>, HttpError> {
         let url = self.url_with_credentials(url);
         let _permit = Attempts::new(self, &url, RetryPolicy::none()).acquire_permit().await;
         let headers = HeaderMap::new();
-        let outgoing = OutgoingRequest::get(&url, headers, None, max_redirects);
+        let outgoing = OutgoingRequest::get(&url, headers, bearer, max_redirects);
         let outgoing = OutgoingRequest { method: Method::HEAD, ..outgoing };
         let pending = send_following_redirects(self, self.package_pool(), &outgoing);
         let stream = with_timeout(self.request_timeout(), &url, pending).await;

@@ -9,21 +9,29 @@ use std::sync::Arc;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::OnceCell;
 
-/// The cache is cleared at this size. A mirror can have any number of packages, and each is needed
+/// By default, the cache is cleared at this size. A mirror can have any number of packages, and each is needed
 /// for a short time only.
 const MAX_ENTRIES: usize = 1000;
 
 type Cell<V> = Arc<OnceCell<Arc<V>>>;
 
-/// Caches one value per key, and is cleared when it exceeds 1000 keys.
+/// Caches one value per key, and is cleared when it has too many keys.
 #[derive(Debug)]
 pub struct SingleFlightCache<K, V> {
     cells: Mutex<HashMap<K, Cell<V>>>,
+    max_entries: usize,
+}
+
+impl<K, V> SingleFlightCache<K, V> {
+    /// A cache that is cleared at `max_entries` keys.
+    pub fn with_max_entries(max_entries: usize) -> Self {
+        Self { cells: Mutex::default(), max_entries }
+    }
 }
 
 impl<K, V> Default for SingleFlightCache<K, V> {
     fn default() -> Self {
-        Self { cells: Mutex::default() }
+        Self::with_max_entries(MAX_ENTRIES)
     }
 }
 
@@ -36,7 +44,7 @@ impl<K: Eq + Hash, V> SingleFlightCache<K, V> {
     {
         let cell = {
             let mut cells = self.cells();
-            if cells.len() >= MAX_ENTRIES && !cells.contains_key(&key) {
+            if cells.len() >= self.max_entries && !cells.contains_key(&key) {
                 cells.clear();
             }
             Arc::clone(cells.entry(key).or_default())

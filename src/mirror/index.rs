@@ -40,7 +40,9 @@ pub fn entry_files(catalog: &Catalog, entry: &Entry) -> Vec<IndexFile> {
         }
         (_, Contents::Module(release)) => {
             let path = catalog.id.index_dir().join(&release.version).join("download");
-            let body = |package| json!({ "location": module_location(package) }).to_string();
+            let body = |it: &ModulePackage| {
+                json!({ "location": module_location(it.subdir.as_deref()) }).to_string()
+            };
             Vec::from_iter(release.package.as_ref().map(|package| file(path, body(package))))
         }
         (_, Contents::Provider(_) | Contents::Repository(_) | Contents::Archive(_)) => Vec::new(),
@@ -70,15 +72,16 @@ pub fn list_files(catalog: &Catalog) -> Vec<IndexFile> {
     [public, versions, index].into_iter().flatten().collect()
 }
 
-/// The response to `download`, relative to that request.
-pub fn module_location(package: &ModulePackage) -> String {
-    match &package.subdir {
+/// The response to `download`, relative to that request. `subdir` is the module's directory.
+pub fn module_location(subdir: Option<&str>) -> String {
+    match subdir {
         Some(subdir) => format!("./{MODULE_ARCHIVE}//{subdir}"),
         None => format!("./{MODULE_ARCHIVE}"),
     }
 }
 
-fn listed_releases(catalog: &Catalog) -> impl Iterator<Item = &ProviderRelease> {
+/// The provider versions that clients see.
+pub(crate) fn listed_releases(catalog: &Catalog) -> impl Iterator<Item = &ProviderRelease> {
     catalog.entries().filter_map(|entry| match &entry.contents {
         Contents::Provider(release) if entry.status.is_listed() => Some(release),
         Contents::Provider(_)
@@ -122,11 +125,9 @@ fn to_json(response: &impl serde::Serialize) -> Vec<u8> {
     serde_json::to_vec(response).expect("texts make JSON")
 }
 
-fn listed_version(release: &ProviderRelease) -> Option<ListedVersion> {
-    let platforms: Vec<_> = release
-        .checksummed()
-        .map(|(it, _)| ListedPlatform { os: it.os().to_owned(), arch: it.arch().to_owned() })
-        .collect();
+/// A version in `versions`; `None` if the registry protocol can serve none of its packages.
+pub(crate) fn listed_version(release: &ProviderRelease) -> Option<ListedVersion> {
+    let platforms: Vec<ListedPlatform> = release.checksummed().map(|(it, _)| it.into()).collect();
     (!platforms.is_empty()).then(|| ListedVersion {
         version: release.version.to_string(),
         protocols: release.protocols.clone(),
@@ -161,14 +162,23 @@ fn version_document(
     addr: &ProviderAddr,
     release: &ProviderRelease,
 ) -> Option<IndexFile> {
+    let path = id.index_dir().join(format_args!("{}.json", release.version));
+    (!release.packages.is_empty()).then(|| file(path, archives(addr, release).render()))
+}
+
+/// The contents of `VERSION.json`.
+pub(crate) fn archives(addr: &ProviderAddr, release: &ProviderRelease) -> VersionDocument {
     let archives = release.packages.iter().map(|(platform, package)| {
-        let url = package_url(id, &archive_name(&package_id(addr, release, platform)));
+        let url = archive_url(&package_id(addr, release, platform));
         let hashes = [package.h1.clone(), PackageHash::zh(package.sha256)];
         (platform.clone(), ArchiveEntry::new(url, hashes))
     });
-    let document = VersionDocument { archives: archives.collect() };
-    let path = id.index_dir().join(format_args!("{}.json", release.version));
-    (!release.packages.is_empty()).then(|| file(path, document.render()))
+    VersionDocument { archives: archives.collect() }
+}
+
+/// The URL of a package, relative to its `VERSION.json`.
+pub(crate) fn archive_url(id: &PackageId) -> String {
+    package_url(&CatalogId::Provider(id.addr.clone()), &archive_name(id))
 }
 
 /// SHA256SUMS, its signature, and the registry's response about each package that it lists.

@@ -178,6 +178,11 @@ impl Entry {
     }
 }
 
+/// The list of what a server's clients have missed. It is as private as the catalogs.
+pub(super) fn misses_path() -> MirrorPath {
+    MirrorPath(format!("{CATALOGS_DIR}/misses.json"))
+}
+
 /// The path of a listed provider package.
 pub fn provider_archive(id: &PackageId) -> MirrorPath {
     CatalogId::Provider(id.addr.clone()).package_dir().join(archive_name(id))

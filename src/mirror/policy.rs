@@ -16,7 +16,7 @@ use crate::mirror::{Catalog, CatalogId, Contents, Entry, EntryId, Mirror, Snapsh
 use crate::provider::{ReleasePolicy, RetainedVersions};
 use crate::report::{Action, PolicyDecision, PolicyOutcome, Summary, WriteMode};
 use crate::settings::{
-    BlockReason, BlockedRelease, KnownProviders, ReleaseRules, Rule, RuleAction,
+    AgeLimit, BlockReason, BlockedRelease, KnownProviders, ReleaseRules, Rule, RuleAction,
 };
 
 /// Applies the rules before and after a run of `mirror`.
@@ -198,11 +198,30 @@ pub(crate) async fn warn_about_typos(
 }
 
 /// The last rule that matches an entry. Repositories and archives have no versions, and no rules.
-fn find_rule<'r>(catalog: &CatalogId, id: &EntryId, rules: &'r ReleaseRules) -> Option<&'r Rule> {
+pub(crate) fn find_rule<'r>(
+    catalog: &CatalogId,
+    id: &EntryId,
+    rules: &'r ReleaseRules,
+) -> Option<&'r Rule> {
     if let (CatalogId::Provider(addr), EntryId::Provider(version)) = (catalog, id) {
         rules.provider_rule(addr, version)
     } else if let (CatalogId::Module(addr), EntryId::Module(version)) = (catalog, id) {
         rules.module_rule(addr, version)
+    } else {
+        None
+    }
+}
+
+/// How old an entry has to be; `None` if it may have any age.
+pub(crate) fn age_limit(
+    catalog: &CatalogId,
+    id: &EntryId,
+    rules: &ReleaseRules,
+) -> Option<AgeLimit> {
+    if let (CatalogId::Provider(addr), EntryId::Provider(version)) = (catalog, id) {
+        rules.provider_age_limit(addr, version)
+    } else if let (CatalogId::Module(addr), EntryId::Module(version)) = (catalog, id) {
+        rules.module_age_limit(addr, version)
     } else {
         None
     }
@@ -255,7 +274,7 @@ fn record_skipped(catalog: &mut Catalog, skipped: &[Entry], now: Timestamp) -> V
 }
 
 /// Whether an entry was held back until a time that has passed.
-pub(super) fn is_old_enough(entry: &Entry, now: Timestamp) -> bool {
+pub(crate) fn is_old_enough(entry: &Entry, now: Timestamp) -> bool {
     matches!(entry.status, Status::HeldBack { until: Some(until) } if until <= now)
 }
 

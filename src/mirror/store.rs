@@ -5,6 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::stream::{self, BoxStream, StreamExt};
+use jiff::Timestamp;
+use jiff::civil::Date;
+use jiff::tz::Offset;
 
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs::{LocalCopy, TempFile, run_blocking, run_cpu_bound, sha256_file};
@@ -15,7 +18,7 @@ use crate::mirror::layout::PackageFile;
 use crate::mirror::plan::{IndexCheck, MirrorPlan};
 
 /// How often a change is tried while other writers come first.
-const MAX_ATTEMPTS: u32 = 200;
+pub(super) const MAX_ATTEMPTS: u32 = 200;
 
 /// Without locks, a writer counts as gone if the files of its catalog do not change for this long.
 const WRITER_TIMEOUT: Duration = Duration::from_secs(2);
@@ -258,7 +261,12 @@ impl Mirror {
 }
 
 /// A random wait that grows with the attempts, so that writers do not collide again.
-fn backoff(attempt: u32) -> Duration {
+pub(super) fn backoff(attempt: u32) -> Duration {
     let limit = 10 << attempt.min(6);
     Duration::from_millis(u64::from(getrandom::u32().unwrap_or(attempt) % limit))
+}
+
+/// The day of a request that is made now, in UTC.
+pub(crate) fn today() -> Date {
+    Offset::UTC.to_datetime(Timestamp::now()).date()
 }

@@ -133,7 +133,7 @@ impl ProviderFetcher<'_> {
         slot: &WorkerSlot,
         unpack_mode: UnpackMode,
     ) -> Result<VerifiedDownload, PackageError> {
-        self.reporter.on_download_start(&meta.id);
+        self.reporter.on_download_start(&meta.id, file.path());
         let streaming_unpack =
             StreamingUnpack::new(file.path().to_owned(), meta.id.addr.ty(), unpack_mode);
         match self.download_and_verify(meta, &file, slot, &streaming_unpack).await {
@@ -174,7 +174,7 @@ impl ProviderFetcher<'_> {
             return meta.size;
         };
         let http = self.http.with_specified_by(SpecifiedBy::ThirdParty);
-        http.content_length(url, MAX_REDIRECTS).await.unwrap_or_else(|error| {
+        http.content_length(url, None, MAX_REDIRECTS).await.unwrap_or_else(|error| {
             tracing::info!("cannot find the size of {}: {}", meta.id, with_causes(&error));
             None
         })

@@ -171,7 +171,7 @@ impl ApiResponse {
         let error = |problem| ExitCode::Authentication.error(format!("host `{host}` {problem}"));
         if !self.allows_token {
             let problem = format!(
-                "requires credentials ({response}), but none are sent to addresses that come from a mirror"
+                "requires credentials ({response}), but none are sent to addresses that come from a mirror or its clients"
             );
             return error(problem)
                 .with_hints(host_and_port(&host.url("/")).map(|it| allow_host_hint(&it)));

@@ -2,10 +2,11 @@
 //!
 //! `reporter` receives progress events, and `spans` labels log lines. `outcome` and
 //! `module_outcome` hold the result for each package. `finding` and `verification` hold the results
-//! of `verify`.
+//! of `verify`. `format` words counts and sizes.
 
 mod action;
 mod finding;
+mod format;
 mod module_outcome;
 mod outcome;
 mod policy_outcome;
@@ -16,6 +17,7 @@ mod write_mode;
 
 pub use action::Action;
 pub(crate) use finding::{Finding, FindingKind, FindingSubject, Fixability, ModuleSubject};
+pub(crate) use format::{format_bytes, format_list, pluralize};
 pub(crate) use module_outcome::ModuleOutcome;
 pub(crate) use outcome::{NAME_PLATFORMS_HINT, package_error};
 pub use outcome::{PackageOutcome, Summary};

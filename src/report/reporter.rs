@@ -6,6 +6,8 @@
 //!
 //! Warnings go through `tracing::warn!` instead.
 
+use std::path::Path;
+
 use crate::address::PackageId;
 use crate::report::outcome::PackageOutcome;
 
@@ -39,8 +41,8 @@ impl Warnings {
 pub trait Reporter: Send + Sync {
     /// The number of packages is known; some may turn out to be present already.
     fn on_plan(&self, packages: usize);
-    /// The download begins.
-    fn on_download_start(&self, id: &PackageId);
+    /// The download begins. `file` grows from its start, and is not verified yet.
+    fn on_download_start(&self, id: &PackageId, file: &Path);
     /// The size in bytes is known; can be called again, with the same or another size.
     fn on_download_size(&self, id: &PackageId, bytes: u64);
     /// This many more bytes have arrived.
@@ -63,7 +65,7 @@ pub struct SilentReporter;
 
 impl Reporter for SilentReporter {
     fn on_plan(&self, _: usize) {}
-    fn on_download_start(&self, _: &PackageId) {}
+    fn on_download_start(&self, _: &PackageId, _: &Path) {}
     fn on_download_size(&self, _: &PackageId, _: u64) {}
     fn on_download_progress(&self, _: &PackageId, _: u64) {}
     fn on_download_resume(&self, _: &PackageId, _: u64) {}

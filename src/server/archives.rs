@@ -10,12 +10,12 @@ use crate::mirror::EntryId;
 use crate::mirror::modules::archive_id;
 use crate::server::download::send_package;
 use crate::server::refusal::Refusal;
-use crate::server::request::base_url;
+use crate::server::request::requested_origin;
 use crate::server::routes::ServerState;
 
 /// Responds as the origin of the archive at the request's URL would.
 pub(super) async fn get(state: &ServerState, request: &Parts) -> Result<Response, Refusal> {
-    let base = base_url(request)?;
+    let base = requested_origin(request)?;
     let target = request.uri.path_and_query().and_then(|it| it.as_str().strip_prefix('/'));
     let id = target.and_then(|target| archive_id(&format!("{base}{target}")));
     let id = id.ok_or_else(Refusal::not_found)?;
@@ -24,7 +24,7 @@ pub(super) async fn get(state: &ServerState, request: &Parts) -> Result<Response
     Refusal::unless_listed(catalog, entry)?;
     let file = entry.files(&id).pop().ok_or_else(Refusal::not_found)?;
     if !asks_for_location(request) {
-        return send_package(&state.mirror, &file, request).await;
+        return send_package(state, entry, &file, request).await;
     }
     // The origin named another source. The mirror has a zip of the directory that it named, which
     // the tools treat as the whole package (facts/modules 2.5).

@@ -2,20 +2,25 @@
 //! request.
 
 use std::collections::HashMap;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 use std::time::Instant;
 
 use bytes::Bytes;
 use parking_lot::Mutex;
 
 use crate::diagnostic::{Diagnostic, with_causes};
-use crate::mirror::{Catalog, CatalogId, Mirror, MirrorPath, Snapshot, index};
+use crate::mirror::{Catalog, CatalogId, Mirror, MirrorPath, Snapshot};
+use crate::server::policy::{LivePolicy, PolicyView};
 use crate::server::refusal::Refusal;
+
+/// How many rendered index files are kept for each catalog.
+const MAX_INDEX_FILES: usize = 64;
 
 /// Holds only catalogs that exist, so that unknown names take no memory.
 #[derive(Debug)]
 pub(super) struct CatalogCache {
     mirror: Mirror,
+    policy: LivePolicy,
     slots: Mutex<HashMap<CatalogId, Arc<tokio::sync::Mutex<Slot>>>>,
 }
 
@@ -27,17 +32,17 @@ struct Slot {
     checked: Instant,
 }
 
-/// One revision of a catalog.
+/// One revision of a catalog, with the statuses that the policy gives it.
 #[derive(Debug)]
 pub(super) struct CachedCatalog {
     pub(super) catalog: Arc<Catalog>,
-    /// Rendering these takes time in proportion to the catalog.
-    list_files: OnceLock<HashMap<MirrorPath, Bytes>>,
+    view: PolicyView,
+    index_files: Mutex<HashMap<MirrorPath, Bytes>>,
 }
 
 impl CatalogCache {
-    pub(super) fn new(mirror: Mirror) -> Self {
-        Self { mirror, slots: Mutex::default() }
+    pub(super) fn new(mirror: Mirror, policy: LivePolicy) -> Self {
+        Self { mirror, policy, slots: Mutex::default() }
     }
 
     /// The catalog as it is now. Concurrent requests share one comparison. If that fails, the last
@@ -57,6 +62,9 @@ impl CatalogCache {
             self.slots.lock().remove(id);
             return Err(Refusal::not_found());
         }
+        if !self.policy.is_current(&slot.cached.view) {
+            slot.cached = CachedCatalog::new(&slot.snapshot, &self.policy);
+        }
         Ok(Arc::clone(&slot.cached))
     }
 
@@ -69,7 +77,7 @@ impl CatalogCache {
         if snapshot.revision.is_none() {
             return Ok(None);
         }
-        let slot = Slot { cached: CachedCatalog::new(&snapshot), snapshot, checked };
+        let slot = Slot { cached: CachedCatalog::new(&snapshot, &self.policy), snapshot, checked };
         let mut slots = self.slots.lock();
         Ok(Some(Arc::clone(slots.entry(id.clone()).or_insert_with(|| Arc::new(slot.into())))))
     }
@@ -77,7 +85,7 @@ impl CatalogCache {
     async fn refresh(&self, slot: &mut Slot) {
         let began = Instant::now();
         match self.mirror.refresh(&mut slot.snapshot).await {
-            Ok(true) => slot.cached = CachedCatalog::new(&slot.snapshot),
+            Ok(true) => slot.cached = CachedCatalog::new(&slot.snapshot, &self.policy),
             Ok(false) => {}
             Err(error) => tracing::warn!("serving the last good catalog: {}", with_causes(&error)),
         }
@@ -86,16 +94,31 @@ impl CatalogCache {
 }
 
 impl CachedCatalog {
-    fn new(snapshot: &Snapshot) -> Arc<Self> {
-        Arc::new(Self { catalog: Arc::clone(&snapshot.catalog), list_files: OnceLock::new() })
+    fn new(snapshot: &Snapshot, policy: &LivePolicy) -> Arc<Self> {
+        let view = policy.apply(&snapshot.catalog);
+        Arc::new(Self { catalog: Arc::clone(&view.catalog), view, index_files: Mutex::default() })
     }
 
-    /// One of [`index::list_files`].
-    pub(super) fn list_file(&self, path: &MirrorPath) -> Option<Bytes> {
-        let files = self.list_files.get_or_init(|| {
-            let files = index::list_files(&self.catalog).into_iter();
-            files.map(|file| (file.path, file.bytes.into())).collect()
-        });
-        files.get(path).cloned()
+    /// The index file at `path`, if it was requested recently.
+    pub(super) fn rendered(&self, path: &MirrorPath) -> Option<Bytes> {
+        self.index_files.lock().get(path).cloned()
+    }
+
+    /// The index file at `path`. Calls `render` unless it is [rendered](Self::rendered).
+    pub(super) fn index_file(
+        &self,
+        path: &MirrorPath,
+        render: impl FnOnce() -> Option<Bytes>,
+    ) -> Option<Bytes> {
+        if let Some(bytes) = self.rendered(path) {
+            return Some(bytes);
+        }
+        let bytes = render()?;
+        let mut files = self.index_files.lock();
+        if files.len() >= MAX_INDEX_FILES {
+            files.clear();
+        }
+        files.insert(path.clone(), bytes.clone());
+        Some(bytes)
     }
 }

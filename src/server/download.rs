@@ -13,16 +13,21 @@ use axum::response::{AppendHeaders, IntoResponse, Response};
 use futures_util::TryStreamExt as _;
 
 use crate::diagnostic::with_causes;
-use crate::mirror::{CatalogId, Mirror, PackageFile};
+use crate::mirror::{CatalogId, Entry, PackageFile};
 use crate::server::refusal::Refusal;
 use crate::server::request::header_text;
+use crate::server::routes::ServerState;
 
 /// Responds with a package. Its digest is the entity tag, which is equal on all replicas.
 pub(super) async fn send_package(
-    mirror: &Mirror,
+    state: &ServerState,
+    entry: &Entry,
     file: &PackageFile,
     request: &Parts,
 ) -> Result<Response, Refusal> {
+    if request.method != Method::HEAD {
+        state.activity.record_request(&file.catalog, entry);
+    }
     let (size, tag) = (file.size, format!("\"{}\"", file.sha256));
     let header = |name| header_text(&request.headers, name);
     if header(IF_NONE_MATCH).is_some_and(|tags| tags.contains(&tag)) {
@@ -48,7 +53,7 @@ pub(super) async fn send_package(
     let body = if request.method == Method::HEAD {
         Body::empty()
     } else {
-        let bytes = mirror.backend().open(file, range).await?;
+        let bytes = state.mirror.backend().open(file, range).await?;
         Body::from_stream(bytes.inspect_err(|error| tracing::warn!("{}", with_causes(error))))
     };
     Ok((status, headers, AppendHeaders(content_range), body).into_response())

@@ -1,5 +1,6 @@
 //! Index files and packages: the provider registry, module registry and network mirror protocols.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use axum::extract::State;
@@ -10,32 +11,62 @@ use bytes::Bytes;
 use serde_json::json;
 
 use crate::address::Hostname;
+use crate::mirror::backend::PULL_THROUGH_HEADER;
 use crate::mirror::catalog::ModuleRelease;
+use crate::mirror::misses::Miss;
 use crate::mirror::{Catalog, CatalogId, Contents, Entry, EntryId, MirrorPath, Status, index};
 use crate::server::archives;
 use crate::server::catalogs::CachedCatalog;
 use crate::server::download::send_package;
+use crate::server::pull_through;
 use crate::server::refusal::Refusal;
 use crate::server::request::decode_path;
 use crate::server::routes::ServerState;
+use crate::version::ModuleVersion;
 
 /// Responds with a file of the mirror, or else with the module archive that has the request's URL.
-pub(super) async fn get(
-    State(state): State<Arc<ServerState>>,
-    request: Parts,
-) -> Result<Response, Refusal> {
-    match get_file(&state, &request).await {
-        Err(refusal) if refusal.is_unknown_path() => archives::get(&state, &request)
-            .await
-            .map_err(|other| if other.is_unknown_path() { refusal } else { other }),
+pub(super) async fn get(State(state): State<Arc<ServerState>>, request: Parts) -> Response {
+    let response = get_any(&state, &request).await;
+    if state.pull_through.is_some() && request.uri.path().ends_with("/catalog.json") {
+        return ([(PULL_THROUGH_HEADER, "1")], response).into_response();
+    }
+    response.into_response()
+}
+
+async fn get_any(state: &Arc<ServerState>, request: &Parts) -> Result<Response, Refusal> {
+    match get_file(state, request).await {
+        Err(refusal) if refusal.is_unknown_path() => match archives::get(state, request).await {
+            Err(other) if other.is_unknown_path() => {
+                state.activity.record_miss(|| miss(request));
+                Err(refusal)
+            }
+            response => response,
+        },
         response => response,
     }
 }
 
+/// What a client needs that has asked for a file in vain.
+fn miss(request: &Parts) -> Option<Miss> {
+    let path = decode_path(request.uri.path()).ok()?;
+    let (id, name) = split_path(path.as_str())?;
+    if index::list_paths(&id).contains(&path) {
+        return Miss::new(&id, None, None);
+    }
+    let platform = name.split_once("/download/").and_then(|it| it.1.replace('/', "_").parse().ok());
+    Miss::new(&id, Some(entry_id(&id, name)?), platform)
+}
+
 /// Responds with the file that a directory mirror has at the request's path.
-async fn get_file(state: &ServerState, request: &Parts) -> Result<Response, Refusal> {
+async fn get_file(state: &Arc<ServerState>, request: &Parts) -> Result<Response, Refusal> {
     let path = decode_path(request.uri.path())?;
     let (id, name) = split_path(path.as_str()).ok_or_else(Refusal::not_found)?;
+    if let Some(response) = pull_through::providers::get(state, &id, name, &path, request).await? {
+        return Ok(response);
+    }
+    if let Some(response) = pull_through::modules::get(state, &id, name, &path, request).await? {
+        return Ok(response);
+    }
     let cached = state.catalogs.get(&id).await?;
     if index::list_paths(&id).contains(&path) {
         return list_response(&cached, &path, name);
@@ -44,10 +75,14 @@ async fn get_file(state: &ServerState, request: &Parts) -> Result<Response, Refu
     let entry = entry_id(&id, name).and_then(|entry| catalog.get(&entry));
     let entry = entry.ok_or_else(Refusal::not_found)?;
     Refusal::unless_listed(catalog, entry)?;
-    match entry.files(&id).into_iter().find(|file| file.path == path) {
-        Some(file) => send_package(&state.mirror, &file, request).await,
-        None => entry_response(catalog, entry, &path),
+    if let Some(body) = cached.rendered(&path) {
+        return Ok(entry_response(entry, &path, body));
     }
+    if let Some(file) = entry.files(&id).into_iter().find(|file| file.path == path) {
+        return send_package(state, entry, &file, request).await;
+    }
+    let body = cached.index_file(&path, || find_file(index::entry_files(catalog, entry), &path));
+    Ok(entry_response(entry, &path, body.ok_or_else(Refusal::not_found)?))
 }
 
 /// The catalog whose directory contains `path`, and the rest of the path.
@@ -73,7 +108,7 @@ fn split_path(path: &str) -> Option<(CatalogId, &str)> {
 }
 
 /// The only entry that can have a file called `name`.
-fn entry_id(catalog: &CatalogId, name: &str) -> Option<EntryId> {
+pub(super) fn entry_id(catalog: &CatalogId, name: &str) -> Option<EntryId> {
     let first = name.split('/').next()?;
     match catalog {
         CatalogId::Provider(addr) => {
@@ -96,53 +131,59 @@ fn list_response(
     if matches!(cached.catalog.id, CatalogId::Provider(_)) && name == "versions" {
         Refusal::unless_any_listed(&cached.catalog)?;
     }
-    let is_module_list = matches!(cached.catalog.id, CatalogId::Module(_)) && name == "versions";
-    let body =
-        if is_module_list { module_versions(&cached.catalog) } else { cached.list_file(path) };
+    let catalog = &cached.catalog;
+    let body = cached.index_file(path, || match (&catalog.id, name) {
+        (CatalogId::Module(_), "versions") => module_versions(catalog, BTreeMap::new()),
+        _ => find_file(index::list_files(catalog), path),
+    });
     Ok(index_response(path, body.ok_or_else(Refusal::not_found)?))
 }
 
-/// A module's `versions`. The tools show a reason only for a refused `download`, so the list also
-/// has the denied and held-back versions that are older than every listed release. A constraint
-/// that selects one of these would otherwise select nothing.
-fn module_versions(catalog: &Catalog) -> Option<Bytes> {
-    fn release(entry: &Entry) -> Option<(&ModuleRelease, &Status)> {
+/// A module's `versions`: those of its catalog, and the `upstream` ones.
+///
+/// The tools show a reason only for a refused `download`, so the list also has the denied and
+/// held-back versions that are older than every listed release. A constraint that selects one of
+/// these would otherwise select nothing.
+pub(super) fn module_versions(
+    catalog: &Catalog,
+    upstream: BTreeMap<&ModuleVersion, Status>,
+) -> Option<Bytes> {
+    let stored = catalog.entries().filter_map(|entry| {
         let Contents::Module(release) = &entry.contents else { return None };
-        Some((release, &entry.status))
-    }
-    let releases = || catalog.entries().filter_map(release);
-    let listed = releases().filter(|(it, status)| status.is_listed() && it.package.is_some());
-    let oldest = listed.map(|(it, _)| &it.version).filter(|it| !it.is_prerelease());
-    let oldest = oldest.min_by(|a, b| a.cmp_precedence(b));
-    let offered = releases().filter(|(it, status)| match status {
-        Status::Listed => it.package.is_some(),
+        let is_known = release.package.is_some() || !entry.status.is_listed();
+        is_known.then(|| (&release.version, entry.status.clone()))
+    });
+    let mut all: BTreeMap<_, _> = stored.collect();
+    all.extend(upstream);
+    let listed = all.iter().filter(|(it, status)| status.is_listed() && !it.is_prerelease());
+    let oldest = listed.map(|(it, _)| *it).min_by(|a, b| a.cmp_precedence(b));
+    let offered = all.iter().filter(|(it, status)| match status {
+        Status::Listed => true,
         Status::Denied { .. } | Status::HeldBack { .. } => {
-            oldest.is_none_or(|oldest| it.version.cmp_precedence(oldest).is_lt())
+            oldest.is_none_or(|oldest| it.cmp_precedence(oldest).is_lt())
         }
         Status::Pruned { .. } => false,
     });
-    let versions: Vec<_> = offered.map(|(it, _)| json!({ "version": it.version })).collect();
+    let versions: Vec<_> = offered.map(|(it, _)| json!({ "version": it })).collect();
     (!versions.is_empty())
         .then(|| json!({ "modules": [{ "versions": versions }] }).to_string().into())
 }
 
-fn entry_response(
-    catalog: &Catalog,
-    entry: &Entry,
-    path: &MirrorPath,
-) -> Result<Response, Refusal> {
-    let file = index::entry_files(catalog, entry).into_iter().find(|file| file.path == *path);
-    let response = index_response(path, file.ok_or_else(Refusal::not_found)?.bytes.into());
-    // Terraform reads a module's location only from this header (facts/modules 2.3).
-    if let Contents::Module(ModuleRelease { package: Some(package), .. }) = &entry.contents {
-        return Ok(
-            ([("x-terraform-get", index::module_location(package))], response).into_response()
-        );
-    }
-    Ok(response)
+fn find_file(files: Vec<index::IndexFile>, path: &MirrorPath) -> Option<Bytes> {
+    files.into_iter().find(|file| file.path == *path).map(|file| file.bytes.into())
 }
 
-fn index_response(path: &MirrorPath, body: Bytes) -> Response {
+fn entry_response(entry: &Entry, path: &MirrorPath, body: Bytes) -> Response {
+    let response = index_response(path, body);
+    // Terraform reads a module's location only from this header (facts/modules 2.3).
+    if let Contents::Module(ModuleRelease { package: Some(package), .. }) = &entry.contents {
+        let location = index::module_location(package.subdir.as_deref());
+        return ([("x-terraform-get", location)], response).into_response();
+    }
+    response
+}
+
+pub(super) fn index_response(path: &MirrorPath, body: Bytes) -> Response {
     let is_checksums = path.as_str().trim_end_matches(".sig").ends_with("_SHA256SUMS");
     let content_type = if is_checksums { "application/octet-stream" } else { "application/json" };
     ([(CONTENT_TYPE, content_type), (CACHE_CONTROL, "no-cache")], body).into_response()

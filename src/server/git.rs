@@ -15,13 +15,15 @@ use futures_util::{StreamExt as _, stream};
 use tokio::sync::Semaphore;
 
 use crate::diagnostic::Diagnostic;
-use crate::git::{GitClient, WireProtocol};
-use crate::mirror::git::{RepositoryCopies, RepositoryCopy, repository_id};
-use crate::mirror::{Catalog, EntryId};
-use crate::server::files;
+use crate::git::{GitClient, GitSource, WireProtocol};
+use crate::mirror::git::{RepositoryCopies, RepositoryCopy, repository_id, repository_name};
+use crate::mirror::misses::Miss;
+use crate::mirror::{Catalog, CatalogId, EntryId};
+use crate::server::metrics::mark_miss;
 use crate::server::refusal::Refusal;
 use crate::server::request::{decode_path, header_text};
 use crate::server::routes::ServerState;
+use crate::server::{files, pull_through};
 
 /// The largest request, in bytes: about 80,000 object ids.
 pub(super) const MAX_REQUEST_LEN: usize = 4 << 20;
@@ -53,7 +55,7 @@ pub(super) async fn get(
     request: Parts,
 ) -> Result<Response, Refusal> {
     let Some(path) = request.uri.path().strip_suffix("/info/refs") else {
-        return files::get(state, request).await;
+        return Ok(files::get(state, request).await);
     };
     if request.uri.query().and_then(|it| it.strip_prefix("service=")) != Some(SERVICE) {
         return Err(read_only());
@@ -102,28 +104,59 @@ async fn upload_pack(
     protocol: WireProtocol,
     request: Option<Bytes>,
 ) -> Result<Response, Refusal> {
-    let catalog = find_repository(&state, path).await?;
+    let address = path.strip_prefix("/git/").ok_or_else(Refusal::not_found)?;
+    let is_miss = pull_through::git::prepare(&state, address, request.as_deref()).await?;
+    let catalog = find_repository(&state, address).await?;
     let kind = if request.is_some() { "result" } else { "advertisement" };
     // The task goes on if the client hangs up, so that its next attempt finds the copy.
     let body = tokio::spawn(async move { start_git(&state, &catalog, protocol, request).await });
     let body = body.await.expect("the task neither panics nor is cancelled")?;
     let content_type = format!("application/x-{SERVICE}-{kind}");
-    Ok(([(CONTENT_TYPE, content_type.as_str()), (CACHE_CONTROL, "no-cache")], body).into_response())
+    let headers = [(CONTENT_TYPE, content_type.as_str()), (CACHE_CONTROL, "no-cache")];
+    let response = (headers, body).into_response();
+    Ok(if is_miss { mark_miss(response) } else { response })
 }
 
-/// The catalog for the path `/git/HOST/PATH`.
-async fn find_repository(state: &ServerState, path: &str) -> Result<Arc<Catalog>, Refusal> {
-    let name = path.strip_prefix("/git/").ok_or_else(Refusal::not_found)?;
+/// The catalog for `HOST/PATH`.
+pub(super) fn parse_repository(address: &str) -> Result<CatalogId, Refusal> {
     // `git@HOST:/PATH` arrives with two slashes, and some hosts have `%2F` in names.
-    decode_path(&path.replace("//", "/").replace("%2F", "/"))?;
+    decode_path(&format!("/{}", address.replace("//", "/").replace("%2F", "/")))?;
     // This scheme has no default port that a repository's name could contain.
-    let id = repository_id(&format!("ssh://{name}")).ok_or_else(Refusal::not_found)?;
-    let catalog = Arc::clone(&state.catalogs.get(&id).await?.catalog);
-    Refusal::unless_listed(
-        &catalog,
-        catalog.get(&EntryId::Source).ok_or_else(Refusal::not_found)?,
-    )?;
+    repository_id(&format!("ssh://{address}")).ok_or_else(Refusal::not_found)
+}
+
+async fn find_repository(state: &ServerState, name: &str) -> Result<Arc<Catalog>, Refusal> {
+    let id = parse_repository(name)?;
+    let cached = state.catalogs.get(&id).await;
+    if cached.as_ref().is_err_and(Refusal::is_unknown_path) {
+        state
+            .activity
+            .record_miss(|| Miss::repository(&repository_name(&format!("ssh://{name}"))?));
+    }
+    let catalog = Arc::clone(&cached?.catalog);
+    let entry = catalog.get(&EntryId::Source).ok_or_else(Refusal::not_found)?;
+    Refusal::unless_listed(&catalog, entry)?;
+    state.activity.record_request(&id, entry);
     Ok(catalog)
+}
+
+impl ServerState {
+    /// Whether the repository of `catalog` has what `source` refers to.
+    pub(super) async fn has_commit(
+        self: &Arc<Self>,
+        catalog: &Arc<Catalog>,
+        source: &GitSource,
+    ) -> Result<bool, Diagnostic> {
+        let (state, catalog, source) = (Arc::clone(self), Arc::clone(catalog), source.clone());
+        // As in `upload_pack`, the copy is finished even if the request ends.
+        let task = tokio::spawn(async move {
+            let Repositories { git, copies, .. } = &state.repositories;
+            let mut slot = copies.lock(&catalog.id).await;
+            let copy = RepositoryCopy::open_in(&mut slot, git, &state.mirror, &catalog).await?;
+            Ok(copy.find_commit(&source).await?.is_some())
+        });
+        task.await.expect("the task neither panics nor is cancelled")
+    }
 }
 
 async fn start_git(

@@ -1,14 +1,17 @@
 //! [`Server`]: accepts connections, and lets running requests finish when it stops.
 
 use std::error::Error;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::{Extension, Router};
+use axum::Router;
+use hyper::Request;
+use hyper::body::Incoming;
 use hyper::server::conn::http1;
+use hyper::service::{Service as _, service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::server::graceful::{GracefulShutdown, Watcher};
 use hyper_util::service::TowerToHyperService;
@@ -21,7 +24,12 @@ use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::git::GitClient;
 use crate::http::{crypto_provider, read_certificates, read_private_key};
 use crate::mirror::Mirror;
-use crate::server::request::Encrypted;
+use crate::server::access::Access;
+use crate::server::access_log::LogFormat;
+use crate::server::activity::Activity;
+use crate::server::policy::LivePolicy;
+use crate::server::pull_through::PullThroughOptions;
+use crate::server::request::Connection;
 use crate::server::routes::router;
 use crate::server::settings::BaseUrl;
 use crate::server::write_timeout::WriteTimeout;
@@ -29,9 +37,20 @@ use crate::server::write_timeout::WriteTimeout;
 /// The pause after `accept` has failed, usually for lack of file descriptors.
 const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);
 
+/// Limits the head of a request, and how far a body is read ahead of a slow client.
+const MAX_BUFFER_LEN: usize = 64 << 10;
+
 /// How a server is reached.
 #[derive(Debug)]
 pub(crate) struct ServerOptions {
+    pub(crate) access: Access,
+    pub(crate) activity: Activity,
+    pub(crate) policy: LivePolicy,
+    pub(crate) access_log: Option<LogFormat>,
+    /// Where clients reach the proxy in front of the server.
+    pub(crate) public_url: Option<BaseUrl>,
+    /// `None` if the server hands out only what its mirror has.
+    pub(crate) pull_through: Option<PullThroughOptions>,
     pub(crate) listen: SocketAddr,
     pub(crate) tls: Option<TlsFiles>,
     /// How long a client may take for the handshake or the headers, or pause in a body.
@@ -52,6 +71,8 @@ pub(crate) struct Server {
     listener: TcpListener,
     url: BaseUrl,
     service: Service,
+    activity: Activity,
+    policy: LivePolicy,
 }
 
 /// What each connection needs.
@@ -65,8 +86,8 @@ struct Service {
 impl Server {
     /// Fails if the address is in use, or the certificate is unusable.
     pub(crate) async fn bind(mirror: Mirror, options: ServerOptions) -> Result<Self, Diagnostic> {
-        let ServerOptions { listen, tls, timeout, git } = options;
-        let tls = tls.as_ref().map(TlsFiles::load).transpose()?;
+        let (listen, timeout) = (options.listen, options.timeout);
+        let tls = options.tls.as_ref().map(TlsFiles::load).transpose()?;
         let cannot_listen = |cause: std::io::Error| {
             let error = ExitCode::Local.error(format!("cannot listen on `{listen}`"));
             error.caused_by(&cause).hint("choose another address with `--listen`")
@@ -74,11 +95,9 @@ impl Server {
         let listener = TcpListener::bind(listen).await.map_err(cannot_listen)?;
         let url =
             BaseUrl::from_socket(listener.local_addr().map_err(cannot_listen)?, tls.is_some());
-        let mut router = router(mirror, git, timeout);
-        if tls.is_some() {
-            router = router.layer(Extension(Encrypted));
-        }
-        Ok(Self { listener, url, service: Service { router, tls, timeout } })
+        let (activity, policy) = (options.activity.clone(), options.policy.clone());
+        let router = router(mirror, options);
+        Ok(Self { listener, url, activity, policy, service: Service { router, tls, timeout } })
     }
 
     /// Where a client on this machine reaches the server.
@@ -88,6 +107,8 @@ impl Server {
 
     /// Serves until `stop` resolves, then waits for the running requests.
     pub(crate) async fn run(self, stop: impl Future<Output = ()>) {
+        let watcher = tokio::spawn(self.policy.watch());
+        let writer = tokio::spawn(self.activity.clone().keep_writing());
         let connections = GracefulShutdown::new();
         let mut stop = pin!(stop);
         loop {
@@ -97,7 +118,7 @@ impl Server {
                 accepted = self.listener.accept() => accepted,
             };
             match accepted {
-                Ok((socket, _)) => self.service.spawn(socket, connections.watcher()),
+                Ok((socket, peer)) => self.service.spawn(socket, peer.ip(), connections.watcher()),
                 Err(error) => {
                     tracing::warn!("cannot accept a connection: {error}");
                     tokio::time::sleep(ACCEPT_BACKOFF).await;
@@ -106,40 +127,56 @@ impl Server {
         }
         drop(self.listener);
         connections.shutdown().await;
+        self.activity.flush().await;
+        watcher.abort();
+        writer.abort();
     }
 }
 
 impl Service {
     /// The handshake is part of the task, so that a slow client delays no other (facts/serving 5.1).
-    fn spawn(&self, socket: TcpStream, watcher: Watcher) {
+    fn spawn(&self, socket: TcpStream, peer: IpAddr, watcher: Watcher) {
         let service = self.clone();
         tokio::spawn(async move {
-            if let Err(error) = service.connect(socket, watcher).await {
+            if let Err(error) = service.connect(socket, peer, watcher).await {
                 tracing::debug!("a connection ended: {error}");
             }
         });
     }
 
-    async fn connect(self, socket: TcpStream, watcher: Watcher) -> Result<(), Box<dyn Error>> {
+    async fn connect(
+        self,
+        socket: TcpStream,
+        peer: IpAddr,
+        watcher: Watcher,
+    ) -> Result<(), Box<dyn Error>> {
         socket.set_nodelay(true)?;
         let socket = WriteTimeout::new(socket, self.timeout);
         let Some(tls) = &self.tls else {
-            return Ok(self.respond(socket, watcher).await?);
+            return Ok(self.respond(socket, peer, watcher).await?);
         };
         let socket = tokio::time::timeout(self.timeout, tls.accept(socket)).await??;
-        Ok(self.respond(socket, watcher).await?)
+        Ok(self.respond(socket, peer, watcher).await?)
     }
 
     /// Speaks only HTTP/1.1, since HTTP/2 has no reason phrases.
     async fn respond(
         self,
         socket: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
+        peer: IpAddr,
         watcher: Watcher,
     ) -> hyper::Result<()> {
+        let origin = Connection { peer: peer.to_canonical(), is_encrypted: self.tls.is_some() };
+        let router = TowerToHyperService::new(self.router);
+        let service = service_fn(move |mut request: Request<Incoming>| {
+            request.extensions_mut().insert(origin);
+            router.call(request)
+        });
         let connection = http1::Builder::new()
             .timer(TokioTimer::new())
             .header_read_timeout(self.timeout)
-            .serve_connection(TokioIo::new(socket), TowerToHyperService::new(self.router));
+            .max_buf_size(MAX_BUFFER_LEN)
+            .serve_connection(TokioIo::new(socket), service);
         watcher.watch(connection).await
     }
 }

@@ -5,10 +5,10 @@ use axum::response::{IntoResponse, Response};
 use hyper::ext::ReasonPhrase;
 
 use crate::diagnostic::{Diagnostic, with_causes};
-use crate::mirror::{Catalog, Entry, index};
+use crate::mirror::{Catalog, Entry, EntryId, Status, index};
 
 /// A status and its reason. The tools print either the reason phrase or the body, so it is both.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Refusal {
     status: StatusCode,
     reason: String,
@@ -39,6 +39,17 @@ impl Refusal {
         }
         let reason = format!("{} is {}", catalog.entry_name(entry), entry.status);
         Err(Self::new(StatusCode::GONE, reason))
+    }
+
+    /// Fails if a version with this status must not be pulled.
+    pub(super) fn blocked(catalog: &Catalog, id: &EntryId, status: &Status) -> Result<(), Self> {
+        match status {
+            Status::Listed | Status::Pruned { .. } => Ok(()),
+            Status::Denied { .. } | Status::HeldBack { .. } => {
+                let (name, version) = (catalog.name(), id.version().unwrap_or_default());
+                Err(Self::new(StatusCode::GONE, format!("{name} {version} is {status}")))
+            }
+        }
     }
 
     /// Fails if the policy leaves no version. The tools do not print the warnings of an empty list.

@@ -1,5 +1,7 @@
 //! The parts of a request that handlers use, parsed once.
 
+use std::net::IpAddr;
+
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, StatusCode, header};
 use percent_encoding::percent_decode_str;
@@ -12,9 +14,12 @@ use crate::server::settings::BaseUrl;
 const MAX_SEGMENT_LEN: usize = 240;
 const MAX_PATH_LEN: usize = 900;
 
-/// Marks the requests of a connection with TLS.
+/// The connection on which a request has arrived.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Encrypted;
+pub(super) struct Connection {
+    pub(super) peer: IpAddr,
+    pub(super) is_encrypted: bool,
+}
 
 /// Decodes the path of a URL. A final `/` is ignored.
 pub(super) fn decode_path(path: &str) -> Result<MirrorPath, Refusal> {
@@ -37,9 +42,17 @@ pub(super) fn header_text(headers: &HeaderMap, name: impl header::AsHeaderName) 
     headers.get(name)?.to_str().ok()
 }
 
-/// The address under which the client has reached the server.
+/// The address under which the client has reached the server: its public URL, if it has one.
 pub(super) fn base_url(request: &Parts) -> Result<BaseUrl, Refusal> {
-    let is_https = request.extensions.get::<Encrypted>().is_some()
+    if let Some(url) = request.extensions.get::<BaseUrl>() {
+        return Ok(url.clone());
+    }
+    requested_origin(request)
+}
+
+/// The scheme and host that the request names.
+pub(super) fn requested_origin(request: &Parts) -> Result<BaseUrl, Refusal> {
+    let is_https = request.extensions.get::<Connection>().is_some_and(|it| it.is_encrypted)
         || header_text(&request.headers, "x-forwarded-proto") == Some("https");
     let scheme = if is_https { "https" } else { "http" };
     let host = header_text(&request.headers, header::HOST).filter(|it| !it.contains('/'));

@@ -30,6 +30,10 @@ impl KnownSignersFile {
         Self::new(dir.join("signing-keys.txt"))
     }
 
+    pub(crate) fn path(&self) -> &Path {
+        &self.path
+    }
+
     /// Reads the list, which must exist. Blocks.
     pub fn read_existing(&self) -> Result<KnownSigners, Diagnostic> {
         let bytes = fs::read_capped(&self.path, MAX_FILE_BYTES)?;

@@ -41,7 +41,7 @@ impl ModuleVersion {
     }
 
     /// At least three numbers.
-    pub(super) fn numbers(&self) -> &[u64] {
+    pub(crate) fn numbers(&self) -> &[u64] {
         &self.numbers
     }
 

@@ -18,6 +18,9 @@ mod mirror;
 mod outdated;
 mod prune;
 mod serve;
+mod serve_access;
+mod serve_policy;
+mod serve_pull_through;
 mod verify;
 mod versions;
 

@@ -6,19 +6,25 @@ use std::time::Duration;
 
 use clap::Args;
 
+use crate::cli::commands::serve_access::{AccessArgs, Exposure};
+use crate::cli::commands::serve_policy::{PolicyArgs, activity_mode};
+use crate::cli::commands::serve_pull_through::PullThroughArgs;
 use crate::cli::interrupt::wait_for_signal;
 use crate::cli::output::Lines;
 use crate::cli::session::{MirrorAccess, Session};
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::git::GitClient;
 use crate::mirror::Mirror;
-use crate::server::{ClientSettings, Server, ServerOptions, TlsFiles};
-use crate::settings::temp_dir;
+use crate::server::{
+    Access, Activity, ClientSettings, PullThroughOptions, Server, ServerOptions, TlsFiles,
+    Upstreams,
+};
+use crate::settings::{temp_dir, user_data_dir};
 
 #[derive(Debug, Args)]
 pub struct ServeArgs {
     /// Mirror to serve: a directory, a bucket or an OCI registry [default: `PROVENDER_MIRROR`, or
-    /// `mirror` in the project file]
+    /// `mirror` in the project file, or else one in your data directory, with `--pull-through`]
     #[arg(value_name = "MIRROR")]
     pub mirror: Option<String>,
 
@@ -34,6 +40,15 @@ pub struct ServeArgs {
     /// PEM file with the private key of `--tls-cert`
     #[arg(long, value_name = "FILE", requires = "tls_cert")]
     pub tls_key: Option<PathBuf>,
+
+    #[command(flatten)]
+    pull: PullThroughArgs,
+
+    #[command(flatten)]
+    access: AccessArgs,
+
+    #[command(flatten)]
+    policy: PolicyArgs,
 }
 
 impl ServeArgs {
@@ -41,9 +56,13 @@ impl ServeArgs {
     pub(crate) const DRAIN_TIMEOUT: Duration = Duration::from_secs(300);
 
     pub(crate) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
-        let mirror = open_served_mirror(session, self.mirror.as_deref(), "serve MIRROR").await?;
+        let (mirror, pull_through) = self.open_mirror(session).await?;
+        let exposure = self.exposure(session, pull_through.is_some());
+        let access = self.access.load(session, &exposure).await?;
+        let requires_token = access.requires_token();
         let location = mirror.backend().location();
-        let server = Server::bind(mirror, self.options(session)).await?;
+        let options = self.options(session, pull_through, access, &mirror)?;
+        let server = Server::bind(mirror, options).await?;
         let url = server.url().clone();
         let stop = async {
             wait_for_signal().await;
@@ -53,7 +72,8 @@ impl ServeArgs {
         };
         let announce = async {
             session.printer.output(format!("Serving {location} at {url}"));
-            let instructions = ClientSettings::instructions(&url);
+            let public_url = self.access.public_url.as_ref().unwrap_or(&url);
+            let instructions = ClientSettings::instructions(public_url, requires_token);
             session
                 .printer
                 .summary([""].into_iter().chain(instructions.lines()).collect::<Lines>());
@@ -63,7 +83,41 @@ impl ServeArgs {
         Ok(None)
     }
 
-    fn options(&self, session: &Session<'_>) -> ServerOptions {
+    /// The mirror, and where it gets what it lacks.
+    async fn open_mirror(
+        &self,
+        session: &Session<'_>,
+    ) -> Result<(Mirror, Option<PullThroughOptions>), Diagnostic> {
+        let is_requested = self.pull.is_requested();
+        let access = if is_requested { MirrorAccess::Write } else { MirrorAccess::Read };
+        let location = match session.mirror_location(self.mirror.as_deref(), access)? {
+            Some(named) if !is_requested => {
+                return Ok((session.existing_mirror(&named).await?, None));
+            }
+            Some(named) => named,
+            None => default_mirror(session)?,
+        };
+        let options = session.is_online().then(|| self.pull.options(session)).transpose()?;
+        Ok((session.open_mirror(&location).await?, options))
+    }
+
+    fn exposure(&self, session: &Session<'_>, pulls: bool) -> Exposure {
+        let named = self.pull.upstream.iter().filter(|host| pulls && !Upstreams::is_default(host));
+        Exposure {
+            listen: self.listen,
+            has_tls: self.tls_cert.is_some(),
+            upstreams: named.map(|host| host.for_comparison().to_owned()).collect(),
+            has_allowed_hosts: pulls && !session.allowed_hosts.is_empty(),
+        }
+    }
+
+    fn options(
+        &self,
+        session: &Session<'_>,
+        pull_through: Option<PullThroughOptions>,
+        access: Access,
+        mirror: &Mirror,
+    ) -> Result<ServerOptions, Diagnostic> {
         let tls = self.tls_cert.as_ref().zip(self.tls_key.as_ref());
         let tls = tls.map(|(certificate, key)| TlsFiles {
             certificate: session.resolve_path(certificate),
@@ -71,8 +125,28 @@ impl ServeArgs {
         });
         let temp_dir = temp_dir(session.environment);
         let git = GitClient { working_dir: temp_dir.clone(), temp_dir, ..GitClient::default() };
-        ServerOptions { listen: self.listen, tls, timeout: session.stall_timeout(), git }
+        let mode = activity_mode(session, self.mirror.as_deref(), pull_through.is_some());
+        Ok(ServerOptions {
+            access,
+            activity: Activity::new(mirror.clone(), mode),
+            policy: self.policy.load(session)?,
+            pull_through,
+            access_log: self.access.log_format(),
+            public_url: self.access.public_url.clone(),
+            listen: self.listen,
+            tls,
+            timeout: session.stall_timeout(),
+            git,
+        })
     }
+}
+
+fn default_mirror(session: &Session<'_>) -> Result<String, Diagnostic> {
+    let dir = user_data_dir(session.environment).ok_or_else(|| {
+        let error = ExitCode::Usage.error("no mirror is named, and there is no home directory");
+        error.hint("run `provender serve MIRROR --pull-through`")
+    })?;
+    Ok(dir.join("mirror").display().to_string())
 }
 
 /// Opens the mirror that is given or configured. `usage` shows how the command takes one.

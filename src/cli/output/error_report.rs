@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use crate::cli::output::format::format_list;
+use crate::cli::output::format_list;
 use crate::cli::output::hints::filter_hints;
 use crate::diagnostic::{Diagnostic, Problem, RootOption, Scope, Snippet};
 

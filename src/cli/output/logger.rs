@@ -1,7 +1,8 @@
 //! Sends the `tracing` events of this crate to the printer.
 //!
 //! `warn!` is a warning. `info!` needs `-v` and `debug!` needs `-vv`; their lines start with the
-//! label of the innermost span, which names the package that is being worked on.
+//! label of the innermost span, which names the package that is being worked on. The server's
+//! access log goes to stdout.
 
 use std::fmt;
 
@@ -13,6 +14,7 @@ use tracing_subscriber::layer::{Context, Layer, SubscriberExt};
 use tracing_subscriber::registry::{LookupSpan, Registry};
 
 use crate::cli::output::printer::{Printer, Verbosity};
+use crate::server::ACCESS_LOG_TARGET;
 
 struct PrinterLayer {
     printer: Printer,
@@ -34,6 +36,9 @@ impl<S: Subscriber + for<'a> LookupSpan<'a>> Layer<S> for PrinterLayer {
         // Our events have no field but their message.
         let mut text = String::new();
         event.record(&mut |_: &Field, value: &dyn fmt::Debug| text = format!("{value:?}"));
+        if event.metadata().target() == ACCESS_LOG_TARGET {
+            return self.printer.document(&(text + "\n"));
+        }
         let level = *event.metadata().level();
         if level <= Level::WARN {
             // Without a label, so that a warning that several packages cause is printed once.
@@ -57,6 +62,7 @@ pub(crate) fn install_logger(printer: &Printer) {
     };
     // The HTTP crates log headers, which may contain secrets (promise 5).
     let own_events = Targets::new().with_target(env!("CARGO_CRATE_NAME"), level);
+    let own_events = own_events.with_target(ACCESS_LOG_TARGET, Level::INFO);
     let layer = PrinterLayer { printer: printer.clone() };
     let subscriber = Registry::default().with(layer).with(own_events);
     // Fails only if there is one already.

@@ -6,7 +6,6 @@
 
 mod dialog;
 mod error_report;
-mod format;
 mod hints;
 mod json;
 mod lines;
@@ -20,8 +19,8 @@ mod table;
 mod terminal;
 mod text;
 
+pub(crate) use crate::report::{format_bytes, format_list, pluralize};
 pub(crate) use dialog::TerminalDialog;
-pub(crate) use format::{format_bytes, format_list, pluralize};
 pub(crate) use hints::RunningCommand;
 pub(crate) use json::ListedRow;
 pub use json::{CacheReport, JsonReport, VersionRow};

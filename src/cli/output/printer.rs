@@ -1,8 +1,9 @@
 //! Writes to stdout and stderr. Each text becomes one line, as described in [`Lines`].
 
-use std::collections::HashSet;
+use std::collections::HashMap;
 use std::io::{self, Write};
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use indicatif::{MultiProgress, ProgressDrawTarget};
 use parking_lot::Mutex;
@@ -14,6 +15,10 @@ use crate::cli::output::snippet;
 use crate::diagnostic::Diagnostic;
 use crate::report::PackageOutcome;
 use crate::secret::Secret;
+
+/// A server runs for months, so it repeats warnings, and remembers only so many.
+const WARNING_INTERVAL: Duration = Duration::from_secs(10 * 60);
+const MAX_REMEMBERED_WARNINGS: usize = 1000;
 
 /// How much is printed, from least to most.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -54,7 +59,7 @@ pub(crate) struct Printer {
     stderr: Arc<Mutex<dyn Write + Send>>,
     write_error: Arc<Mutex<Option<io::Error>>>,
     finished: Arc<Mutex<Vec<JsonPackage>>>,
-    warned: Arc<Mutex<HashSet<String>>>,
+    warned: Arc<Mutex<HashMap<String, Instant>>>,
 }
 
 impl Printer {
@@ -200,9 +205,13 @@ impl Printer {
             return;
         }
         let mut warned = self.warned.lock();
-        if !warned.insert(text.to_owned()) {
+        if warned.get(text).is_some_and(|printed| printed.elapsed() < WARNING_INTERVAL) {
             return;
         }
+        if warned.len() >= MAX_REMEMBERED_WARNINGS {
+            warned.clear();
+        }
+        warned.insert(text.to_owned(), Instant::now());
         drop(warned);
         self.write_stderr_line(&self.labelled("warning:", "33", text));
     }

@@ -1,6 +1,7 @@
 //! Shows the progress of a run: bars on a terminal, otherwise one line per package.
 
 use std::collections::{BTreeSet, HashMap};
+use std::path::Path;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
@@ -8,7 +9,7 @@ use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
 use parking_lot::Mutex;
 
 use crate::address::{PackageId, Tool};
-use crate::cli::output::format::format_bytes;
+use crate::cli::output::format_bytes;
 use crate::cli::output::printer::{Printer, Verbosity};
 use crate::report::{Action, PackageOutcome, Reporter, Stage};
 use crate::signature::Verdict;
@@ -92,7 +93,7 @@ impl Reporter for ProgressReporter {
         bars.total.enable_steady_tick(TICK_INTERVAL);
     }
 
-    fn on_download_start(&self, id: &PackageId) {
+    fn on_download_start(&self, id: &PackageId, _: &Path) {
         let Some(bars) = &self.bars else { return };
         let bar = ProgressBar::new_spinner().with_style(style(UNKNOWN_SIZE_TEMPLATE));
         let bar = bars.multi.insert_before(&bars.total, bar);

@@ -158,7 +158,7 @@ impl Session<'_> {
         }
     }
 
-    fn module_resolver(
+    pub(super) fn module_resolver(
         &self,
         sources: &PackageSources,
         mirror: Option<Arc<dyn ModuleMirror>>,
@@ -189,7 +189,7 @@ impl Session<'_> {
         self.package_sources_for(self.tool, from, DownloadPurpose::LocalUse, None)
     }
 
-    fn package_sources_for(
+    pub(super) fn package_sources_for(
         &self,
         tool: Tool,
         from: SourceSelection<'_>,

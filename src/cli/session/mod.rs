@@ -4,6 +4,7 @@
 //! build fetchers, HTTP clients, mirror stores and trust policies. `package_sources` turns
 //! installation methods into provider sources, and `mirror_sources` does so for mirrors. `roots`
 //! finds the root modules of a command, and `credentials` serves `login`, `logout` and `auth`.
+//! `origins` builds the clients of a pull-through server.
 
 mod cache;
 mod clients;
@@ -13,6 +14,7 @@ mod credentials;
 mod http;
 mod mirror;
 mod mirror_sources;
+mod origins;
 mod package_sources;
 mod project_file;
 mod remote_mirrors;

@@ -19,6 +19,8 @@ pub(crate) struct ProjectSettings {
     project_file: Option<Arc<LoadedProjectFile>>,
     /// Whether an option or variable names the file. Otherwise it came with the checkout.
     pub(crate) is_explicit: bool,
+    /// Replaces that of the file.
+    pub(crate) min_age: Option<Duration>,
     policy: Arc<ReleasePolicy>,
 }
 
@@ -40,9 +42,10 @@ impl ProjectSettings {
         };
         let rules = project_file.as_ref().map(|project_file| project_file.file.rules.clone());
         let mut rules = rules.unwrap_or_default();
-        rules.age.min_age = min_age(args, environment)?.or(rules.age.min_age);
+        let min_age = min_age(args, environment)?;
+        rules.age.min_age = min_age.or(rules.age.min_age);
         let policy = Arc::new(ReleasePolicy::new(rules));
-        Ok(Self { project_file: project_file.map(Arc::new), is_explicit, policy })
+        Ok(Self { project_file: project_file.map(Arc::new), is_explicit, min_age, policy })
     }
 
     pub(crate) fn file(&self) -> Option<&ProjectFile> {

@@ -1,5 +1,7 @@
 //! The page that the browser shows at the end of a login.
 
+use maud::Render as _;
+
 /// A success or failure message. Its text is escaped when it is rendered.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ResultPage {
@@ -22,7 +24,7 @@ impl ResultPage {
     }
 
     pub(crate) fn to_html(&self) -> String {
-        let (title, text) = (escape_html(&self.title), escape_html(&self.text));
+        let (title, text) = (self.title.render().0, self.text.render().0);
         let colour = if self.is_success { "#1a7f37" } else { "#cf222e" };
         format!(
             "<!doctype html>\n<html lang=\"en\">\n<head><meta charset=\"utf-8\"><title>{title} - provender</title>\n\
@@ -32,21 +34,6 @@ impl ResultPage {
     }
 }
 
-fn escape_html(text: &str) -> String {
-    let mut out = String::with_capacity(text.len());
-    for c in text.chars() {
-        match c {
-            '&' => out.push_str("&amp;"),
-            '<' => out.push_str("&lt;"),
-            '>' => out.push_str("&gt;"),
-            '"' => out.push_str("&quot;"),
-            '\'' => out.push_str("&#39;"),
-            other => out.push(other),
-        }
-    }
-    out
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -54,9 +41,6 @@ mod tests {
     #[test]
     fn text_from_a_server_is_escaped() {
         let html = ResultPage::failure("<script>\"x\"&'y'</script>").to_html();
-        assert!(
-            html.contains("&lt;script&gt;&quot;x&quot;&amp;&#39;y&#39;&lt;/script&gt;"),
-            "{html}"
-        );
+        assert!(html.contains("&lt;script&gt;&quot;x&quot;&amp;'y'&lt;/script&gt;"), "{html}");
     }
 }

@@ -262,6 +262,10 @@ impl FileStore for BucketStore {
         Ok(self.head(path).await?.map(|it| self.to_revision(it.e_tag, it.version)))
     }
 
+    async fn allows_concurrent_writers(&self) -> Result<bool, Diagnostic> {
+        self.has_conditional_puts().await
+    }
+
     async fn compare_and_swap(
         &self,
         path: &MirrorPath,

@@ -32,7 +32,7 @@ const WRITERS_LOCK_FILE: &str = ".lock-writers";
 /// The deepest temporary files of a catalog are in `VERSION/download/OS`.
 const MAX_TEMP_DEPTH: usize = 4;
 
-/// How many files a thread lists at once. The allocator keeps freed memory for each thread.
+/// The number of files in a [`Page`].
 const LIST_PAGE_LEN: usize = 256;
 
 /// How many files one thread writes. A file system combines the syncs of several threads.
@@ -45,6 +45,15 @@ pub(super) struct DirectoryStore {
     swap_guard: tokio::sync::Mutex<()>,
     /// The directories whose leftovers this process has removed.
     cleaned: parking_lot::Mutex<BTreeSet<PathBuf>>,
+}
+
+/// A part of a listing. It has no allocation for each file, because the allocator would keep that
+/// memory for every thread that has made a listing.
+#[derive(Default)]
+struct Page {
+    /// Each ends with a NUL.
+    paths: String,
+    sizes: Vec<u64>,
 }
 
 impl DirectoryStore {
@@ -92,10 +101,10 @@ impl FileStore for DirectoryStore {
         let (mut listing, mut rest) = (Listing::new(), self.with_file(dir, start).await?);
         while let Some(mut walk) = rest {
             let next = |dir: &RootedPath| Ok((next_files(dir.root(), &mut walk)?, walk));
-            let (files, walk) = self.with_file(dir, next).await?;
-            rest = (files.len() == LIST_PAGE_LEN).then_some(walk);
-            listing.extend(files.into_iter().filter_map(|(path, size)| {
-                Some((MirrorPath::new(&path)?, ListedFile { size, md5: None }))
+            let (Page { paths, sizes }, walk) = self.with_file(dir, next).await?;
+            rest = (sizes.len() == LIST_PAGE_LEN).then_some(walk);
+            listing.extend(paths.split('\0').zip(sizes).filter_map(|(path, size)| {
+                Some((MirrorPath::new(path)?, ListedFile { size, md5: None }))
             }));
         }
         Ok(listing)
@@ -121,8 +130,14 @@ impl FileStore for DirectoryStore {
         .await
     }
 
+    /// A server asks this for every request. One `lstat` costs less than a switch to the blocking
+    /// pool; the parents are checked for symlinks when the file is read.
     async fn revision(&self, path: &MirrorPath) -> Result<Option<Revision>, Diagnostic> {
-        self.with_file(path, revision).await
+        let path = self.root.join(path);
+        match FileFingerprint::read(path.unchecked()) {
+            Ok(fingerprint) => Ok(Some(to_revision(&fingerprint))),
+            Err(_) => Ok(run_blocking(move || revision(&path)).await?),
+        }
     }
 
     async fn compare_and_swap(
@@ -261,11 +276,11 @@ fn metadata(path: &Path) -> Result<Option<std::fs::Metadata>, DiskError> {
     unless_missing(path.symlink_metadata().map_err(DiskError::wrap("access", path)))
 }
 
-/// The paths below `root` and the sizes of the next files; one page at most. A symlink or another
-/// special file is listed as empty, so that it never passes for a package.
-fn next_files(root: &Path, walk: &mut DirWalk) -> Result<Vec<(String, u64)>, DiskError> {
-    let mut files = Vec::new();
-    while files.len() < LIST_PAGE_LEN
+/// The next files, with paths relative to `root`. A symlink or another special file is listed as
+/// empty, so that it never passes for a package.
+fn next_files(root: &Path, walk: &mut DirWalk) -> Result<Page, DiskError> {
+    let mut page = Page::default();
+    while page.sizes.len() < LIST_PAGE_LEN
         && let Some(entry) = walk.next()
     {
         let Some(entry) = unless_missing(entry)? else { continue };
@@ -275,20 +290,23 @@ fn next_files(root: &Path, walk: &mut DirWalk) -> Result<Vec<(String, u64)>, Dis
             && let Ok(relative) = entry.path().strip_prefix(root)
             && let Some(metadata) = metadata(entry.path())?
         {
-            let size = if metadata.is_file() { metadata.len() } else { 0 };
-            files.push((fs::to_slash_string(relative), size));
+            page.paths.extend([&fs::to_slash_string(relative), "\0"]);
+            page.sizes.push(if metadata.is_file() { metadata.len() } else { 0 });
         }
     }
-    Ok(files)
+    Ok(page)
 }
 
-/// Leaves out the change time, which a backup with hard links would alter.
 fn revision(path: &RootedPath) -> Result<Option<Revision>, DiskError> {
     if !path.checked_exists()? {
         return Ok(None);
     }
-    let FileFingerprint { size, mtime_ns, inode, .. } = FileFingerprint::read(path.unchecked())?;
-    Ok(Some(Revision(format!("{inode}-{size}-{mtime_ns}"))))
+    Ok(Some(to_revision(&FileFingerprint::read(path.unchecked())?)))
+}
+
+/// Leaves out the change time, which a backup with hard links would alter.
+fn to_revision(FileFingerprint { size, mtime_ns, inode, .. }: &FileFingerprint) -> Revision {
+    Revision(format!("{inode}-{size}-{mtime_ns}"))
 }
 
 /// Prepares the file that replaces the one at `path`. Inodes are reused and clocks are coarse, so it

@@ -18,7 +18,7 @@ use crate::mirror::backend::{
 };
 use crate::mirror::catalog::{Catalog, CatalogId, Entry};
 use crate::mirror::index::{IndexFile, entry_files, list_files, list_paths};
-use crate::mirror::layout::{CATALOGS_DIR, MirrorPath, PackageFile};
+use crate::mirror::layout::{CATALOGS_DIR, MirrorPath, PackageFile, misses_path};
 use crate::mirror::plan::{IndexCheck, MirrorPlan, Observation, ObservedFile};
 use crate::mirror::store::Overwrite;
 
@@ -79,6 +79,10 @@ pub(crate) trait FileStore: fmt::Debug + Send + Sync {
 
     async fn exclude_writers(&self) -> Option<FileLock> {
         None
+    }
+
+    async fn allows_concurrent_writers(&self) -> Result<bool, Diagnostic> {
+        Ok(true)
     }
 
     /// Writes small files, in any order.
@@ -221,6 +225,22 @@ impl<S: FileStore> MirrorBackend for FileBackend<S> {
 
     async fn exclude_writers(&self) -> Option<FileLock> {
         self.0.exclude_writers().await
+    }
+
+    async fn allows_concurrent_writers(&self) -> Result<bool, Diagnostic> {
+        self.0.allows_concurrent_writers().await
+    }
+
+    async fn read_misses(&self) -> Result<Option<(Vec<u8>, Revision)>, Diagnostic> {
+        self.0.read(&misses_path()).await
+    }
+
+    async fn write_misses(
+        &self,
+        list: Vec<u8>,
+        expected: Option<&Revision>,
+    ) -> Result<bool, Diagnostic> {
+        Ok(self.0.compare_and_swap(&misses_path(), list, expected).await?.is_some())
     }
 
     async fn plan(

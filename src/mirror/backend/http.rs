@@ -1,8 +1,11 @@
 //! A mirror behind a web server or `provender serve`. It can only be read, and not be listed.
 
+use std::fmt::Display;
 use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
 
 use async_trait::async_trait;
 use url::Url;
@@ -13,14 +16,21 @@ use crate::fs::{LocalCopy, RootedPath, TempFile};
 use crate::hash::Sha256Digest;
 use crate::http::{Client, DownloadRequest, GetRequest, NoProgress, Response, RetryPolicy};
 use crate::mirror::backend::local::{ScratchDir, stream_file};
-use crate::mirror::backend::{ByteStream, MAX_PACKAGE_LEN, MirrorBackend, Revision};
+use crate::mirror::backend::{
+    ByteStream, MAX_PACKAGE_LEN, MirrorBackend, PULL_PATH, PULL_THROUGH_HEADER, PullTarget,
+    Revision,
+};
 use crate::mirror::catalog::{Catalog, CatalogId, MAX_CATALOG_LEN};
+use crate::mirror::index;
 use crate::mirror::layout::{MirrorPath, PackageFile};
 use crate::mirror::plan::{IndexCheck, MirrorPlan};
 use crate::registry::{mirror_host, require_mirror_success};
-use crate::secret::{RedactedUrl, register_path_tokens};
+use crate::secret::{RedactedUrl, Secret, excerpt, register_path_tokens};
 
 const MAX_REDIRECTS: usize = 10;
+/// A server holds each for some seconds, so this is about an hour (promise 8).
+const MAX_PULL_REQUESTS: usize = 600;
+const MAX_REASON_LEN: usize = 500;
 
 #[derive(Debug)]
 pub(crate) struct HttpBackend {
@@ -29,6 +39,8 @@ pub(crate) struct HttpBackend {
     credentials: Arc<Credentials>,
     retry: RetryPolicy,
     scratch: ScratchDir,
+    /// Whether a response has shown that the server pulls through.
+    pulls_through: AtomicBool,
 }
 
 impl HttpBackend {
@@ -42,7 +54,8 @@ impl HttpBackend {
     ) -> Result<Self, Diagnostic> {
         register_path_tokens(&base);
         http.access_rules().add_user_origin(&base);
-        Ok(Self { base, http, credentials, retry, scratch: ScratchDir::create_in(temp_dir)? })
+        let (scratch, pulls_through) = (ScratchDir::create_in(temp_dir)?, AtomicBool::new(false));
+        Ok(Self { base, http, credentials, retry, scratch, pulls_through })
     }
 
     fn url(&self, path: &MirrorPath) -> Url {
@@ -52,6 +65,33 @@ impl HttpBackend {
             segments.pop_if_empty().extend(path.as_str().split('/'));
         }
         url
+    }
+
+    /// The token of the mirror's host. Packages get it too, since a catalog has no signed URLs.
+    async fn token(&self) -> Option<Secret> {
+        Some(self.credentials.for_host(&mirror_host(&self.base)?).await?.token)
+    }
+
+    async fn get(&self, url: Url) -> Result<Response, Diagnostic> {
+        let token = self.token().await;
+        let request = GetRequest {
+            accept: Some("application/json"),
+            bearer: token.as_ref(),
+            retry: self.retry,
+            ..GetRequest::new(url, MAX_CATALOG_LEN)
+        };
+        Ok(self.http.get(&request).await?)
+    }
+
+    /// The error for a pull-through server's refusal, whose body is the reason.
+    fn pull_error(&self, what: impl Display, response: &Response) -> Diagnostic {
+        let reason = String::from_utf8_lossy(&response.body).replace(char::is_control, "");
+        let (location, reason) = (self.location(), excerpt(&reason, MAX_REASON_LEN));
+        let message = format!("the server `{location}` did not provide {what}: {reason}");
+        match response.status {
+            410 => ExitCode::NotFound.error(message).hint("select another version"),
+            _ => ExitCode::Remote.error(message).hint("try again later, or see the server's log"),
+        }
     }
 
     fn unsupported<T>(&self) -> Result<T, Diagnostic> {
@@ -85,26 +125,45 @@ impl MirrorBackend for HttpBackend {
         Ok(())
     }
 
+    async fn pullable_versions(&self, id: &CatalogId) -> Result<Option<Vec<u8>>, Diagnostic> {
+        if !self.pulls_through.load(Relaxed) {
+            return Ok(None);
+        }
+        let [_, versions, _] = index::list_paths(id);
+        let response = self.get(self.url(&versions)).await?;
+        match response.status {
+            200 => Ok(Some(response.body)),
+            404 => Ok(None),
+            _ => Err(self.pull_error("a list of versions", &response)),
+        }
+    }
+
+    async fn pull(&self, target: &PullTarget) -> Result<bool, Diagnostic> {
+        let path = MirrorPath::new(PULL_PATH).filter(|_| self.pulls_through.load(Relaxed));
+        let Some(mut url) = path.map(|path| self.url(&path)) else { return Ok(false) };
+        url.set_query(Some(&target.to_query()));
+        for _ in 0..MAX_PULL_REQUESTS {
+            let response = self.get(url.clone()).await?;
+            match response.status {
+                202 => tracing::info!("waiting for the server to fetch {target}"),
+                204 | 404 => return Ok(true),
+                _ => return Err(self.pull_error(target, &response)),
+            }
+        }
+        let message = format!("the server `{}` is still fetching {target}", self.location());
+        Err(ExitCode::Remote.error(message).hint("try again later"))
+    }
+
     async fn catalog_ids(&self) -> Result<Vec<CatalogId>, Diagnostic> {
         self.unsupported()
     }
 
-    /// Sends the token of the mirror's host, as the network mirror protocol does for its documents.
     async fn read_catalog(
         &self,
         id: &CatalogId,
     ) -> Result<Option<(Vec<u8>, Revision)>, Diagnostic> {
-        let credentials = match mirror_host(&self.base) {
-            Some(host) => self.credentials.for_host(&host).await,
-            None => None,
-        };
-        let request = GetRequest {
-            accept: Some("application/json"),
-            bearer: credentials.as_ref().map(|credentials| &credentials.token),
-            retry: self.retry,
-            ..GetRequest::new(self.url(&id.public_path()), MAX_CATALOG_LEN)
-        };
-        let response = self.http.get(&request).await?;
+        let response = self.get(self.url(&id.public_path())).await?;
+        self.pulls_through.fetch_or(response.header(PULL_THROUGH_HEADER).is_some(), Relaxed);
         if is_no_catalog(&response) {
             return Ok(None);
         }
@@ -142,7 +201,8 @@ impl MirrorBackend for HttpBackend {
     }
 
     async fn size(&self, file: &PackageFile) -> Result<Option<u64>, Diagnostic> {
-        Ok(self.http.content_length(&self.url(&file.path), MAX_REDIRECTS).await?)
+        let token = self.token().await;
+        Ok(self.http.content_length(&self.url(&file.path), token.as_ref(), MAX_REDIRECTS).await?)
     }
 
     async fn fetch(&self, file: &PackageFile) -> Result<LocalCopy, Diagnostic> {
@@ -150,7 +210,7 @@ impl MirrorBackend for HttpBackend {
             url: self.url(&file.path),
             digest: None,
             expected_size: None,
-            bearer: None,
+            bearer: self.token().await,
             max_size: file.size.min(MAX_PACKAGE_LEN),
             max_redirects: MAX_REDIRECTS,
             retry: self.retry,

@@ -1,20 +1,15 @@
 //! Packages on this machine's disk: streaming them, and temporary copies of remote ones.
 
-use std::io::SeekFrom;
+use std::fs::File;
 use std::ops::Range;
 use std::path::Path;
 
-use futures_util::StreamExt;
-use tokio::io::{AsyncReadExt, AsyncSeekExt};
-use tokio_util::io::ReaderStream;
+use futures_util::{StreamExt, stream};
 
 use crate::diagnostic::Diagnostic;
-use crate::fs::{DiskError, LocalCopy, RootedPath, TempDir, TempFile};
+use crate::fs::{ChunkReader, DiskError, LocalCopy, RootedPath, TempDir, TempFile, run_blocking};
 use crate::mirror::backend::ByteStream;
 use crate::mirror::layout::MirrorPath;
-
-/// Each chunk costs a switch to the blocking pool (facts/serving 5.3).
-const CHUNK_LEN: usize = 256 << 10;
 
 /// The private directory in which a remote backend keeps packages on their way.
 #[derive(Debug)]
@@ -61,9 +56,11 @@ pub(super) async fn stream_file(
     copy: LocalCopy,
     range: Range<u64>,
 ) -> Result<ByteStream, Diagnostic> {
-    let mut file = tokio::fs::File::open(&*copy).await.map_err(DiskError::wrap("read", &copy))?;
-    file.seek(SeekFrom::Start(range.start)).await.map_err(DiskError::wrap("read", &copy))?;
-    let reader = file.take(range.end.saturating_sub(range.start));
-    let chunks = ReaderStream::with_capacity(reader, CHUNK_LEN);
-    Ok(chunks.map(move |chunk| Ok(chunk.map_err(DiskError::wrap("read", &copy))?)).boxed())
+    let (file, copy) = run_blocking(move || (File::open(&*copy), copy)).await;
+    let reader = ChunkReader::new(file.map_err(DiskError::wrap("read", &copy))?, range);
+    let chunks = stream::try_unfold((reader, copy), |(mut reader, copy)| async move {
+        let chunk = reader.next_chunk().await.map_err(DiskError::wrap("read", &copy))?;
+        Ok::<_, Diagnostic>(chunk.map(|chunk| (chunk, (reader, copy))))
+    });
+    Ok(chunks.boxed())
 }

@@ -10,6 +10,7 @@ mod files;
 mod http;
 mod local;
 mod oci;
+mod pull_target;
 mod unpacked;
 
 use std::fmt;
@@ -25,6 +26,9 @@ pub(crate) use bucket::BucketStore;
 pub(crate) use files::FileBackend;
 pub(crate) use http::HttpBackend;
 pub(crate) use oci::{OciBackend, OciMirrorLocation};
+
+pub use pull_target::PullTarget;
+pub(crate) use pull_target::{PULL_PATH, PULL_THROUGH_HEADER};
 
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs::{FileLock, LocalCopy, RootedPath, TempFile};
@@ -63,6 +67,18 @@ pub trait MirrorBackend: fmt::Debug + Send + Sync {
     /// Fails if the storage cannot be accessed, or holds a mirror of the old format.
     async fn check(&self) -> Result<(), Diagnostic>;
 
+    /// The `versions` document of a server that pulls through, which lists more than the catalog.
+    /// `None` for other mirrors. Read a catalog first.
+    async fn pullable_versions(&self, _id: &CatalogId) -> Result<Option<Vec<u8>>, Diagnostic> {
+        Ok(None)
+    }
+
+    /// Asks a server that pulls through to add `target`, and waits for it. Returns whether the
+    /// catalog may have changed. Read a catalog first.
+    async fn pull(&self, _target: &PullTarget) -> Result<bool, Diagnostic> {
+        Ok(false)
+    }
+
     /// All catalogs, sorted.
     async fn catalog_ids(&self) -> Result<Vec<CatalogId>, Diagnostic>;
 
@@ -91,6 +107,22 @@ pub trait MirrorBackend: fmt::Debug + Send + Sync {
     /// `None` if the storage has no locks.
     async fn exclude_writers(&self) -> Option<FileLock> {
         None
+    }
+
+    /// Whether [`Self::write_catalog`] notices writers on other machines.
+    async fn allows_concurrent_writers(&self) -> Result<bool, Diagnostic> {
+        Ok(false)
+    }
+
+    /// The stored list of what a server's clients have missed, if there is one.
+    async fn read_misses(&self) -> Result<Option<(Vec<u8>, Revision)>, Diagnostic> {
+        Ok(None)
+    }
+
+    /// Stores that list by compare-and-swap, if the storage has a place for it. Returns `false` if
+    /// another writer came first.
+    async fn write_misses(&self, _: Vec<u8>, _: Option<&Revision>) -> Result<bool, Diagnostic> {
+        Ok(true)
     }
 
     /// Observes what exists of a catalog, and compares. Packages are not read.

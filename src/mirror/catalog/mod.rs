@@ -123,7 +123,16 @@ impl Catalog {
     fn render_entries(&self, entries: impl Serialize) -> Vec<u8> {
         let keys: Vec<&PinnedKey> = self.keys.values().map(Arc::as_ref).collect();
         let document = Document { format: FORMAT, id: self.id.clone(), keys, entries };
-        serde_json::to_vec(&document).expect("texts and numbers make JSON")
+        let mut bytes = Vec::with_capacity(self.buffer_capacity());
+        serde_json::to_writer(&mut bytes, &document).expect("texts and numbers make JSON");
+        bytes
+    }
+
+    /// How many bytes to reserve for the file. glibc returns a freed buffer to the system only if it
+    /// has more than 32 MiB, and pages that are never written take no memory.
+    fn buffer_capacity(&self) -> usize {
+        const MAX_SMALL_ENTRIES: usize = 100;
+        if self.entries.len() > MAX_SMALL_ENTRIES { 33 << 20 } else { 0 }
     }
 
     /// Provider versions come oldest first.

@@ -8,6 +8,6 @@ mod copy;
 mod name;
 mod update;
 
-pub(crate) use copy::{RepositoryCopies, RepositoryCopy};
-pub(crate) use name::{repository_id, source_id, url_prefix};
-pub(crate) use update::{RepositoryWriter, repair_repository};
+pub(crate) use copy::{RepositoryCopies, RepositoryCopy, stored_repository};
+pub(crate) use name::{repository_address, repository_id, repository_name, source_id, url_prefix};
+pub(crate) use update::{RepositoryWriter, refresh_repository, repair_repository};

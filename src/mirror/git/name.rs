@@ -38,6 +38,12 @@ pub(crate) fn source_id(source: &GitSource) -> Result<(CatalogId, String), Diagn
     id.ok_or_else(source_errors::bad_url)
 }
 
+/// `HOST[:PORT]/PATH`, with the path as `url` spells it.
+pub(crate) fn repository_address(url: &str) -> Option<String> {
+    let (name, path) = (repository_name(url)?, url.get(url_prefix(url)?.len()..)?);
+    Some(format!("{}/{}", name.split('/').next()?, path.split('?').next()?))
+}
+
 /// The part of a URL before its path, for git's `insteadOf`: `https://HOST/` or `git@HOST:`.
 pub(crate) fn url_prefix(url: &str) -> Option<&str> {
     let end = match url.split_once("://") {

@@ -6,6 +6,9 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use jiff::Timestamp;
+use jiff::tz::Offset;
+
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::git::{
     BRANCH_PREFIX, CheckoutJob, GitClient, GitError, GitSource, Head, Refs, TAG_PREFIX,
@@ -63,27 +66,45 @@ impl RepositoryWriter<'_> {
             return Ok(found.map(|commit| (commit, action)));
         }
         let old = stored.unwrap_or_else(|| Repository { source: name, ..Repository::default() });
-        let (commit, mut new) = match found.filter(|it| self.is_final(source, &old, it, locked)) {
-            Some(commit) => (commit, old.clone()),
-            None => self.fetch(job, &old, slot).await?,
-        };
+        let (commit, new) =
+            if let Some(commit) = found.filter(|it| self.is_final(source, &old, it, locked)) {
+                (commit, old.clone())
+            } else {
+                let update = self.list_origin(source, &old).await?;
+                // As in git, a submodule may have a commit that no branch or tag leads to.
+                let unlisted = source.commit().filter(|_| job.is_submodule());
+                let (commit, new) = self.fetch(source, update, unlisted, slot).await?;
+                (commit.ok_or_else(|| no_such_ref_error(source))?, new)
+            };
         if locked.is_some_and(|locked| *locked != commit) {
             return Ok(Some((commit, Action::Failed)));
         }
-        let mut _lock = None;
-        if let Some(copy) = slot.as_mut().filter(|_| new != old) {
-            _lock = self.mirror.backend().lock_for_writing().await?;
-            new.bundles.extend(store_bundle(self.mirror, &id, copy, &old, &new).await?);
+        if new != old {
             action = Action::Mirrored;
         }
-        new.urls.extend(source.public_address());
-        if new != old {
-            let contents = Contents::Repository(new);
-            self.mirror
-                .update(&mut snapshot, |it| it.merge(contents.clone(), self.overwrite))
-                .await?;
-        }
+        self.store(&mut snapshot, source, &old, new, slot).await?;
         Ok(Some((commit, action)))
+    }
+
+    /// Stores the `new` refs, and the objects in the copy that they add.
+    async fn store(
+        &self,
+        snapshot: &mut Snapshot,
+        source: &GitSource,
+        old: &Repository,
+        mut new: Repository,
+        slot: &mut Option<RepositoryCopy>,
+    ) -> Result<(), Diagnostic> {
+        if let Some(copy) = slot.as_mut().filter(|_| new != *old) {
+            let id = &snapshot.catalog.id;
+            new.bundles.extend(store_bundle(self.mirror, id, copy, old, &new).await?);
+        }
+        new.urls.extend(source.public_address());
+        if new != *old {
+            let contents = Contents::Repository(new);
+            self.mirror.update(snapshot, |it| it.merge(contents.clone(), self.overwrite)).await?;
+        }
+        Ok(())
     }
 
     async fn lacks_bundles(&self, snapshot: &Snapshot) -> Result<bool, Diagnostic> {
@@ -115,14 +136,12 @@ impl RepositoryWriter<'_> {
         self.git.http.is_none() && !source.is_local() || is_fixed && is_confirmed && !is_checked
     }
 
-    /// Fetches what is new into the copy. Returns the commit of `job`, and the next refs.
-    async fn fetch(
+    /// Asks the origin for its refs.
+    async fn list_origin(
         &self,
-        job: &CheckoutJob,
+        source: &GitSource,
         old: &Repository,
-        slot: &mut Option<RepositoryCopy>,
-    ) -> Result<(CommitId, Repository), GitError> {
-        let source = &job.source;
+    ) -> Result<RefUpdate, GitError> {
         if !is_encrypted(&source.url) && old.urls.iter().any(|it| is_encrypted(it)) {
             let error = format!(
                 "`{}` was mirrored over an encrypted connection, so it is not updated over an unencrypted one",
@@ -134,30 +153,40 @@ impl RepositoryWriter<'_> {
                 .into());
         }
         let origin = self.git.list_refs(source).await?;
-        let RefUpdate { mut new, mut unnamed, moved_tags } =
-            RefUpdate::new(old, &origin, self.overwrite);
-        if let Some(tag) = moved_tags.iter().find(|tag| source.may_refer_to_tag(tag)) {
+        let update = RefUpdate::new(old, &origin, self.overwrite);
+        if let Some(tag) = update.moved_tags.iter().find(|tag| source.may_refer_to_tag(tag)) {
             return Err(GitError::moved_tag(tag));
         }
-        for tag in moved_tags {
+        for tag in &update.moved_tags {
             tracing::warn!(
                 "the tag `{tag}` was moved in `{}`; the mirror keeps the old one",
                 old.source
             );
         }
+        Ok(update)
+    }
+
+    /// Fetches what is new into the copy, and an `unlisted` commit. Returns the commit of `source`,
+    /// and the next refs.
+    async fn fetch(
+        &self,
+        source: &GitSource,
+        RefUpdate { mut new, mut unnamed, .. }: RefUpdate,
+        unlisted: Option<CommitId>,
+        slot: &mut Option<RepositoryCopy>,
+    ) -> Result<(Option<CommitId>, Repository), GitError> {
         let copy = match slot {
             Some(copy) => copy,
             None => slot.insert(RepositoryCopy::empty(self.git, new.refs.values().next()).await?),
         };
         let wanted = new.refs.values().chain(&unnamed).cloned().collect();
         self.git.fetch_objects(&mut copy.repository, source, &wanted).await?;
-        if let Some(commit) = source.commit().filter(|_| job.is_submodule()) {
-            // As in git, a submodule may have a commit that no branch or tag leads to.
+        if let Some(commit) = unlisted {
             self.git.fetch_objects(&mut copy.repository, source, &BTreeSet::from([commit])).await?;
         }
         copy.set_refs(&new)?;
-        let commit = copy.find_commit(source).await?.ok_or_else(|| no_such_ref_error(source))?;
-        unnamed.insert(commit.clone());
+        let commit = copy.find_commit(source).await?;
+        unnamed.extend(commit.clone());
         for object in unnamed {
             let is_named = new.refs.values().any(|it| *it == object);
             if !is_named && !copy.repository.leads_to(new.refs.values(), [&object]).await? {
@@ -167,6 +196,41 @@ impl RepositoryWriter<'_> {
         copy.set_refs(&new)?;
         Ok((commit, new))
     }
+}
+
+/// Adds the branches and tags that the origin has now, and the commit that `source` may name, and
+/// records a request. Reads no bundle if nothing is new.
+pub(crate) async fn refresh_repository(
+    git: &GitClient,
+    mirror: &Mirror,
+    source: &GitSource,
+) -> Result<(), Diagnostic> {
+    let (present, overwrite) = (PresentCheck::Size, Overwrite::Refuse);
+    let writer = RepositoryWriter { git, mirror, present, overwrite, effect: WriteMode::Write };
+    let (id, name) = source_id(source)?;
+    let mut snapshot = mirror.read(&id).await?;
+    let stored = stored_repository(&snapshot.catalog).cloned();
+    let old = stored.unwrap_or_else(|| Repository { source: name, ..Repository::default() });
+    // A tag that has moved keeps its commit, and stops no other update.
+    let all = GitSource { reference: source.commit().map(|it| it.to_string()), ..source.clone() };
+    let update = writer.list_origin(&all, &old).await?;
+    if update.new.refs.is_empty() {
+        return Err(no_such_ref_error(&all).into());
+    }
+    if update.new != old || all.reference.is_some() {
+        let mut slot = None;
+        if !old.refs.is_empty() {
+            slot = Some(RepositoryCopy::open(git, mirror, &snapshot.catalog).await?);
+        }
+        let (_, new) = writer.fetch(&all, update, all.commit(), &mut slot).await?;
+        writer.store(&mut snapshot, &all, &old, new, &mut slot).await?;
+    }
+    let today = Offset::UTC.to_datetime(Timestamp::now()).date();
+    let request = |catalog: &mut Catalog| {
+        catalog.request(&EntryId::Source, today, &BTreeSet::new());
+        Ok(())
+    };
+    mirror.update(&mut snapshot, request).await
 }
 
 /// All spellings of a URL share a repository, so one that a network can change must not add to it.

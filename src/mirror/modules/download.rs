@@ -154,6 +154,17 @@ fn resolve_prefix(
     Ok((files, prefix))
 }
 
+/// The module's directory in the archive that a version will get, without downloading it. See
+/// [`resolve_prefix`].
+pub(crate) async fn release_subdir(
+    origins: &ModuleResolver,
+    addr: &ModuleAddr,
+    version: &ModuleVersion,
+) -> Result<Option<String>, Diagnostic> {
+    let (_, prefix) = origins.locate(addr, version).await?;
+    Ok((!prefix.is_root() && !prefix.is_pattern()).then(|| prefix.to_string()))
+}
+
 /// Fetches a missing or damaged package from its origin again. Never accepts other bytes than its
 /// catalog names, except that a repository gets a new bundle with the same objects.
 pub(crate) async fn repair_module(

@@ -2,6 +2,7 @@
 
 use std::io::Read as _;
 use std::path::Path;
+use std::sync::Arc;
 
 use url::Url;
 
@@ -11,9 +12,10 @@ use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs::{DiskError, RootedPath, open_file, run_blocking};
 use crate::git::{GitCheckout, GitSource, no_such_ref_error, source_errors};
 use crate::hash::{PackageIdentity, Sha256Digest};
+use crate::mirror::backend::PullTarget;
 use crate::mirror::catalog::ModulePackage;
-use crate::mirror::git::{RepositoryCopies, RepositoryCopy, source_id};
-use crate::mirror::{Catalog, CatalogId, Contents, EntryId, Mirror, PackageFile, Snapshot};
+use crate::mirror::git::{RepositoryCopies, RepositoryCopy, repository_address, source_id};
+use crate::mirror::{Catalog, CatalogId, Contents, EntryId, Mirror, PackageFile};
 use crate::module::{ModuleFetchError, ModuleFetcher, verify_checksum};
 use crate::registry::SpecifiedModule;
 
@@ -65,8 +67,9 @@ impl ModuleReader {
             return self.check_out(GitSource::from_module(module)?, dest).await;
         }
         let id = archive_id(source.url()).ok_or_else(source_errors::bad_url)?;
-        let snapshot = self.read_listed(&id, &source.redacted()).await?;
-        let (package, file) = stored_package(&snapshot.catalog, &EntryId::Source)
+        let catalog = self.mirror.read(&id).await?.catalog;
+        self.require_listed(&catalog, &source.redacted())?;
+        let (package, file) = stored_package(&catalog, &EntryId::Source)
             .ok_or_else(|| self.not_mirrored(&source.redacted()))?;
         unpack_checked(&self.mirror, &file, checksum(source)?, dest, self.getter.limits).await?;
         Ok(package.identity())
@@ -82,7 +85,8 @@ impl ModuleReader {
         while let Some(job) = checkout.next_job() {
             let (id, name) = source_id(&job.source)?;
             let mut slot = self.copies.lock(&id).await;
-            let Snapshot { catalog, .. } = self.read_listed(&id, &name).await?;
+            let catalog = self.read_repository(&id, &job.source).await?;
+            self.require_listed(&catalog, &name)?;
             let copy = RepositoryCopy::open_in(&mut slot, &self.getter.git, &self.mirror, &catalog)
                 .await?;
             let commit = copy.find_commit(&job.source).await?.ok_or_else(|| {
@@ -95,11 +99,24 @@ impl ModuleReader {
         identity.ok_or_else(source_errors::bad_url)
     }
 
-    async fn read_listed(&self, id: &CatalogId, name: &str) -> Result<Snapshot, Diagnostic> {
-        let snapshot = self.mirror.read(id).await?;
-        let is_listed =
-            snapshot.catalog.get(&EntryId::Source).is_some_and(|it| it.status.is_listed());
-        if is_listed { Ok(snapshot) } else { Err(self.not_mirrored(name)) }
+    /// A server that pulls through is always asked, since it decides when a branch is too old.
+    async fn read_repository(
+        &self,
+        id: &CatalogId,
+        source: &GitSource,
+    ) -> Result<Arc<Catalog>, Diagnostic> {
+        let mut snapshot = self.mirror.read(id).await?;
+        let address = repository_address(&source.url).ok_or_else(source_errors::bad_url)?;
+        let target = PullTarget::Repository { address, reference: source.reference.clone() };
+        if self.mirror.backend().pull(&target).await? {
+            snapshot = self.mirror.read(id).await?;
+        }
+        Ok(snapshot.catalog)
+    }
+
+    fn require_listed(&self, catalog: &Catalog, name: &str) -> Result<(), Diagnostic> {
+        let is_listed = catalog.get(&EntryId::Source).is_some_and(|it| it.status.is_listed());
+        if is_listed { Ok(()) } else { Err(self.not_mirrored(name)) }
     }
 
     fn not_mirrored(&self, name: &str) -> Diagnostic {

@@ -4,11 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 use std::sync::Arc;
 
-use jiff::Timestamp;
-use jiff::tz::Offset;
 use parking_lot::Mutex;
 
-use crate::address::PackageDir;
+use crate::address::{ModuleAddr, PackageDir};
 use crate::diagnostic::Diagnostic;
 use crate::fs;
 use crate::fs::{DiskError, RootedPath};
@@ -22,13 +20,16 @@ use crate::mirror::modules::reader::{archive_id, checksum, stored_package, unpac
 use crate::mirror::modules::request::MirrorModulesRequest;
 use crate::mirror::policy::check_denied;
 use crate::mirror::providers::PresentCheck;
-use crate::mirror::{Catalog, CatalogId, Contents, Entry, EntryId, Mirror, Overwrite, Snapshot};
+use crate::mirror::{
+    Catalog, CatalogId, Contents, Entry, EntryId, Mirror, Overwrite, Snapshot, today,
+};
 use crate::module::{
     DownloadedModule, FetchedModule, ModuleFetchError, ModuleInstallError, ModulePackage,
     ModuleResolver, ScratchDir,
 };
 use crate::registry::SpecifiedModule;
 use crate::report::{Action, WriteMode};
+use crate::version::ModuleVersion;
 
 /// Adds packages to a mirror. Registry versions and archives are listed by [`Self::flush`].
 pub(crate) struct ModuleWriter<'w> {
@@ -260,7 +261,7 @@ impl<'w> ModuleWriter<'w> {
 
     async fn apply(&self, id: &CatalogId, change: &CatalogChange) -> Result<(), Diagnostic> {
         let mut snapshot = self.mirror.read(id).await?;
-        let today = Offset::UTC.to_datetime(Timestamp::now()).date();
+        let today = today();
         let replaced = stored_package(&snapshot.catalog, &EntryId::Source).map(|(_, file)| file);
         let update = |catalog: &mut Catalog| {
             for contents in &change.added {
@@ -282,4 +283,21 @@ impl<'w> ModuleWriter<'w> {
             None => Ok(()),
         }
     }
+}
+
+/// Adds one version of a registry module without what it calls, and records a request for it.
+pub(crate) async fn mirror_release(
+    origins: &ModuleResolver,
+    mirror: &Mirror,
+    addr: ModuleAddr,
+    version: ModuleVersion,
+) -> Result<(), Diagnostic> {
+    let request =
+        MirrorModulesRequest::empty(origins.tool(), 1, origins.getter.git.temp_dir.clone());
+    let mut writer = ModuleWriter::new(origins, mirror, &request);
+    let (package, expected) = (ModulePackage::Release(addr, version), ExpectedModule::default());
+    if let Some(stored) = Box::pin(writer.add(&package, &expected)).await? {
+        writer.request(&stored, None);
+    }
+    writer.flush().await.pop().map_or(Ok(()), Err)
 }

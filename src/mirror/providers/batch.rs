@@ -5,9 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 use std::sync::Arc;
 
-use jiff::Timestamp;
-use jiff::tz::Offset;
-
 use crate::address::PackageId;
 use crate::diagnostic::Diagnostic;
 use crate::hash::Sha256Digest;
@@ -16,7 +13,7 @@ use crate::mirror::index::entry_files;
 use crate::mirror::policy::apply_rules;
 use crate::mirror::providers::run::ProviderMirror;
 use crate::mirror::trust::check_consistency;
-use crate::mirror::{Catalog, Contents, Entry, EntryId, MirrorPath, Overwrite, Snapshot};
+use crate::mirror::{Catalog, Contents, Entry, EntryId, MirrorPath, Overwrite, Snapshot, today};
 use crate::signature::Signer;
 
 const MIN_BATCH_LEN: usize = 16;
@@ -72,7 +69,11 @@ impl Addition {
         self.apply(&mut trial, overwrite)
     }
 
-    fn apply(&self, catalog: &mut Catalog, overwrite: Overwrite) -> Result<(), Diagnostic> {
+    pub(super) fn apply(
+        &self,
+        catalog: &mut Catalog,
+        overwrite: Overwrite,
+    ) -> Result<(), Diagnostic> {
         let release = ProviderRelease {
             version: self.id.version.clone(),
             protocols: self.protocols.clone(),
@@ -196,14 +197,14 @@ fn batch_len(catalog: &Catalog) -> usize {
 
 /// Records today's requests for the entries that exist.
 pub(super) fn record_requests(catalog: &mut Catalog, requests: &Requests) {
-    let today = Offset::UTC.to_datetime(Timestamp::now()).date();
+    let today = today();
     for (id, required_by) in requests {
         catalog.request(id, today, required_by);
     }
 }
 
 /// A package in a catalog, with its version.
-pub(super) fn find_package<'c>(
+pub(crate) fn find_package<'c>(
     catalog: &'c Catalog,
     id: &PackageId,
 ) -> Option<(&'c ProviderRelease, &'c ProviderPackage)> {

@@ -14,9 +14,9 @@ use crate::mirror::catalog::{Checksums, PinnedKey, ProviderPackage};
 use crate::mirror::layout::provider_archive;
 use crate::mirror::providers::batch::{Addition, find_package};
 use crate::mirror::providers::run::{FileState, Job, PresentCheck, ProviderMirror, Run};
-use crate::mirror::trust::verify_release;
-use crate::mirror::{CatalogId, EntryId, Overwrite, PackageFile};
-use crate::package::{FetchedPackage, VerifiedPackage, authenticate};
+use crate::mirror::trust::{TrustError, TrustPolicy, verify_release};
+use crate::mirror::{Catalog, CatalogId, EntryId, Overwrite, PackageFile};
+use crate::package::{FetchedPackage, PackageExpectation, VerifiedPackage, authenticate};
 use crate::provider::{
     ExpectedChecksums, MissingPlatformPolicy, PackageLocation, PackageMeta, ReleaseChecksums,
     SourceError, SourceTrust, UnpackMode, VerifiedDownload, WorkerSlot, claim_download_file, today,
@@ -199,10 +199,36 @@ impl Run<'_> {
         let hashes = [zh, contents.h1_zip.clone(), contents.h1_directory];
         self.locked.compare(&job.id, &hashes, options.tool);
         source.policy().check_package(meta, &hashes)?;
-        let addition = addition(meta, &package, contents.h1_zip);
+        let addition = addition(
+            meta,
+            package.digest(),
+            package.size(),
+            contents.h1_zip,
+            package.verdict().clone(),
+        );
         addition.check(&job.provider.catalog, options.overwrite)?;
         Ok(addition)
     }
+}
+
+/// Makes the checks for adding a registry's package to `catalog` that need no download. Returns a
+/// catalog with only this package, for its index files. It has neither size nor `h1:` hash, so it
+/// must not be stored.
+pub(crate) fn preview_package(
+    catalog: &Catalog,
+    meta: &PackageMeta,
+    trust: &TrustPolicy,
+) -> Result<Catalog, Diagnostic> {
+    let PackageExpectation::Registry(expected) = meta.expectation() else {
+        return Err(TrustError::Unsigned.into());
+    };
+    trust.for_adding_to(catalog).check_signer(&meta.id.addr, expected.shasums.signer())?;
+    let sha256 = expected.announced;
+    let addition = addition(meta, sha256, 0, PackageHash::zh(sha256), expected.verdict()?);
+    addition.check(catalog, Overwrite::Refuse)?;
+    let mut preview = Catalog::new(catalog.id.clone());
+    addition.apply(&mut preview, Overwrite::Refuse)?;
+    Ok(preview)
 }
 
 fn finished(addition: Addition, action: Action) -> Mirrored {
@@ -221,14 +247,19 @@ fn package_file(id: &PackageId, sha256: Sha256Digest, size: u64) -> PackageFile 
     }
 }
 
-fn addition(meta: &PackageMeta, package: &VerifiedPackage, h1: PackageHash) -> Addition {
+fn addition(
+    meta: &PackageMeta,
+    sha256: Sha256Digest,
+    size: u64,
+    h1: PackageHash,
+    verdict: Verdict,
+) -> Addition {
     let id = meta.id.clone();
     let filename = if let ExpectedChecksums::Registry { filename, .. } = &meta.checksums {
         filename.clone()
     } else {
         id.archive_name()
     };
-    let (sha256, size, verdict) = (package.digest(), package.size(), package.verdict().clone());
     let package = ProviderPackage { filename, sha256, size, h1, verdict };
     let signer = meta.shasums().and_then(|it| it.verified.signer());
     let key = meta.shasums().zip(signer).and_then(|(sums, signer)| pinned_key(sums, signer));

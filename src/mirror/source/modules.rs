@@ -1,5 +1,6 @@
 //! The modules of a mirror, in place of their registries and servers.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -9,12 +10,13 @@ use crate::address::{ModuleAddr, PackageDir};
 use crate::diagnostic::{Diagnostic, ExitCode, hint};
 use crate::fs::RootedPath;
 use crate::hash::PackageIdentity;
+use crate::mirror::backend::PullTarget;
 use crate::mirror::catalog::{Catalog, CatalogId, Contents, Entry, EntryId, ModulePackage};
 use crate::mirror::layout::PackageFile;
 use crate::mirror::modules::{ModuleReader, stored_package, unpack_package};
 use crate::mirror::source::reader::MirrorReader;
 use crate::module::{MirroredRelease, ModuleFetchError, ModuleFetcher, ModuleMirror};
-use crate::registry::SpecifiedModule;
+use crate::registry::{AvailableModuleVersions, SpecifiedModule};
 use crate::version::ModuleVersion;
 
 /// Reads registry modules, repositories and archives from the catalogs of a mirror.
@@ -31,14 +33,13 @@ impl MirrorModules {
     }
 
     /// Fails with exit code 12 if the mirror does not have the module.
-    async fn catalog(&self, addr: &ModuleAddr) -> Result<Arc<Catalog>, Diagnostic> {
-        let catalog = self.reader.catalog(&CatalogId::Module(addr.clone())).await?;
+    fn require_module(&self, addr: &ModuleAddr, catalog: &Catalog) -> Result<(), Diagnostic> {
         if catalog.is_empty() {
             return Err(ExitCode::NotFound
                 .error(format!("the mirror `{}` does not have `{addr}`", self.reader.location))
                 .hint(hint!("add it with ", ["mirror", addr, "--to", "MIRROR"])));
         }
-        Ok(catalog)
+        Ok(())
     }
 
     /// The package of a listed version, and its file.
@@ -47,7 +48,12 @@ impl MirrorModules {
         addr: &ModuleAddr,
         version: &ModuleVersion,
     ) -> Result<(ModulePackage, PackageFile), Diagnostic> {
-        let (catalog, id) = (self.catalog(addr).await?, EntryId::Module(version.normalized()));
+        let (catalog, id) =
+            (CatalogId::Module(addr.clone()), EntryId::Module(version.normalized()));
+        let target = PullTarget::Module(addr.clone(), version.clone());
+        let is_listed = |it: &Catalog| it.get(&id).is_some_and(|it| it.status.is_listed());
+        let catalog = self.reader.catalog_with(&catalog, &target, is_listed).await?;
+        self.require_module(addr, &catalog)?;
         if let Some(error) = catalog.get(&id).and_then(|it| self.unlisted(addr, version, it)) {
             return Err(error);
         }
@@ -81,7 +87,15 @@ impl ModuleMirror for MirrorModules {
             let Contents::Module(release) = &entry.contents else { return None };
             Some((release.version.clone(), self.unlisted(addr, &release.version, entry)))
         };
-        Ok(self.catalog(addr).await?.entries().filter_map(version).collect())
+        let catalog = self.reader.catalog(&CatalogId::Module(addr.clone())).await?;
+        let pullable = self.reader.pullable_versions(&catalog.id, AvailableModuleVersions::parse);
+        let pullable = pullable.await?.flatten().unwrap_or_default().versions;
+        if pullable.is_empty() {
+            self.require_module(addr, &catalog)?;
+        }
+        let mut versions: BTreeMap<_, _> = catalog.entries().filter_map(version).collect();
+        versions.extend(pullable.into_iter().map(|version| (version, None)));
+        Ok(versions.into_iter().collect())
     }
 
     async fn locate(

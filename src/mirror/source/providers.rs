@@ -10,6 +10,7 @@ use crate::address::{PackageId, ProviderAddr};
 use crate::diagnostic::Diagnostic;
 use crate::fs::run_cpu_bound;
 use crate::hash::PackageHash;
+use crate::mirror::backend::PullTarget;
 use crate::mirror::catalog::{
     Catalog, CatalogId, Contents, Entry, EntryId, ProviderPackage, ProviderRelease,
 };
@@ -56,6 +57,10 @@ impl MirrorSource {
 
     async fn versions(&self, addr: &ProviderAddr) -> Result<Arc<AvailableVersions>, SourceError> {
         let catalog = self.catalog(addr).await?;
+        let pullable = self.reader.pullable_versions(&catalog.id, AvailableVersions::parse);
+        if let Some(pullable) = pullable.await? {
+            return Ok(Arc::new(with_cataloged(pullable, &catalog)));
+        }
         let others = match self.uncataloged.source(&catalog) {
             Some(source) if catalog.is_empty() => return source.available_versions(addr).await,
             Some(source) => match source.available_versions(addr).await {
@@ -68,8 +73,15 @@ impl MirrorSource {
     }
 
     async fn meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
-        let catalog = self.catalog(&id.addr).await?;
-        let entry = catalog.get(&EntryId::Provider(id.version.clone()));
+        let (key, target) =
+            (EntryId::Provider(id.version.clone()), PullTarget::Provider(id.clone()));
+        let is_listed = |catalog: &Catalog| {
+            let listed = catalog.get(&key).filter(|it| it.status.is_listed()).and_then(release);
+            listed.is_some_and(|it| it.packages.contains_key(&id.platform))
+        };
+        let catalog = CatalogId::Provider(id.addr.clone());
+        let catalog = self.reader.catalog_with(&catalog, &target, is_listed).await?;
+        let entry = catalog.get(&key);
         if let Some(Entry { status, .. }) = entry.filter(|it| !it.status.is_listed()) {
             return Err(SourceError::NotFound(self.reader.unlisted(&id.addr, &id.version, status)));
         }
@@ -168,6 +180,16 @@ fn available_versions(catalog: &Catalog, others: &AvailableVersions) -> Availabl
         .unlisted
         .extend(unlisted.map(|(status, it)| (it.version.clone(), status.to_string())));
     available
+}
+
+/// Adds the versions of a catalog to those that a server can pull.
+fn with_cataloged(mut pullable: AvailableVersions, catalog: &Catalog) -> AvailableVersions {
+    let mut cataloged = available_versions(catalog, &AvailableVersions::default());
+    pullable.versions.append(&mut cataloged.versions);
+    pullable.versions.sort_by(|a, b| a.version.cmp(&b.version));
+    pullable.versions.dedup_by(|a, b| a.version == b.version);
+    cataloged.unlisted.retain(|version, _| pullable.get(version).is_none());
+    AvailableVersions { unlisted: cataloged.unlisted, ..pullable }
 }
 
 impl PackageSource for MirrorSource {

@@ -10,6 +10,8 @@ use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs::{TempFile, copy_hashed_to};
 use crate::hash::Sha256Digest;
 use crate::http::SingleFlightCache;
+use crate::json::JsonError;
+use crate::mirror::backend::PullTarget;
 use crate::mirror::catalog::{Catalog, CatalogId, Status};
 use crate::mirror::layout::PackageFile;
 use crate::mirror::store::Mirror;
@@ -54,6 +56,35 @@ impl MirrorReader {
         ExitCode::NotFound
             .error(format!("`{addr}` {version} is {status} (in `{}`)", self.location))
             .hint("select another version, or ask the mirror's operator for this one")
+    }
+
+    /// The parsed `versions` document, if the mirror is a server that pulls through.
+    pub(super) async fn pullable_versions<T>(
+        &self,
+        id: &CatalogId,
+        parse: fn(&[u8]) -> Result<T, JsonError>,
+    ) -> Result<Option<T>, Diagnostic> {
+        let document = self.mirror().await?.backend().pullable_versions(id).await?;
+        document.map(|it| parse(&it)).transpose().map_err(|cause| {
+            let message =
+                format!("the mirror `{}` sent an invalid list of versions", self.location);
+            ExitCode::Remote.error(message).caused_by(&cause).hint("check the mirror's URL")
+        })
+    }
+
+    /// Like [`Self::catalog`], after a server that pulls through has added `target`, unless
+    /// `is_listed` finds it.
+    pub(super) async fn catalog_with(
+        &self,
+        id: &CatalogId,
+        target: &PullTarget,
+        is_listed: impl FnOnce(&Catalog) -> bool,
+    ) -> Result<Arc<Catalog>, Diagnostic> {
+        let (catalog, mirror) = (self.catalog(id).await?, self.mirror().await?);
+        if is_listed(&catalog) || !mirror.backend().pull(target).await? {
+            return Ok(catalog);
+        }
+        Ok(mirror.read(id).await?.catalog)
     }
 
     /// Empty if the mirror has no such catalog.

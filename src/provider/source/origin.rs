@@ -28,6 +28,9 @@ use crate::version::Version;
 /// keys.
 type ChecksumsKey = (String, String, Vec<SigningKey>);
 
+/// Each takes about 8 KiB with its keys, and the platforms of a version are requested together.
+const MAX_CACHED_CHECKSUMS: usize = 200;
+
 /// The rules for checking a registry's responses.
 #[derive(Debug, Clone)]
 pub struct OriginPolicy {
@@ -51,7 +54,8 @@ pub struct OriginSource {
 
 impl OriginSource {
     pub fn new(registry: ProviderRegistryClient, policy: OriginPolicy) -> Self {
-        let (metas, checksums, dates) = Default::default();
+        let (metas, dates) = Default::default();
+        let checksums = SingleFlightCache::with_max_entries(MAX_CACHED_CHECKSUMS);
         Self { registry, policy, metas, checksums, dates }
     }
 

@@ -58,6 +58,12 @@ pub(crate) struct ListedPlatform {
     pub arch: String,
 }
 
+impl From<&Platform> for ListedPlatform {
+    fn from(platform: &Platform) -> Self {
+        Self { os: platform.os().to_owned(), arch: platform.arch().to_owned() }
+    }
+}
+
 /// A valid version that a source offers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AvailableVersion {

@@ -30,7 +30,7 @@ impl BaseUrl {
         format!("{scheme}://{host}:{}", socket.port()).parse().expect("a socket makes a URL")
     }
 
-    pub(in crate::server) fn as_url(&self) -> &Url {
+    pub(crate) fn as_url(&self) -> &Url {
         &self.0
     }
 

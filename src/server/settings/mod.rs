@@ -1,6 +1,8 @@
 //! The settings that point clients at a served mirror.
 
 mod base_url;
+mod credentials;
+mod instructions;
 mod nginx;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -8,13 +10,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use futures_util::TryStreamExt as _;
 
 pub(crate) use base_url::BaseUrl;
+pub(super) use instructions::SetupStep;
 
 use crate::address::{Hostname, ProviderAddr};
 use crate::diagnostic::Diagnostic;
 use crate::mirror::catalog::{ModuleRelease, ProviderRelease, Repository};
 use crate::mirror::git::url_prefix;
 use crate::mirror::{Catalog, CatalogId, Contents, Mirror, MirrorPath, index};
+use crate::server::pull_through::Upstreams;
 
+/// The name under which clients save [`ClientSettings::cli_config`].
+pub(crate) const CLI_CONFIG_NAME: &str = "provender.tfrc";
 /// Where the server has [`ClientSettings::cli_config`].
 pub(super) const CLI_CONFIG_PATH: &str = "settings/provender.tfrc";
 /// Where the server has [`ClientSettings::git_config`].
@@ -44,6 +50,14 @@ impl ClientSettings {
         Ok(settings)
     }
 
+    /// Adds the hosts from which a server pulls, of which its mirror may have nothing yet.
+    pub(super) fn add_upstreams(&mut self, upstreams: &Upstreams) {
+        self.registries.extend(upstreams.registries().iter().cloned());
+        for host in upstreams.git_hosts().iter().map(Hostname::for_comparison) {
+            self.git_hosts.entry(host.to_owned()).or_insert_with(|| usual_prefixes(host));
+        }
+    }
+
     fn add(&mut self, catalog: &Catalog) {
         for entry in catalog.entries() {
             match (&catalog.id, &entry.contents) {
@@ -57,7 +71,7 @@ impl ClientSettings {
                     self.registries.insert(addr.hostname().clone());
                     if let Some(package) = package.as_ref().filter(|it| it.subdir.is_some()) {
                         let files = index::entry_files(catalog, entry).into_iter();
-                        let location = index::module_location(package);
+                        let location = index::module_location(package.subdir.as_deref());
                         self.locations.extend(files.map(|file| (file.path, location.clone())));
                     }
                 }
@@ -82,26 +96,6 @@ impl ClientSettings {
     /// Whether the mirror has repositories, which a static web server cannot hand out.
     pub(crate) fn has_repositories(&self) -> bool {
         !self.git_hosts.is_empty()
-    }
-
-    /// The commands that set up a client of `provender serve`.
-    pub(crate) fn instructions(url: &BaseUrl) -> String {
-        format!(
-            "To use this mirror with `terraform` or `tofu`, run on each client:
-
-  mkdir -p ~/.terraform.d
-  curl -fsS {url}{CLI_CONFIG_PATH} -o ~/.terraform.d/provender.tfrc
-
-For modules from git, also run:
-
-  curl -fsS {url}{GIT_CONFIG_PATH} -o ~/.terraform.d/provender.gitconfig
-  git config --global --add include.path ~/.terraform.d/provender.gitconfig
-
-`provender` needs no settings:
-
-  provender install --from {url}
-"
-        )
     }
 
     /// A file for `~/.terraform.d`. With `host` blocks the tools verify signatures, and `providers
@@ -187,5 +181,7 @@ fn is_plain(text: &str) -> bool {
 
 fn git_rule(host: &str, prefixes: &BTreeSet<String>, url: &BaseUrl) -> String {
     let lines = prefixes.iter().map(|prefix| format!("  insteadOf = {prefix}\n"));
-    [format!("\n[url \"{url}git/{host}/\"]\n")].into_iter().chain(lines).collect()
+    // Otherwise pushes would go to the mirror, too.
+    let pushes = prefixes.iter().map(|it| format!("[url \"{it}\"]\n  pushInsteadOf = {it}\n"));
+    [format!("\n[url \"{url}git/{host}/\"]\n")].into_iter().chain(lines).chain(pushes).collect()
 }

@@ -64,9 +64,16 @@ impl BlockedRelease {
 
     /// When it reaches the minimum age. `None` if waiting does not unblock it.
     pub fn until(&self) -> Option<Timestamp> {
-        match self.reason {
-            BlockReason::TooNew { until, .. } => Some(until),
-            BlockReason::Denied { .. } | BlockReason::AfterCutoff { .. } => None,
+        self.reason.until()
+    }
+}
+
+impl BlockReason {
+    /// See [`BlockedRelease::until`].
+    pub fn until(&self) -> Option<Timestamp> {
+        match self {
+            Self::TooNew { until, .. } => Some(*until),
+            Self::Denied { .. } | Self::AfterCutoff { .. } => None,
         }
     }
 }

@@ -37,6 +37,16 @@ impl ReleasePattern {
         is_typo.then(|| "published version".to_owned())
     }
 
+    /// Whether the address matches, whatever the version.
+    pub fn names_provider(&self, addr: &ProviderAddr) -> bool {
+        matches!(self, Self::Provider(pattern, _) if pattern.any(|it| it.matches(addr)))
+    }
+
+    /// Whether the address matches, whatever the version.
+    pub fn names_module(&self, addr: &ModuleAddr) -> bool {
+        matches!(self, Self::Module(pattern, _) if pattern.any(|it| it.matches(addr)))
+    }
+
     pub fn matches_provider(&self, addr: &ProviderAddr, version: &Version) -> bool {
         match self {
             Self::Provider(pattern, constraints) => {

@@ -19,10 +19,14 @@ pub(super) struct ModuleFixture {
 
 impl ModuleFixture {
     pub(super) fn new() -> Self {
+        Self::with_transport(Transport::Plain)
+    }
+
+    pub(super) fn with_transport(transport: Transport) -> Self {
         let fixture = Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0")]);
         let root = fixture.cx.path("web");
         fs::create_dir_all(&root).unwrap();
-        let builder = TestServer::builder().transport(Transport::Plain);
+        let builder = TestServer::builder().transport(transport);
         let server = builder.directory(&root).start();
         Self { fixture, server, root }
     }

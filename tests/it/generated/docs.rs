@@ -9,11 +9,12 @@ use clap::{Arg, Command};
 use super::command;
 
 /// Options of other programs that the pages show.
-const FOREIGN: [&str; 13] = [
+const FOREIGN: [&str; 14] = [
     "--add",
     "--global",
     "--args",
     "--example",
+    "--keep",
     "--format",
     "--hook-config",
     "--mode",

@@ -30,6 +30,8 @@ mod modules;
 #[cfg(unix)]
 mod plugin_cache;
 mod providers_lock;
+#[cfg(unix)]
+mod pull_through;
 mod real_lock_files;
 #[cfg(unix)]
 mod same_command_line;

@@ -4,7 +4,7 @@ use std::fs;
 use std::net::TcpListener;
 
 use crate::support::nginx::{self, Nginx};
-use crate::support::serve::{MirrorServer, RawResponse};
+use crate::support::serve::{MirrorServer, RawResponse, TOKEN};
 use crate::support::{Reply, TestContext, TestRegistry, terraform};
 
 use super::fixture::{Fixture, HOST, configuration, provider};
@@ -51,6 +51,14 @@ fn init_prints_why_the_server_refuses() {
             assert!(printed.contains("1.0.0 is denied: leaks"), "{init}");
         }
     }
+}
+
+#[test]
+fn tools_install_with_a_token_and_signed_urls() {
+    let Some(fixture) = filled_mirror() else { return };
+    let server = MirrorServer::start_with_token(&fixture.context, &["mirror"]);
+    let login = format!("Authorization: Bearer {TOKEN}");
+    assert_tools_install(&server.send("GET /settings/provender.tfrc", &[&login]).text());
 }
 
 #[test]

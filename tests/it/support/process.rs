@@ -111,11 +111,7 @@ impl RunningProcess {
     /// Its peak memory so far, in KiB. `None` once it has exited, or if the system does not report
     /// it.
     pub fn peak_memory(&self) -> Option<u64> {
-        let status = std::fs::read_to_string(format!("/proc/{}/status", self.child.id())).ok()?;
-        // Until the program has started, the process has the memory and the name of the test.
-        let status = status.strip_prefix("Name:\tprovender\n")?;
-        let line = status.lines().find(|line| line.starts_with("VmHWM:"))?;
-        line.split_ascii_whitespace().nth(1)?.parse().ok()
+        peak_memory(&self.child)
     }
 
     /// Waits for its end.
@@ -162,4 +158,13 @@ fn signal(status: std::process::ExitStatus) -> i32 {
 #[cfg(not(unix))]
 fn signal(_status: std::process::ExitStatus) -> i32 {
     0
+}
+
+/// The most memory that a running `provender` has used, in KiB. Known only on Linux.
+pub(super) fn peak_memory(child: &Child) -> Option<u64> {
+    let status = std::fs::read_to_string(format!("/proc/{}/status", child.id())).ok()?;
+    // Until the program has started, the process has the memory and the name of the test.
+    let status = status.strip_prefix("Name:\tprovender\n")?;
+    let line = status.lines().find(|line| line.starts_with("VmHWM:"))?;
+    line.split_ascii_whitespace().nth(1)?.parse().ok()
 }

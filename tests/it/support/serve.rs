@@ -11,6 +11,9 @@ use super::tls::Authority;
 /// Longer than the server takes for anything.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
+/// What [`MirrorServer::start_with_token`] requires.
+pub const TOKEN: &str = "test-token-0123456789";
+
 /// A server on a free port; killed when dropped.
 pub struct MirrorServer {
     child: Child,
@@ -41,6 +44,12 @@ impl MirrorServer {
         cx.write("server.key", key);
         let tls = ["--tls-cert", "server.pem", "--tls-key", "server.key"];
         Self::from_command(cx.command(["serve", mirror].into_iter().chain(tls)))
+    }
+
+    /// Runs `serve` with `arguments`, and requires [`TOKEN`].
+    pub fn start_with_token(cx: &TestContext, arguments: &[&str]) -> Self {
+        cx.write("tokens", TOKEN);
+        Self::from_command(cx.command([&["serve", "--token-file", "tokens"], arguments].concat()))
     }
 
     /// Starts a `serve` command, and waits until it listens.
@@ -97,19 +106,30 @@ impl MirrorServer {
         let dir = client.home().join(".terraform.d");
         std::fs::create_dir_all(&dir).expect("the home can be written");
         for name in ["provender.tfrc", "gitconfig"] {
-            let settings = self.get(&format!("settings/{name}")).body;
+            let login = format!("Authorization: Bearer {TOKEN}");
+            let settings = self.send(&format!("GET /settings/{name}"), &[&login]).body;
             std::fs::write(dir.join(name), settings).expect("the home can be written");
         }
         client.env_remove("TF_CLI_CONFIG_FILE");
         client.env("GIT_CONFIG_GLOBAL", dir.join("gitconfig"));
     }
 
+    /// The most memory that it has used, in KiB. Known only on Linux.
+    pub fn peak_memory(&self) -> Option<u64> {
+        super::process::peak_memory(&self.child)
+    }
+
     /// Sends SIGTERM, and waits until the server says that it stops.
     pub fn terminate(&mut self) {
         let sent = Command::new("kill").args(["-TERM", &self.child.id().to_string()]).status();
         assert!(sent.expect("`kill` is on every Unix").success());
+        self.wait_for_stderr("stopping after");
+    }
+
+    /// Reads stderr up to a line that contains `text`.
+    pub fn wait_for_stderr(&mut self, text: &str) {
         let stderr = BufReader::new(self.child.stderr.as_mut().expect("stderr is piped"));
-        assert!(stderr.lines().map_while(Result::ok).any(|line| line.starts_with("stopping")));
+        assert!(stderr.lines().map_while(Result::ok).any(|line| line.contains(text)));
     }
 
     /// Waits for its end. Returns the exit code, and the unread parts of stdout and stderr.

@@ -3,6 +3,7 @@
 mod args;
 mod export;
 mod import;
+mod misses;
 mod receipt;
 mod run;
 mod settings;

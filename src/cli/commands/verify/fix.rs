@@ -33,7 +33,7 @@ impl Fixer<'_> {
         repairs: Repairs,
     ) -> Result<Vec<Diagnostic>, Diagnostic> {
         let (clients, cache) =
-            (self.origins(DownloadPurpose::Repair)?, self.session.existing_cache());
+            (self.origins(DownloadPurpose::PublishOnRequest)?, self.session.existing_cache());
         let fetcher = clients.fetcher(self.reporter, cache.as_ref());
         let repairer = MirrorRepairer {
             mirror,

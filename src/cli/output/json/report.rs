@@ -130,6 +130,9 @@ struct JsonExport {
     digest: Option<String>,
     packages: usize,
     bytes: u64,
+    /// Those of the receipt.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    misses: Vec<String>,
 }
 
 /// A root module, with `--recursive`.
@@ -242,7 +245,12 @@ impl JsonReport {
 
     pub(crate) fn from_export(export: &Export) -> Self {
         let digest = export.digest.map(|digest| format!("sha256:{digest}"));
-        let export = JsonExport { digest, packages: export.packages, bytes: export.bytes };
+        let export = JsonExport {
+            digest,
+            packages: export.packages,
+            bytes: export.bytes,
+            misses: export.misses.clone(),
+        };
         Self { export: Some(export), ..Self::empty("mirror") }
     }
 

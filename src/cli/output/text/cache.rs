@@ -3,10 +3,10 @@
 use std::path::Path;
 
 use crate::cache::{CacheContents, CacheFinding, CachedModule, CachedProvider};
-use crate::cli::output::format::{format_bytes, pluralize};
 use crate::cli::output::lines::Lines;
 use crate::cli::output::progress::describe_verdict;
 use crate::cli::output::table::Table;
+use crate::cli::output::{format_bytes, pluralize};
 
 /// Tables of all cached packages. Empty if there are none.
 pub(crate) fn cache_lines(contents: &CacheContents) -> Lines {

@@ -155,7 +155,7 @@ fn format_duration(seconds: u64) -> String {
         7200..172_800 => (seconds / 3600, "hour"),
         172_800.. => (seconds / 86_400, "day"),
     };
-    crate::cli::output::format::pluralize(usize::try_from(count).unwrap_or(usize::MAX), unit)
+    crate::cli::output::pluralize(usize::try_from(count).unwrap_or(usize::MAX), unit)
 }
 
 #[cfg(test)]

@@ -3,8 +3,8 @@
 use serde::Serialize;
 
 use crate::address::Hostname;
-use crate::cli::output::format::pluralize;
 use crate::cli::output::lines::Lines;
+use crate::cli::output::pluralize;
 use crate::provider::{ExplainedHost, ExplainedMethod, Explanation};
 
 /// The result of `explain`.

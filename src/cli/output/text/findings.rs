@@ -3,9 +3,9 @@
 //! Hashes and paths are too long for columns, so they get lines of their own. If the terminal is
 //! too narrow for the table, each problem starts with a wrapped line instead of a row.
 
-use crate::cli::output::format::{format_bytes, pluralize};
 use crate::cli::output::lines::Lines;
 use crate::cli::output::table::Table;
+use crate::cli::output::{format_bytes, pluralize};
 use crate::report::{Action, Finding, Summary, VerifiedAgainst, VerifyReport};
 use crate::secret::redact;
 use crate::signature::Verdict;

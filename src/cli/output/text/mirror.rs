@@ -2,10 +2,10 @@
 
 use jiff::tz::Offset;
 
-use crate::cli::output::format::{format_bytes, format_list};
 use crate::cli::output::lines::Lines;
 use crate::cli::output::progress::describe_verdict;
 use crate::cli::output::table::Table;
+use crate::cli::output::{format_bytes, format_list};
 use crate::mirror::Status;
 use crate::mirror::list::ListedEntry;
 

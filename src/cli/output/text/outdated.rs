@@ -3,9 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::cli::output::format::pluralize;
 use crate::cli::output::lines::Lines;
 use crate::cli::output::outdated_entry::{DisplayVersion, OutdatedEntry};
+use crate::cli::output::pluralize;
 use crate::cli::output::table::Table;
 
 /// The entries with the same address and versions.

@@ -5,10 +5,10 @@ use std::time::Instant;
 
 use crate::address::PackageId;
 use crate::cli::output::error_report::ErrorReport;
-use crate::cli::output::format::{format_bytes, format_list, pluralize};
 use crate::cli::output::lines::Lines;
 use crate::cli::output::printer::Verbosity;
 use crate::cli::output::table::Table;
+use crate::cli::output::{format_bytes, format_list, pluralize};
 use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
 use crate::project::{RootOutcome, RootsSummary};
 use crate::report::{Action, Summary};

@@ -18,7 +18,7 @@ fn hostile_paths_and_methods_are_refused() {
     fixture.cx.write(&format!("mirror/{NET}/2.0.0/stray"), "hunter2");
     let mirror = fixture.cx.work_dir().join("mirror");
     let before = tree::tree_with_digests(&mirror);
-    let server = MirrorServer::start(&fixture.cx, "mirror");
+    let mut server = MirrorServer::start(&fixture.cx, "mirror");
     fixture.registry.clear_requests();
     for (request, status) in [
         ("GET /../secret".to_owned(), 400),
@@ -48,6 +48,9 @@ fn hostile_paths_and_methods_are_refused() {
     let injected = server.send("GET /settings/gitconfig", &["Host: a\"]$(id)"]);
     assert_eq!(injected.status(), 400);
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
+    server.terminate();
+    server.wait();
+    std::fs::remove_file(mirror.join("catalogs/misses.json")).unwrap();
     assert_eq!(tree::tree_with_digests(&mirror), before);
 }
 

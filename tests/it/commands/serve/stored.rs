@@ -1,4 +1,4 @@
-//! `provender serve` and `provender mirror settings`.
+//! Serving what a mirror already has, and `provender mirror settings`.
 
 use std::fs;
 use std::io::Cursor;
@@ -6,48 +6,13 @@ use std::path::Path;
 
 use insta::assert_snapshot;
 
-use super::fixture::{Fixture, HOST, LINUX};
-use super::module_fixture::{ModuleFixture, file, git};
+use super::{NET, archive_path, large_fixture, mirror_module, mirror_to};
+use crate::commands::fixture::{Fixture, HOST, LINUX};
+use crate::commands::module_fixture::{ModuleFixture, file, git};
 use crate::support::archive::zip;
 use crate::support::oci::{OciAuth, TestOciRegistry};
 use crate::support::serve::{MirrorServer, RawResponse};
 use crate::support::{ProviderSpec, Reply, Signing, TestBucket, tree};
-
-pub(super) const NET: &str = "registry.example.test/acme/net";
-
-/// More than the buffers of a connection hold.
-const LARGE: usize = 16 << 20;
-
-pub(super) fn archive_path(version: &str) -> String {
-    format!("{NET}/terraform-provider-net_{version}_{LINUX}.zip")
-}
-
-pub(super) fn mirror_to(fixture: &Fixture, location: &str, address: &str) {
-    fixture.run(["mirror", address, "--to", location, "--platform", LINUX]).expect_code(0);
-}
-
-/// Has version 1.0.0 of a large provider in its registry.
-pub(super) fn large_fixture() -> Fixture {
-    Fixture::with_providers([ProviderSpec::new("acme/net").payload_size(LARGE).version("1.0.0")])
-}
-
-/// Publishes `acme/vpc/aws` in the subdirectory `sub` of its packages, and mirrors it.
-fn mirror_module(fixture: &mut Fixture, versions: &[&str]) {
-    let (registry, base) = (&fixture.registry, "/v1/modules/acme/vpc/aws");
-    let list: Vec<_> = versions.iter().map(|it| serde_json::json!({ "version": it })).collect();
-    let list = serde_json::json!({ "modules": [{ "versions": list }] });
-    registry.route(&format!("{base}/versions"), Reply::body(list.to_string()));
-    let services = ["modules", "providers"]
-        .map(|it| format!("\"{it}.v1\" = \"{}\"\n", registry.url(&format!("/v1/{it}/"))));
-    fixture.cx.config(&format!("host \"{HOST}\" {{\nservices = {{\n{}}}\n}}\n", services.concat()));
-    for version in versions {
-        let location = Reply::status(204).header("X-Terraform-Get", "./m.zip//sub");
-        registry.route(&format!("{base}/{version}/download"), location);
-        let package = zip(&[file("sub/main.tf", &format!("# {version}"))]);
-        registry.route(&format!("{base}/{version}/m.zip"), Reply::body(package));
-        mirror_to(fixture, "mirror", &format!("{HOST}/acme/vpc/aws@{version}"));
-    }
-}
 
 #[test]
 fn responses_are_the_files_of_a_directory_mirror() {
@@ -261,14 +226,6 @@ fn provender_installs_over_tls() {
 #[test]
 fn unusable_arguments_are_explained() {
     let fixture = Fixture::standard();
-    assert_snapshot!(fixture.run(["serve"]), @r"
-    code: 2
-    --- stdout
-    --- stderr
-    error: no mirror is named
-
-    hint: run `provender serve MIRROR`, or set `PROVENDER_MIRROR`
-    ");
     fs::create_dir(fixture.cx.work_dir().join("mirror")).unwrap();
     let server = MirrorServer::start(&fixture.cx, "mirror");
     let taken = fixture.run(["serve", "mirror", "--listen", server.address()]).expect_code(1);
@@ -301,7 +258,8 @@ fn git_clones_every_spelling_with_depth_and_sees_new_commits() {
         assert_eq!(git(&cx.work_dir().join(dir), &["rev-list", "--count", "HEAD"]), "1");
         run(&["-C", dir, "-c", protocol, "fetch", "origin", &first]).expect_code(0);
     }
-    let push = run(&["-C", "1", "push", "origin", "HEAD:refs/heads/new"]).expect_code(128);
+    let served = format!("{}git/{host}/net", server.url);
+    let push = run(&["-C", "1", "push", &served, "HEAD:refs/heads/new"]).expect_code(128);
     assert!(push.stderr.contains("allows only fetching"), "{push}");
     let unknown = run(&["clone", &format!("https://{host}/other")]).expect_code(128);
     assert!(unknown.stderr.contains("not in this mirror"), "{unknown}");
@@ -311,7 +269,7 @@ fn git_clones_every_spelling_with_depth_and_sees_new_commits() {
     modules.fixture.cx.env_remove("GIT_CONFIG_GLOBAL");
     mirror(&modules, "v3");
     let clone = modules.fixture.cx.work_dir().join("1");
-    git(&clone, &["fetch", &format!("{}git/{host}/net", server.url), "v3"]);
+    git(&clone, &["fetch", &served, "v3"]);
     assert_eq!(git(&clone, &["rev-parse", "FETCH_HEAD"]), third);
 }
 

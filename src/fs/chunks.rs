@@ -1,0 +1,92 @@
+//! [`ChunkReader`]: reads a file for a network connection, with one copy and little memory.
+
+use std::collections::VecDeque;
+use std::fs::File;
+use std::io::{self, Read, Seek, SeekFrom};
+use std::ops::Range;
+use std::sync::Arc;
+
+use bytes::{Bytes, BytesMut};
+
+use crate::fs::{run_blocking, system};
+
+/// Each chunk costs two system calls, and each slow client holds about two chunks.
+const CHUNK_LEN: usize = 256 << 10;
+
+/// How many chunks a consumer can hold at once without causing allocations.
+const MAX_BUFFERS: usize = 3;
+
+/// Reads a range of a file in order. Only what is not in the page cache needs the blocking pool.
+#[derive(Debug)]
+pub(crate) struct ChunkReader {
+    file: Arc<File>,
+    unread: Range<u64>,
+    /// The last chunks, oldest first. Their memory is used again once the consumer has dropped them.
+    returned: VecDeque<Bytes>,
+}
+
+impl ChunkReader {
+    pub(crate) fn new(file: File, range: Range<u64>) -> Self {
+        Self { file: Arc::new(file), unread: range, returned: VecDeque::new() }
+    }
+
+    /// `None` at the end of the range or of the file.
+    pub(crate) async fn next_chunk(&mut self) -> io::Result<Option<Bytes>> {
+        if self.unread.is_empty() {
+            return Ok(None);
+        }
+        let (mut buffer, offset) = (self.buffer(), self.unread.start);
+        match system::read_cached(&self.file, &mut buffer, offset) {
+            Some(len) => buffer.truncate(len),
+            None => buffer = read_blocking(Arc::clone(&self.file), buffer, offset).await?,
+        }
+        self.unread.start += buffer.len() as u64;
+        let chunk = buffer.freeze();
+        self.returned.push_back(chunk.clone());
+        Ok(Some(chunk).filter(|it| !it.is_empty()))
+    }
+
+    /// A buffer with the length of the next chunk.
+    fn buffer(&mut self) -> BytesMut {
+        let is_free = self.returned.front().is_some_and(Bytes::is_unique);
+        let takes_oldest = is_free || self.returned.len() == MAX_BUFFERS;
+        let oldest = takes_oldest.then(|| self.returned.pop_front()).flatten();
+        let mut buffer = oldest.and_then(|it| it.try_into_mut().ok()).unwrap_or_default();
+        let unread = usize::try_from(self.unread.end - self.unread.start).unwrap_or(CHUNK_LEN);
+        buffer.resize(unread.min(CHUNK_LEN), 0);
+        buffer
+    }
+}
+
+async fn read_blocking(file: Arc<File>, mut buffer: BytesMut, offset: u64) -> io::Result<BytesMut> {
+    run_blocking(move || {
+        (&*file).seek(SeekFrom::Start(offset))?;
+        let len = (&*file).read(&mut buffer)?;
+        buffer.truncate(len);
+        Ok(buffer)
+    })
+    .await
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Write;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn chunks_are_the_range_whether_they_are_kept_or_dropped() {
+        let bytes: Vec<u8> = (0..=250).cycle().take(9 * CHUNK_LEN).collect();
+        let mut file = tempfile::tempfile().unwrap();
+        file.write_all(&bytes).unwrap();
+        for (start, end) in [(0, 0), (7, 8 * CHUNK_LEN + 9), (CHUNK_LEN - 1, 20 * CHUNK_LEN)] {
+            let mut reader = ChunkReader::new(file.try_clone().unwrap(), start as u64..end as u64);
+            let mut chunks = Vec::new();
+            while let Some(chunk) = reader.next_chunk().await.unwrap() {
+                let is_kept = chunks.len() % 4 == 1;
+                chunks.push(if is_kept { chunk } else { Bytes::copy_from_slice(&chunk) });
+            }
+            assert!(chunks.concat() == bytes[start..end.min(bytes.len())], "{start}..{end}");
+        }
+    }
+}

@@ -1,0 +1,109 @@
+//! [`Token`]: what a client sends to be admitted, and the file that lists them.
+
+use axum::http::{HeaderMap, header};
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use ring::hmac;
+use sha2::{Digest as _, Sha256};
+use subtle::ConstantTimeEq as _;
+
+use crate::secret::Secret;
+use crate::server::request::header_text;
+
+/// Whoever sees a signed URL can test guesses at its token.
+const MIN_TOKEN_LEN: usize = 16;
+
+/// A token in the syntax of RFC 6750, which needs no escaping in a header or in HCL.
+pub(crate) struct Token {
+    secret: Secret,
+    digest: [u8; 32],
+    url_key: hmac::Key,
+}
+
+/// Why a file is not a list of tokens. Quotes nothing of it (promise 5).
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum TokenFileError {
+    #[error("it has no token")]
+    Empty,
+    #[error("line {0} is not a token of {MIN_TOKEN_LEN} or more letters, digits or `-._~+/=`")]
+    InvalidLine(usize),
+}
+
+impl Token {
+    fn parse(text: &str, signing_secret: &[u8]) -> Option<Self> {
+        let is_plain = |c: char| c.is_ascii_alphanumeric() || "-._~+/=".contains(c);
+        (text.len() >= MIN_TOKEN_LEN && text.chars().all(is_plain)).then(|| {
+            let key = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, signing_secret), text.as_ref());
+            let url_key = hmac::Key::new(hmac::HMAC_SHA256, key.as_ref());
+            Self { secret: Secret::new(text), digest: Sha256::digest(text).into(), url_key }
+        })
+    }
+
+    pub(in crate::server) fn secret(&self) -> &Secret {
+        &self.secret
+    }
+
+    pub(super) fn url_key(&self) -> &hmac::Key {
+        &self.url_key
+    }
+
+    /// Comparing digests reveals neither the token nor its length by the time that it takes.
+    pub(super) fn has_digest(&self, digest: &[u8; 32]) -> bool {
+        self.digest.ct_eq(digest).into()
+    }
+}
+
+impl std::fmt::Debug for Token {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        self.secret.fmt(f)
+    }
+}
+
+/// Parses one token per line, with comments that start with `#`. `signing_secret` goes into the keys
+/// that sign URLs, and may be empty.
+pub(crate) fn parse_token_file(
+    text: &str,
+    signing_secret: &[u8],
+) -> Result<Vec<Token>, TokenFileError> {
+    let lines = text.lines().map(|line| line.split('#').next().unwrap_or_default().trim());
+    let tokens = lines.zip(1..).filter(|(line, _)| !line.is_empty()).map(|(line, number)| {
+        Token::parse(line, signing_secret).ok_or(TokenFileError::InvalidLine(number))
+    });
+    let tokens: Vec<_> = tokens.collect::<Result<_, _>>()?;
+    if tokens.is_empty() { Err(TokenFileError::Empty) } else { Ok(tokens) }
+}
+
+/// The digests of the bearer tokens and passwords in a request. A client that has this server as
+/// its `HTTP_PROXY` uses the second header.
+pub(super) fn offered_digests(headers: &HeaderMap) -> impl Iterator<Item = [u8; 32]> {
+    let names = [header::AUTHORIZATION, header::PROXY_AUTHORIZATION];
+    names.into_iter().filter_map(|name| offered_digest(header_text(headers, name)?))
+}
+
+fn offered_digest(header: &str) -> Option<[u8; 32]> {
+    let (scheme, value) = header.split_once(' ')?;
+    if scheme.eq_ignore_ascii_case("bearer") {
+        return Some(Sha256::digest(value.trim()).into());
+    }
+    let login =
+        STANDARD.decode(value.trim()).ok().filter(|_| scheme.eq_ignore_ascii_case("basic"))?;
+    login.splitn(2, |byte| *byte == b':').nth(1).map(|password| Sha256::digest(password).into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn file_has_one_long_token_per_line() {
+        for (text, expected) in [
+            ("# ci\r\n0123456789abcdef\r\n\n  0123456789+/abc= # ada", Ok(2)),
+            ("# nobody\n", Err(TokenFileError::Empty)),
+            ("\nshort", Err(TokenFileError::InvalidLine(2))),
+            ("ada 0123456789abcdef", Err(TokenFileError::InvalidLine(1))),
+            ("0123456789abcdef\"", Err(TokenFileError::InvalidLine(1))),
+        ] {
+            assert_eq!(parse_token_file(text, b"").map(|it| it.len()), expected, "{text}");
+        }
+    }
+}

@@ -1,0 +1,147 @@
+//! The home page: the first step for a new client, and the searchable list of catalogs.
+
+use axum::http::request::Parts;
+use axum::response::Response;
+use futures_util::{StreamExt as _, stream};
+use maud::{Markup, html};
+
+use crate::mirror::{Catalog, Status};
+use crate::report::pluralize;
+use crate::server::page::directory::{Kind, MAX_CONCURRENT_READS, Named};
+use crate::server::page::widgets::{self, Pagination, Title};
+use crate::server::page::{layout, parameter, query_link, setup};
+use crate::server::refusal::Refusal;
+use crate::server::routes::ServerState;
+use crate::server::settings::{BaseUrl, ClientSettings};
+
+/// Takes the parameters `q`, `kind` and `page`.
+pub(super) async fn render(
+    state: &ServerState,
+    request: &Parts,
+    url: &BaseUrl,
+) -> Result<Response, Refusal> {
+    let (query, kind_name) = (parameter(request, "q"), parameter(request, "kind"));
+    let kind = Kind::ALL.into_iter().find(|it| it.name() == kind_name);
+    let mut found = state.directory.search(state, &query).await?;
+    let tabs = tabs(&found, &query, kind);
+    found.retain(|it| kind.is_none_or(|kind| Kind::new(&it.id) == kind));
+    let page = Pagination::new(&found, &parameter(request, "page"));
+    let rows: Vec<_> = page.rows.iter().map(|named| row(state, named)).collect();
+    let rows: Vec<_> = stream::iter(rows).buffered(MAX_CONCURRENT_READS).collect().await;
+    let content = html! {
+        @if query.is_empty() { (introduction(state, url)) }
+        div.wrap.browse #list {
+            @if !query.is_empty() {
+                h1 { (pluralize(found.len(), "result")) " for “" bdi { (query) } "”" }
+            }
+            (tabs)
+            @if rows.is_empty() { (nothing_found(state, &query)) }
+            @else { ul.card.results { @for row in rows { (row) } } }
+            (page.links(&[("q", &query), ("kind", &kind_name)]))
+        }
+    };
+    Ok(layout::page(request, if query.is_empty() { "Mirror" } else { &query }, &content))
+}
+
+fn introduction(state: &ServerState, url: &BaseUrl) -> Markup {
+    let steps = ClientSettings::setup_steps(url, state.access.requires_token());
+    html! {
+        section.band {
+            div.wrap.hero {
+                div {
+                    h1 { "Providers and modules for Terraform and OpenTofu" }
+                    @if state.pull_through.is_some() {
+                        p { "This mirror downloads, verifies and keeps what you install." }
+                    } @else {
+                        p { "Install from this mirror, with no changes to your configurations." }
+                    }
+                    a href="-/setup" { "All settings, also for git →" }
+                }
+                @if let Some(step) = steps.first() { div { (setup::step(step)) } }
+            }
+        }
+    }
+}
+
+fn tabs(found: &[Named], query: &str, selected: Option<Kind>) -> Markup {
+    let tab = |kind: Option<Kind>| {
+        let count = found.iter().filter(|it| kind.is_none_or(|kind| Kind::new(&it.id) == kind));
+        let (count, is_selected) = (count.count(), kind == selected);
+        let link = query_link(&[("q", query), ("kind", kind.map_or("", Kind::name))]);
+        html! {
+            @if count > 0 || is_selected {
+                a href=(link) aria-current=[is_selected.then_some("page")] {
+                    (kind.map_or("All", Kind::heading)) " " span.count { (count) }
+                }
+            }
+        }
+    };
+    html! {
+        nav.tabs aria-label="Kinds" { (tab(None)) @for kind in Kind::ALL { (tab(Some(kind))) } }
+    }
+}
+
+fn nothing_found(state: &ServerState, query: &str) -> Markup {
+    html! {
+        div.card.empty {
+            h2 { @if query.is_empty() { "Nothing here yet" } @else { "Nothing matches" } }
+            @if state.pull_through.is_some() {
+                p { "A package appears here when a client first installs it." }
+            } @else {
+                p { "The operator adds packages with " code { "provender mirror" } "." }
+            }
+        }
+    }
+}
+
+async fn row(state: &ServerState, Named { id, name }: &Named) -> Markup {
+    let (title, cached) = (Title::new(id, name), state.catalogs.get(id).await);
+    html! {
+        li {
+            (title.icon())
+            div.name {
+                a href={ "-/" (id) } { (title.text()) }
+                p { (Kind::new(id).name()) " · " bdi { (title.host) } }
+            }
+            @match cached {
+                Ok(cached) => (summary(state, &cached.catalog)),
+                Err(_) => div.badges { span.badge.bad { "unreadable" } },
+            }
+        }
+    }
+}
+
+fn summary(state: &ServerState, catalog: &Catalog) -> Markup {
+    let entries = widgets::newest_first(catalog);
+    let Some(latest) = widgets::latest(&entries) else {
+        return html! {};
+    };
+    let (id, count) = (latest.id(), entries.iter().filter(|it| it.status.is_listed()).count());
+    let blocked = [Status::Denied { reason: None }, Status::HeldBack { until: None }];
+    let blocked = blocked.iter().map(widgets::status_label).map(|label| {
+        (entries.iter().filter(|it| widgets::status_label(&it.status) == label).count(), label)
+    });
+    html! {
+        div.badges {
+            @for (count, (label, class)) in blocked.filter(|(count, _)| *count > 0) {
+                span.badge.(class) { (count) " " (label) }
+            }
+            (widgets::verdict_badge(latest))
+        }
+        div.latest {
+            @match id.version() {
+                Some(_) if count == 0 => p { "no version available" },
+                Some(version) => {
+                    strong { (version) }
+                    p {
+                        (pluralize(count, "version"))
+                        @if let Some(time) = state.policy.released(catalog, &id) {
+                            " · " (widgets::age(time))
+                        }
+                    }
+                },
+                None => p { (widgets::total_size(catalog, latest).unwrap_or_default()) },
+            }
+        }
+    }
+}

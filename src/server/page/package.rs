@@ -1,0 +1,343 @@
+//! The page of one provider, registry module, repository or archive.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use axum::http::request::Parts;
+use axum::response::{IntoResponse, Response};
+use maud::{Markup, html};
+
+use crate::address::Platform;
+use crate::mirror::catalog::{Archive, ModuleRelease, ProviderRelease};
+use crate::mirror::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
+use crate::report::format_bytes;
+use crate::server::page::directory::Kind;
+use crate::server::page::widgets::{self, Pagination, Title};
+use crate::server::page::{layout, parameter, query_link, usage};
+use crate::server::policy::LivePolicy;
+use crate::server::refusal::Refusal;
+use crate::server::request::decode_path;
+use crate::server::routes::ServerState;
+use crate::settings::{Rule, RuleAction, format_utc_minute};
+
+/// A catalog, and the entry that the request selects.
+struct PackagePage<'a> {
+    request: &'a Parts,
+    policy: &'a LivePolicy,
+    catalog: &'a Catalog,
+    entries: &'a [&'a Entry],
+    entry: &'a Entry,
+    /// The selected version, or the tag of a repository.
+    version: Option<String>,
+    tags: Vec<(&'a str, String)>,
+}
+
+/// Takes the parameters `version` and `page`.
+pub(super) async fn get(
+    State(state): State<Arc<ServerState>>,
+    request: Parts,
+) -> Result<Response, Refusal> {
+    let path = decode_path(request.uri.path())?;
+    let Ok(id) = path.as_str().trim_start_matches("-/").parse() else {
+        return Ok(not_found(&request));
+    };
+    let catalog = match state.catalogs.get(&id).await {
+        Ok(cached) => with_blocked_versions(&cached.catalog, &state.policy),
+        Err(refusal) if refusal.is_unknown_path() => return Ok(not_found(&request)),
+        Err(refusal) => return Err(refusal),
+    };
+    let entries = widgets::newest_first(&catalog);
+    Ok(match PackagePage::new(&request, &state.policy, &catalog, &entries) {
+        Some(page) => layout::page(&request, &catalog.name(), &page.render()),
+        None => not_found(&request),
+    })
+}
+
+/// Adds the upstream's versions that are known to be blocked, and so were never stored.
+fn with_blocked_versions(catalog: &Catalog, policy: &LivePolicy) -> Catalog {
+    let mut all = catalog.clone();
+    for id in policy.dated_versions(&catalog.id) {
+        let status = policy.status(catalog, &id, None);
+        let contents = match id {
+            _ if status.is_listed() || catalog.get(&id).is_some() => continue,
+            EntryId::Provider(version) => Contents::Provider(ProviderRelease::new(version)),
+            EntryId::Module(version) => Contents::Module(ModuleRelease { version, package: None }),
+            EntryId::Source => continue,
+        };
+        all.insert(Entry { status, ..Entry::new(contents) });
+    }
+    all
+}
+
+fn not_found(request: &Parts) -> Response {
+    let content = html! {
+        div.wrap.empty {
+            h1 { "Not in this mirror" }
+            p { a href=(layout::root_link(request)) { "Browse all providers and modules" } }
+        }
+    };
+    (StatusCode::NOT_FOUND, layout::page(request, "Not found", &content)).into_response()
+}
+
+impl<'a> PackagePage<'a> {
+    /// `None` if the catalog lacks the requested version.
+    fn new(
+        request: &'a Parts,
+        policy: &'a LivePolicy,
+        catalog: &'a Catalog,
+        entries: &'a [&'a Entry],
+    ) -> Option<Self> {
+        let requested = parameter(request, "version");
+        let is_requested = |version: &str| requested.is_empty() || version == requested;
+        let mut candidates = entries.to_vec();
+        candidates.retain(|it| it.id().version().is_none_or(|version| is_requested(&version)));
+        let entry = widgets::latest(&candidates)?;
+        let tags =
+            if let Contents::Repository(it) = &entry.contents { usage::tags(it) } else { vec![] };
+        let tag = tags.iter().find(|(tag, _)| is_requested(tag)).map(|it| it.0.to_owned());
+        let version = entry.id().version().or(tag);
+        (requested.is_empty() || version.is_some()).then_some(Self {
+            request,
+            policy,
+            catalog,
+            entries,
+            entry,
+            version,
+            tags,
+        })
+    }
+
+    fn render(&self) -> Markup {
+        let name = self.catalog.name();
+        let title = Title::new(&self.catalog.id, &name);
+        html! {
+            section.band { (self.heading(&title)) }
+            div.wrap.columns {
+                div {
+                    (self.usage())
+                    (self.platforms())
+                    @if self.entry.id() == EntryId::Source { (self.tag_table()) }
+                    @else { (self.version_table()) }
+                }
+                aside { (self.details(title.host)) (self.rules()) }
+            }
+        }
+    }
+
+    fn heading(&self, title: &Title<'_>) -> Markup {
+        let kind = Kind::new(&self.catalog.id);
+        let list = layout::root_link(self.request) + &query_link(&[("kind", kind.name())]);
+        html! {
+            div.wrap.heading {
+                (title.icon())
+                div {
+                    p { a href=(list) { (kind.heading()) } " / " bdi { (title.host) } }
+                    h1 { (title.text()) }
+                }
+                div.badges {
+                    @if let Some(version) = &self.version { span.badge.version { (version) } }
+                    @if self.entry.status.is_listed() { (widgets::verdict_badge(self.entry)) }
+                    @else { (widgets::status_badge(&self.entry.status)) }
+                }
+            }
+        }
+    }
+
+    fn usage(&self) -> Markup {
+        let (status, version) = (&self.entry.status, self.version.as_deref());
+        html! {
+            @if status.is_listed() {
+                section {
+                    h2 { "Use it" }
+                    @let block = usage::block(self.catalog, self.entry, version);
+                    (widgets::code_block("main.tf", &block))
+                }
+            } @else {
+                section.notice.(widgets::status_label(status).1) {
+                    h2 { "Clients cannot install this" }
+                    p { (version.unwrap_or("It")) " is " (status) }
+                }
+            }
+        }
+    }
+
+    fn platforms(&self) -> Markup {
+        let Contents::Provider(release) = &self.entry.contents else {
+            return html! {};
+        };
+        let rows = release.packages.iter().map(|(platform, package)| {
+            html! {
+                tr {
+                    td { code { (platform) } }
+                    td.digest { code { (package.sha256) } }
+                    td.number { (format_bytes(package.size)) }
+                }
+            }
+        });
+        let head = html! { th { "Platform" } th.digest { "SHA-256" } th.number { "Size" } };
+        html! {
+            @if !release.packages.is_empty() {
+                section { h2 { "Packages" } (table(&head, rows)) }
+            }
+        }
+    }
+
+    fn version_table(&self) -> Markup {
+        let page = Pagination::new(self.entries, &parameter(self.request, "page"));
+        let is_provider = matches!(self.catalog.id, CatalogId::Provider(_));
+        let head = html! {
+            th { "Version" } th { "Status" }
+            @if is_provider { th.wide { "Platforms" } }
+            th { "Released" } th.number.wide { "Size" }
+        };
+        let rows = page.rows.iter().map(|entry| self.version_row(entry, page.number));
+        self.list("Versions", self.entries.len(), &table(&head, rows), &page)
+    }
+
+    fn version_row(&self, entry: &Entry, page: usize) -> Markup {
+        let id = entry.id();
+        let released = self.policy.released(self.catalog, &id);
+        let size = widgets::total_size(self.catalog, entry);
+        let reason = match &entry.status {
+            Status::Denied { reason } => reason.clone(),
+            Status::HeldBack { until: Some(until) } => {
+                Some(format!("too new until {}", format_utc_minute(*until)))
+            }
+            Status::HeldBack { until: None } => Some("too new".to_owned()),
+            Status::Listed | Status::Pruned { .. } => None,
+        };
+        let cells = html! {
+            td {
+                (widgets::status_badge(&entry.status))
+                @if let Some(reason) = reason { p.reason { (reason) } }
+            }
+            @if let Contents::Provider(release) = &entry.contents {
+                @let systems: BTreeSet<_> = release.packages.keys().map(Platform::os).collect();
+                td.wide { @for os in systems { span.chip { (os) } " " } }
+            }
+            td.date {
+                @if let Some(time) = released { (widgets::age(time)) } @else { "–" }
+            }
+            td.number.wide { (size.as_deref().unwrap_or("–")) }
+        };
+        self.row(&id.version().unwrap_or_default(), page, &cells)
+    }
+
+    fn tag_table(&self) -> Markup {
+        let page = Pagination::new(&self.tags, &parameter(self.request, "page"));
+        let head = html! { th { "Tag" } th.digest { "Object" } };
+        let rows = page.rows.iter().map(|(tag, object)| {
+            self.row(tag, page.number, &html! { td.digest { code { (object) } } })
+        });
+        self.list("Tags", self.tags.len(), &table(&head, rows), &page)
+    }
+
+    /// A row that begins with the link to a version or a tag.
+    fn row(&self, version: &str, page: usize, cells: &Markup) -> Markup {
+        let page = if page > 1 { page.to_string() } else { String::new() };
+        let link = query_link(&[("version", version), ("page", &page)]);
+        let is_selected = self.version.as_deref() == Some(version);
+        html! {
+            tr aria-current=[is_selected.then_some("true")] {
+                th scope="row" { a href=(link) { (version) } }
+                (cells)
+            }
+        }
+    }
+
+    fn list<T>(&self, title: &str, len: usize, table: &Markup, page: &Pagination<'_, T>) -> Markup {
+        html! {
+            @if len > 0 {
+                section #list {
+                    h2 { (title) " " span.count { (len) } }
+                    (table)
+                    (page.links(&[("version", &parameter(self.request, "version"))]))
+                }
+            }
+        }
+    }
+
+    fn details(&self, host: &str) -> Markup {
+        let released = self.policy.released(self.catalog, &self.entry.id());
+        html! {
+            section {
+                h2 { "Details" }
+                dl {
+                    dt { "Origin" } dd { bdi { (host) } }
+                    @if let Some(time) = released { dt { "Released" } dd { (widgets::age(time)) } }
+                    @if let Some(size) = widgets::total_size(self.catalog, self.entry) {
+                        dt { "Size in this mirror" } dd { (size) }
+                    }
+                    @for (term, value) in facts(self.catalog, self.entry) {
+                        @if let Some(value) = value { dt { (term) } dd { code { (value) } } }
+                    }
+                }
+            }
+        }
+    }
+
+    /// The blocks of the project file for this address. They also cover versions that are not stored.
+    fn rules(&self) -> Markup {
+        let applies = |rule: &&Rule| match &self.catalog.id {
+            CatalogId::Provider(addr) => rule.releases.names_provider(addr),
+            CatalogId::Module(addr) => rule.releases.names_module(addr),
+            CatalogId::Repository(_) | CatalogId::Archive(_) => false,
+        };
+        let current = self.policy.current();
+        let rules: Vec<_> = current.releases.rules.iter().filter(applies).collect();
+        html! {
+            @if !rules.is_empty() {
+                section {
+                    h2 { "Rules" }
+                    @for rule in rules {
+                        div.rule {
+                            @match rule.action {
+                                RuleAction::Allow => span.badge.good { "allow" },
+                                RuleAction::Deny => span.badge.bad { "deny" },
+                            }
+                            @let versions = rule.label.split_once('@').map(|it| it.1);
+                            " " code { (versions.unwrap_or("all versions")) }
+                            @if let Some(reason) = &rule.reason { p.reason { (reason) } }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// The details that depend on the kind of an entry.
+fn facts(catalog: &Catalog, entry: &Entry) -> Vec<(&'static str, Option<String>)> {
+    match &entry.contents {
+        Contents::Provider(release) => {
+            let key = release.checksums.as_ref().and_then(|it| catalog.keys.get(&it.key?));
+            vec![
+                ("Signed by key", key.map(|it| it.key_id.clone())),
+                ("Fingerprint", key.map(|it| in_groups(&it.fingerprint))),
+                ("Protocols", Some(release.protocols.join(", ")).filter(|it| !it.is_empty())),
+            ]
+        }
+        Contents::Module(ModuleRelease { package: Some(package), .. })
+        | Contents::Archive(Archive { package, .. }) => vec![
+            ("Subdirectory", package.subdir.clone()),
+            ("Commit", package.commit.as_ref().map(ToString::to_string)),
+            ("SHA-256", Some(package.sha256.to_string())),
+        ],
+        Contents::Module(_) => Vec::new(),
+        Contents::Repository(repository) => {
+            let branch = repository.head.as_ref().and_then(|it| it.strip_prefix("refs/heads/"));
+            vec![("Default branch", branch.map(str::to_owned))]
+        }
+    }
+}
+
+/// A fingerprint in groups of four digits, as `gpg` prints it.
+fn in_groups(digits: &str) -> String {
+    digits.as_bytes().chunks(4).map(String::from_utf8_lossy).collect::<Vec<_>>().join(" ")
+}
+
+fn table(head: &Markup, rows: impl Iterator<Item = Markup>) -> Markup {
+    html! { div.card { table { thead { tr { (head) } } tbody { @for row in rows { (row) } } } } }
+}

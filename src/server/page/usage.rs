@@ -1,0 +1,81 @@
+//! The block that makes a configuration use an entry.
+
+use crate::address::escape_component;
+use crate::mirror::catalog::{KEPT_TAG_PREFIX, Repository};
+use crate::mirror::{Catalog, CatalogId, Contents, Entry};
+use crate::version::ModuleVersion;
+
+/// HCL for `entry`. `tag` selects a tag of a repository.
+pub(super) fn block(catalog: &Catalog, entry: &Entry, tag: Option<&str>) -> String {
+    let (name, version) = (catalog.name(), entry.id().version().unwrap_or_default());
+    match (&catalog.id, &entry.contents) {
+        (CatalogId::Provider(addr), _) => format!(
+            r#"terraform {{
+  required_providers {{
+    {} = {{
+      source  = "{name}"
+      version = "{version}"
+    }}
+  }}
+}}"#,
+            label(addr.ty())
+        ),
+        (CatalogId::Module(addr), _) => format!(
+            "module \"{}\" {{\n  source  = \"{name}\"\n  version = \"{version}\"\n}}",
+            label(addr.name())
+        ),
+        (_, Contents::Repository(repository)) => {
+            let url = repository.urls.first().cloned().unwrap_or_else(|| format!("https://{name}"));
+            let query = tag.map(|it| format!("?ref={}", escape_component(it.as_bytes())));
+            source_block(&name, &format!("git::{url}{}", query.unwrap_or_default()))
+        }
+        (_, Contents::Provider(_) | Contents::Module(_) | Contents::Archive(_)) => {
+            source_block(&name, &name)
+        }
+    }
+}
+
+/// The publisher's tags with their objects: the highest version first, other names last.
+pub(super) fn tags(repository: &Repository) -> Vec<(&str, String)> {
+    let refs = repository.refs.iter().filter(|(name, _)| !name.starts_with(KEPT_TAG_PREFIX));
+    let mut tags: Vec<_> = refs
+        .filter_map(|(it, id)| Some((it.strip_prefix("refs/tags/")?, id.to_string())))
+        .collect();
+    tags.sort_by_cached_key(|(name, _)| {
+        let version = name.trim_start_matches('v').parse::<ModuleVersion>().ok();
+        std::cmp::Reverse(version.map(|it| (!it.is_prerelease(), it)))
+    });
+    tags
+}
+
+fn source_block(name: &str, source: &str) -> String {
+    let file = name.split('?').next().and_then(|it| it.rsplit('/').next()).unwrap_or_default();
+    let stem = file.split('.').next().unwrap_or_default();
+    format!("module \"{}\" {{\n  source = {}\n}}", label(stem), quote(source))
+}
+
+/// `name` if it is a plain identifier.
+fn label(name: &str) -> &str {
+    let is_plain = name.starts_with(|c: char| c.is_ascii_alphabetic())
+        && name.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c));
+    if is_plain { name } else { "this" }
+}
+
+/// An HCL string. A source comes from a stranger, and must not add code where it is pasted.
+fn quote(text: &str) -> String {
+    serde_json::Value::from(text).to_string().replace("${", "$${").replace("%{", "%%{")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn source_stays_one_string() {
+        let source = "https://a.test/\"\n}${file(1)}%{if}";
+        let expected = r#"module "this" {
+  source = "https://a.test/\"\n}$${file(1)}%%{if}"
+}"#;
+        assert_eq!(source_block(source, source), expected);
+    }
+}

@@ -1,0 +1,168 @@
+//! The parts that several pages have.
+
+use jiff::Timestamp;
+use maud::{Markup, html};
+
+use crate::mirror::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
+use crate::report::{format_bytes, pluralize};
+use crate::server::page::directory::Kind;
+use crate::server::page::query_link;
+use crate::settings::format_utc_minute;
+use crate::signature::Verdict;
+
+/// How many rows of a long list a page has.
+const PAGE_LEN: usize = 50;
+
+/// An address or a source, split for a heading.
+#[derive(Debug)]
+pub(super) struct Title<'a> {
+    kind: Kind,
+    pub(super) host: &'a str,
+    /// Ends with `/`, unless it is empty.
+    owner: &'a str,
+    name: &'a str,
+}
+
+impl<'a> Title<'a> {
+    pub(super) fn new(id: &CatalogId, text: &'a str) -> Self {
+        let kind = Kind::new(id);
+        let text = text.split_once("://").map_or(text, |(_, rest)| rest);
+        let (host, path) = text.split_once('/').filter(|it| !it.1.is_empty()).unwrap_or(("", text));
+        let (owner, name) = path.split_at(path.find('/').map_or(0, |slash| slash + 1));
+        Self { kind, host, owner, name }
+    }
+
+    pub(super) fn text(&self) -> Markup {
+        html! { bdi { span.owner { (self.owner) } (self.name) } }
+    }
+
+    /// The first letters of the name, in the colour of its kind.
+    pub(super) fn icon(&self) -> Markup {
+        let letters: String = self.name.chars().filter(|it| it.is_alphanumeric()).take(2).collect();
+        html! { span.icon.(self.kind.name()) aria-hidden="true" { (letters) } }
+    }
+}
+
+/// The entries of a catalog, highest version first.
+pub(super) fn newest_first(catalog: &Catalog) -> Vec<&Entry> {
+    let mut entries: Vec<_> = catalog.entries().rev().collect();
+    if matches!(catalog.id, CatalogId::Module(_)) {
+        entries.sort_by(|a, b| match (&a.contents, &b.contents) {
+            (Contents::Module(a), Contents::Module(b)) => b.version.total_cmp(&a.version),
+            _ => std::cmp::Ordering::Equal,
+        });
+    }
+    entries
+}
+
+/// The entry of [`newest_first`] that a client without a constraint gets, or else the first.
+pub(super) fn latest<'e>(entries: &[&'e Entry]) -> Option<&'e Entry> {
+    let is_prerelease = |entry: &Entry| match entry.id() {
+        EntryId::Provider(version) => version.is_prerelease(),
+        EntryId::Module(version) => version.is_prerelease(),
+        EntryId::Source => false,
+    };
+    entries.iter().copied().min_by_key(|it| (!it.status.is_listed(), is_prerelease(it)))
+}
+
+/// The size of all packages of an entry; `None` if it has none.
+pub(super) fn total_size(catalog: &Catalog, entry: &Entry) -> Option<String> {
+    let sizes = entry.files(&catalog.id).into_iter().map(|file| file.size);
+    sizes.reduce(u64::saturating_add).map(format_bytes)
+}
+
+/// The word for a status, and its class in the style sheet.
+pub(super) fn status_label(status: &Status) -> (&'static str, &'static str) {
+    match status {
+        Status::Listed => ("available", "good"),
+        Status::Denied { .. } => ("denied", "bad"),
+        Status::HeldBack { .. } => ("held back", "warn"),
+        Status::Pruned { .. } => ("pruned", "plain"),
+    }
+}
+
+pub(super) fn status_badge(status: &Status) -> Markup {
+    let (label, class) = status_label(status);
+    html! { span.badge.(class) { (label) } }
+}
+
+/// How a provider was verified when it arrived. Nothing for other entries.
+pub(super) fn verdict_badge(entry: &Entry) -> Markup {
+    let Contents::Provider(release) = &entry.contents else {
+        return html! {};
+    };
+    html! {
+        @match release.packages.values().next().map(|it| &it.verdict) {
+            Some(Verdict::Signed { expired: false, .. }) => span.badge.good.check { "signed" },
+            Some(Verdict::Signed { .. }) => span.badge.warn { "signed, key expired" },
+            Some(Verdict::Checksum | Verdict::Unauthenticated) => span.badge.warn { "not signed" },
+            None => {},
+        }
+    }
+}
+
+/// How long ago `time` was, with the exact time as a tooltip.
+pub(super) fn age(time: Timestamp) -> Markup {
+    let hours = Timestamp::now().duration_since(time).as_hours();
+    let text = match usize::try_from(hours / 24).unwrap_or(0) {
+        0 => "today".to_owned(),
+        days @ 1..60 => pluralize(days, "day") + " ago",
+        days @ 60..730 => pluralize(days / 30, "month") + " ago",
+        days => pluralize(days / 365, "year") + " ago",
+    };
+    html! { time datetime=(time) title=(format_utc_minute(time)) { (text) } }
+}
+
+/// Text to copy. The script shows the button.
+pub(super) fn code_block(label: &str, text: &str) -> Markup {
+    html! {
+        figure.code {
+            figcaption { (label) button.copy type="button" aria-live="polite" hidden { "Copy" } }
+            pre tabindex="0" {
+                code {
+                    // In an HCL file or a command, every second part is a string.
+                    @for (index, part) in text.trim_end().split('"').enumerate() {
+                        @if index > 0 { "\"" }
+                        @if index % 2 == 1 { span.string { (part) } } @else { (part) }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// One page of a long list.
+#[derive(Debug)]
+pub(super) struct Pagination<'a, T> {
+    pub(super) rows: &'a [T],
+    /// From 1.
+    pub(super) number: usize,
+    count: usize,
+}
+
+impl<'a, T> Pagination<'a, T> {
+    /// The page that is closest to `number`, which is a query parameter.
+    pub(super) fn new(all: &'a [T], number: &str) -> Self {
+        let count = all.len().div_ceil(PAGE_LEN).max(1);
+        let number = number.parse().unwrap_or(1).clamp(1, count);
+        Self { rows: all.chunks(PAGE_LEN).nth(number - 1).unwrap_or_default(), number, count }
+    }
+
+    /// Links to the neighbouring pages, which keep `parameters`.
+    pub(super) fn links(&self, parameters: &[(&str, &str)]) -> Markup {
+        let link = |number: usize| {
+            query_link(&[parameters, &[("page", number.to_string().as_str())]].concat()) + "#list"
+        };
+        html! {
+            @if self.count > 1 {
+                nav.pages aria-label="Pages" {
+                    @if self.number > 1 { a rel="prev" href=(link(self.number - 1)) { "Previous" } }
+                    span { "Page " (self.number) " of " (self.count) }
+                    @if self.number < self.count {
+                        a rel="next" href=(link(self.number + 1)) { "Next" }
+                    }
+                }
+            }
+        }
+    }
+}

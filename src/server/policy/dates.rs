@@ -1,0 +1,161 @@
+//! The release dates of upstream versions, for the minimum age.
+//!
+//! One date takes up to four requests, a list can have 500 versions, and the tools wait 10 s. So a
+//! list assumes that a version is older than the higher ones of its [`Series`]. A request for one
+//! version assumes nothing.
+
+use std::collections::BTreeMap;
+
+use futures_util::future::join_all;
+use futures_util::{StreamExt as _, stream};
+use jiff::Timestamp;
+use tokio::time::{Instant, timeout_at};
+
+use crate::diagnostic::{Diagnostic, with_causes};
+use crate::mirror::policy::age_limit;
+use crate::mirror::{Catalog, CatalogId, EntryId, Status};
+use crate::server::policy::LivePolicy;
+use crate::server::refusal::Refusal;
+
+/// About 20 MiB.
+const MAX_DATES: usize = 50_000;
+/// How many series are searched at once.
+const MAX_CONCURRENT_SERIES: usize = 8;
+/// The most dates that are requested at once in one series.
+const MAX_BATCH_LEN: usize = 8;
+
+/// Versions that are released in ascending order: the patches of one minor version, or else the
+/// minor versions of one major version. Older lines get patches, too.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Series {
+    is_release: bool,
+    major: u64,
+    minor: Option<u64>,
+}
+
+impl LivePolicy {
+    /// Finds the dates that decide which of the upstream `versions` are held back. Those that are
+    /// unknown at `deadline` are left for the next call.
+    pub(in crate::server) async fn learn_dates<F>(
+        &self,
+        catalog: &Catalog,
+        versions: impl IntoIterator<Item = EntryId>,
+        deadline: Instant,
+        date: impl Fn(EntryId) -> F,
+    ) where
+        F: Future<Output = Result<Option<Timestamp>, Diagnostic>>,
+    {
+        let rules = self.current();
+        let limited =
+            versions.into_iter().filter(|id| age_limit(&catalog.id, id, &rules.releases).is_some());
+        let searches: Vec<_> =
+            into_series(limited).map(|series| self.search(catalog, series, &date)).collect();
+        let all = stream::iter(searches).buffer_unordered(MAX_CONCURRENT_SERIES).count();
+        if timeout_at(deadline, all).await.is_err() {
+            tracing::info!("some release dates of `{}` are not known yet", catalog.name());
+        }
+    }
+
+    /// The upstream versions of a catalog whose dates were requested.
+    pub(in crate::server) fn dated_versions(&self, catalog: &CatalogId) -> Vec<EntryId> {
+        let dates = self.0.dates.read();
+        dates.keys().filter(|(id, _)| id == catalog).map(|(_, version)| version.clone()).collect()
+    }
+
+    /// Decides whether a version may be pulled. Fails if that depends on `date`, and `date` fails.
+    pub(in crate::server) async fn check_upstream(
+        &self,
+        catalog: &Catalog,
+        id: &EntryId,
+        date: impl Future<Output = Result<Option<Timestamp>, Diagnostic>>,
+    ) -> Result<Result<(), Refusal>, Diagnostic> {
+        if self.needs_date(catalog, id) {
+            self.remember(catalog, id, date.await?);
+        }
+        Ok(Refusal::blocked(catalog, id, &self.status(catalog, id, None)))
+    }
+
+    /// Goes through a series until a version is old enough, or the origin fails.
+    async fn search<F>(&self, catalog: &Catalog, series: Vec<EntryId>, date: &impl Fn(EntryId) -> F)
+    where
+        F: Future<Output = Result<Option<Timestamp>, Diagnostic>>,
+    {
+        let (mut rest, mut batch_len) = (&series[..], 1);
+        while !rest.is_empty() {
+            let (batch, later) = rest.split_at(batch_len.min(rest.len()));
+            let checks: Vec<_> =
+                batch.iter().map(|id| self.ends_search(catalog, id, date)).collect();
+            if join_all(checks).await.contains(&true) {
+                return;
+            }
+            (rest, batch_len) = (later, MAX_BATCH_LEN.min(batch_len * 2));
+        }
+    }
+
+    async fn ends_search<F>(
+        &self,
+        catalog: &Catalog,
+        id: &EntryId,
+        date: &impl Fn(EntryId) -> F,
+    ) -> bool
+    where
+        F: Future<Output = Result<Option<Timestamp>, Diagnostic>>,
+    {
+        match self.check_upstream(catalog, id, async { date(id.clone()).await }).await {
+            Ok(checked) => checked.is_ok(),
+            Err(error) => {
+                tracing::warn!("cannot find a release date: {}", with_causes(&error));
+                true
+            }
+        }
+    }
+
+    fn needs_date(&self, catalog: &Catalog, id: &EntryId) -> bool {
+        age_limit(&catalog.id, id, &self.current().releases).is_some()
+            && self.known_date(&catalog.id, id).is_none()
+            && !matches!(self.status(catalog, id, None), Status::Denied { .. })
+    }
+
+    #[expect(clippy::option_option, reason = "an origin can say that it has no date")]
+    pub(super) fn known_date(
+        &self,
+        catalog: &CatalogId,
+        id: &EntryId,
+    ) -> Option<Option<Timestamp>> {
+        self.0.dates.read().get(&(catalog.clone(), id.clone())).copied()
+    }
+
+    fn remember(&self, catalog: &Catalog, id: &EntryId, date: Option<Timestamp>) {
+        let mut dates = self.0.dates.write();
+        if dates.len() >= MAX_DATES {
+            dates.clear();
+        }
+        dates.insert((catalog.id.clone(), id.clone()), date);
+        drop(dates);
+        if catalog.get(id).is_some_and(|it| it.status != self.status(catalog, id, None)) {
+            self.expire_views();
+        }
+    }
+}
+
+/// The highest series first, and in each the highest version first.
+fn into_series(versions: impl Iterator<Item = EntryId>) -> impl Iterator<Item = Vec<EntryId>> {
+    let mut all: BTreeMap<Series, Vec<([u64; 3], EntryId)>> = BTreeMap::new();
+    for id in versions {
+        let (numbers, is_prerelease) = match &id {
+            EntryId::Provider(it) => ([it.major(), it.minor(), it.patch()], it.is_prerelease()),
+            EntryId::Module(it) => ([0, 1, 2].map(|part| it.numbers()[part]), it.is_prerelease()),
+            EntryId::Source => continue,
+        };
+        let [major, minor, patch] = numbers;
+        let minor = (patch > 0).then_some(minor);
+        let series = Series { is_release: !is_prerelease, major, minor };
+        all.entry(series).or_default().push((numbers, id));
+    }
+    let mut all: Vec<_> = all.into_values().collect();
+    for series in &mut all {
+        series.sort_by(|a, b| b.cmp(a));
+    }
+    all.sort_by(|a, b| b.first().cmp(&a.first()));
+    all.into_iter().map(|series| series.into_iter().map(|(_, id)| id).collect())
+}

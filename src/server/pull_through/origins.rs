@@ -1,0 +1,62 @@
+//! The clients that ask upstreams. They remember responses for as long as they exist, so each piece
+//! of work gets new ones.
+
+use std::fmt;
+use std::sync::Arc;
+
+use crate::address::Tool;
+use crate::http::{Client, RetryPolicy};
+use crate::module::ModuleResolver;
+use crate::provider::{PackageSizes, PackageSource, ProviderFetcher, SeenSigners, SignaturePolicy};
+use crate::report::Reporter;
+use crate::signature::{ExpiredKeyPolicy, GpgEnforcement};
+
+/// Clients for origins. They apply no release rules, and use a login only on a host that
+/// `--allow-host` names (promise 6).
+#[derive(Debug)]
+pub(crate) struct Origins {
+    pub(crate) source: Box<dyn PackageSource>,
+    pub(crate) modules: ModuleResolver,
+    pub(crate) tool: Tool,
+    pub(crate) http: Client,
+    pub(crate) package_retry: RetryPolicy,
+    pub(crate) expired_keys: ExpiredKeyPolicy,
+    pub(crate) enforcement: GpgEnforcement,
+}
+
+/// Creates [`Origins`] that share one connection pool.
+#[derive(Clone)]
+pub(crate) struct OriginFactory(Arc<dyn Fn() -> Origins + Send + Sync>);
+
+impl Origins {
+    /// It does not use the package cache, which may have packages that are not for clients.
+    pub(super) fn fetcher<'r>(&'r self, reporter: &'r dyn Reporter) -> ProviderFetcher<'r> {
+        ProviderFetcher {
+            http: &self.http,
+            retry: self.package_retry,
+            signatures: SignaturePolicy::SourceDefault,
+            cache: None,
+            expired_keys: self.expired_keys,
+            reporter,
+            sizes: PackageSizes::default(),
+            enforcement: self.enforcement,
+            signers: SeenSigners::default(),
+        }
+    }
+}
+
+impl OriginFactory {
+    pub(crate) fn new(create: impl Fn() -> Origins + Send + Sync + 'static) -> Self {
+        Self(Arc::new(create))
+    }
+
+    pub(super) fn create(&self) -> Origins {
+        self.0()
+    }
+}
+
+impl fmt::Debug for OriginFactory {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("OriginFactory").finish_non_exhaustive()
+    }
+}

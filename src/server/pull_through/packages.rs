@@ -1,0 +1,272 @@
+//! One download for all clients of a provider package. Each reads the file while it grows.
+//!
+//! A client gets the end of the file only once the package is verified and stored. If that fails,
+//! or the download starts over, its connection is cut (promise 3; facts/serving 5.4).
+
+use std::fs::File;
+use std::io::{self, Read as _, Seek as _, SeekFrom};
+use std::path::Path;
+use std::sync::Arc;
+
+use axum::body::Body;
+use axum::http::StatusCode;
+use axum::http::header::{CONTENT_LENGTH, CONTENT_TYPE};
+use axum::http::request::Parts;
+use axum::response::{AppendHeaders, IntoResponse, Response};
+use bytes::Bytes;
+use futures_util::stream;
+use parking_lot::Mutex;
+use tokio::sync::watch;
+
+use crate::address::PackageId;
+use crate::diagnostic::Diagnostic;
+use crate::fs::run_blocking;
+use crate::mirror::EntryId;
+use crate::mirror::layout::provider_archive;
+use crate::mirror::providers::{ProviderMirror, ProviderOptions, find_package};
+use crate::report::{PackageOutcome, Reporter, Stage};
+use crate::server::download::send_package;
+use crate::server::metrics::mark_miss;
+use crate::server::pull_through::providers::Provider;
+use crate::server::pull_through::tasks::wait_for;
+use crate::server::pull_through::upstream_refusal;
+use crate::server::refusal::Refusal;
+use crate::server::routes::ServerState;
+
+/// A zip file cannot be read without its end.
+const HELD_BACK_BYTES: u64 = 64 << 10;
+/// How much is read for a client at once, and how much has to arrive before clients are woken.
+const CHUNK_BYTES: u64 = 64 << 10;
+
+/// The state of a download.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Progress {
+    /// It stays readable after it is moved into the mirror or removed.
+    file: Option<Arc<Mutex<File>>>,
+    /// How often the file was emptied.
+    restarts: u32,
+    /// The bytes from an earlier download. They count once the origin continues them.
+    resumed: u64,
+    /// In bytes. The last of them may not be in the file yet.
+    received: u64,
+    /// The size that the origin announces.
+    total: Option<u64>,
+    /// The size of the stored package, once the download has ended.
+    result: Option<Result<u64, Refusal>>,
+}
+
+type Download = watch::Receiver<Option<Progress>>;
+
+/// The response to `HEAD`, which starts no download (facts/serving 2.4).
+pub(super) fn head(size: Option<u64>) -> Response {
+    // An empty body of a known length would announce an empty package.
+    response(size, Body::from_stream(stream::empty::<io::Result<Bytes>>()))
+}
+
+/// Responds with a package that the mirror lacks.
+pub(super) async fn send(
+    provider: &Provider<'_>,
+    id: &PackageId,
+    request: &Parts,
+) -> Result<Response, Refusal> {
+    let mut download = join_download(provider, id)?;
+    let can_respond = |it: &Progress| it.result.is_some() || it.file.is_some() && it.readable() > 0;
+    let Progress { result, restarts, total, .. } = wait_for(&mut download, can_respond).await?;
+    let response = if result.transpose()?.is_some() {
+        send_stored(provider, id, request).await?
+    } else {
+        let reader = Reader { download, restarts, offset: 0 };
+        response(total, Body::from_stream(stream::try_unfold(reader, Reader::next_chunk)))
+    };
+    Ok(mark_miss(response))
+}
+
+async fn send_stored(
+    provider: &Provider<'_>,
+    id: &PackageId,
+    request: &Parts,
+) -> Result<Response, Refusal> {
+    let catalog = &provider.state.catalogs.get(&provider.catalog.id).await?.catalog;
+    let entry =
+        catalog.get(&EntryId::Provider(id.version.clone())).ok_or_else(Refusal::not_found)?;
+    let mut files = entry.files(&catalog.id).into_iter();
+    let file = files.find(|it| it.path == provider_archive(id)).ok_or_else(Refusal::not_found)?;
+    send_package(provider.state, entry, &file, request).await
+}
+
+/// Waits until a package is in the mirror.
+pub(super) async fn store(provider: &Provider<'_>, id: &PackageId) -> Result<(), Refusal> {
+    let ended = wait_for(&mut join_download(provider, id)?, |it| it.result.is_some()).await?;
+    ended.result.transpose().map(drop)
+}
+
+fn response(size: Option<u64>, body: Body) -> Response {
+    let length = AppendHeaders(size.map(|size| (CONTENT_LENGTH, size.to_string())));
+    (StatusCode::OK, [(CONTENT_TYPE, "application/zip")], length, body).into_response()
+}
+
+fn join_download(provider: &Provider<'_>, id: &PackageId) -> Result<Download, Refusal> {
+    let Provider { state, pull, .. } = provider;
+    // The rules may have changed since a running download began.
+    provider.check_status(&id.version, None)?;
+    let (state, key) = (Arc::clone(state), id.clone());
+    pull.providers.downloads.join(id.clone(), |sender| async move {
+        sender.send_replace(Some(Progress::default()));
+        let reporter = ProgressSender(sender);
+        let result = Some(download(&state, &key, &reporter).await);
+        let last = reporter.0.borrow().clone().unwrap_or_default();
+        Progress { result, ..last }
+    })
+}
+
+/// Does what `mirror` does for one package, and returns its size. The URLs in cached metadata may
+/// have expired, so the registry is asked again.
+async fn download(
+    state: &Arc<ServerState>,
+    id: &PackageId,
+    reporter: &dyn Reporter,
+) -> Result<u64, Refusal> {
+    let refusal = |error: Diagnostic| upstream_refusal(&state.metrics, &error);
+    let provider = Provider::find(state, &id.addr).await?.ok_or_else(Refusal::not_found)?;
+    provider.check_version(&id.version).await?;
+    let (origins, rules) = (provider.pull.origins(), state.policy.current());
+    if find_package(&provider.catalog, id).is_none() {
+        // The source keeps it for the run.
+        let meta = origins.source.package_meta(id).await.map_err(|it| refusal(it.into()))?;
+        provider.verify(&meta)?;
+    }
+    let run = ProviderMirror {
+        mirror: &state.mirror,
+        source: &*origins.source,
+        fetcher: &origins.fetcher(reporter),
+        trust: &rules.trust,
+        options: ProviderOptions { tool: origins.tool, ..ProviderOptions::default() },
+    };
+    let summary = Box::pin(run.mirror_packages([id.clone()].into())).await;
+    let outcome = summary.packages.into_iter().find(|it| it.id == *id);
+    let (error, size) = outcome.map(|it| (it.error, it.size)).unwrap_or_default();
+    match error.into_iter().chain(summary.failures).next() {
+        Some(error) => Err(refusal(error)),
+        None => size.ok_or_else(Refusal::not_found),
+    }
+}
+
+impl Progress {
+    /// How many bytes clients may get.
+    fn readable(&self) -> u64 {
+        match &self.result {
+            Some(Ok(size)) => *size,
+            Some(Err(_)) => 0,
+            None if self.received == 0 => 0,
+            None => (self.resumed + self.received).saturating_sub(HELD_BACK_BYTES),
+        }
+    }
+}
+
+/// The position of one client in a download.
+struct Reader {
+    download: Download,
+    /// The attempt from which the client has bytes.
+    restarts: u32,
+    offset: u64,
+}
+
+impl Reader {
+    async fn next_chunk(mut self) -> io::Result<Option<(Bytes, Self)>> {
+        loop {
+            let progress = self.current()?;
+            let len = progress.readable().saturating_sub(self.offset).min(CHUNK_BYTES);
+            let (Some(file), 1..) = (progress.file, len) else {
+                if progress.result.is_some() {
+                    return Ok(None);
+                }
+                self.download.changed().await.map_err(io::Error::other)?;
+                continue;
+            };
+            let offset = self.offset;
+            let chunk = run_blocking(move || read_at(&file, offset, len)).await?;
+            // A restart is announced before its first byte is written.
+            self.check(self.download.borrow().as_ref())?;
+            if !chunk.is_empty() {
+                self.offset += chunk.len() as u64;
+                return Ok(Some((chunk.into(), self)));
+            }
+            // After the end of the download, this fails instead of waiting.
+            self.download.changed().await.map_err(io::Error::other)?;
+        }
+    }
+
+    fn current(&mut self) -> io::Result<Progress> {
+        let progress = self.download.borrow_and_update().clone();
+        self.check(progress.as_ref())?;
+        Ok(progress.unwrap_or_default())
+    }
+
+    fn check(&self, progress: Option<&Progress>) -> io::Result<()> {
+        match progress {
+            Some(it) if it.restarts == self.restarts && !matches!(it.result, Some(Err(_))) => {
+                Ok(())
+            }
+            _ => Err(io::Error::other("the download from the upstream has failed")),
+        }
+    }
+}
+
+fn read_at(file: &Mutex<File>, offset: u64, len: u64) -> io::Result<Vec<u8>> {
+    let mut chunk = Vec::with_capacity(usize::try_from(len).unwrap_or_default());
+    let mut file = file.lock();
+    file.seek(SeekFrom::Start(offset))?;
+    file.by_ref().take(len).read_to_end(&mut chunk)?;
+    Ok(chunk)
+}
+
+/// Passes the events of a download on to its clients.
+struct ProgressSender(watch::Sender<Option<Progress>>);
+
+impl ProgressSender {
+    fn update(&self, change: impl FnOnce(&mut Progress)) {
+        self.0.send_modify(|progress| change(progress.get_or_insert_default()));
+    }
+}
+
+impl Reporter for ProgressSender {
+    /// If the file cannot be opened, clients wait for the stored package.
+    fn on_download_start(&self, _: &PackageId, path: &Path) {
+        let file = File::open(path).inspect_err(|error| tracing::info!("{error}"));
+        self.update(|it| it.file = file.ok().map(|file| Arc::new(Mutex::new(file))));
+    }
+
+    fn on_download_size(&self, _: &PackageId, bytes: u64) {
+        self.update(|it| it.total = Some(bytes));
+    }
+
+    fn on_download_progress(&self, _: &PackageId, bytes: u64) {
+        self.0.send_if_modified(|progress| {
+            let received = &mut progress.get_or_insert_default().received;
+            let chunks = *received / CHUNK_BYTES;
+            *received += bytes;
+            *received / CHUNK_BYTES > chunks
+        });
+    }
+
+    fn on_download_resume(&self, _: &PackageId, bytes: u64) {
+        self.update(|it| it.resumed = bytes);
+    }
+
+    fn on_download_restart(&self, _: &PackageId) {
+        self.update(|it| {
+            *it =
+                Progress { file: it.file.take(), restarts: it.restarts + 1, ..Progress::default() };
+        });
+    }
+
+    fn on_plan(&self, _: usize) {}
+
+    fn on_stage(&self, _: &PackageId, _: Stage) {}
+
+    fn on_finish(&self, _: &PackageOutcome) {}
+
+    fn note(&self, text: &str) {
+        tracing::info!("{text}");
+    }
+}

@@ -1,0 +1,141 @@
+//! The versions of a provider: those of its upstream that the rules allow, and the stored ones.
+
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use parking_lot::Mutex;
+use tokio::time::Instant;
+
+use crate::diagnostic::Diagnostic;
+use crate::mirror::catalog::ProviderRelease;
+use crate::mirror::{Catalog, Contents, Entry, EntryId, MirrorPath, Status, index};
+use crate::registry::{
+    AvailableVersion, AvailableVersions, ListedVersion, MirrorIndex, VersionsResponse,
+};
+use crate::server::policy::Rules;
+use crate::server::pull_through::providers::Provider;
+use crate::server::refusal::Refusal;
+
+/// How long a request may take until it has the dates for the minimum age.
+const DATES_TIMEOUT: Duration = Duration::from_secs(7);
+
+/// How long a rendered list is used again. A version that reaches the minimum age shows this late.
+const REUSE_PERIOD: Duration = Duration::from_secs(1);
+
+/// The lists that were just rendered, since that takes time in proportion to their length.
+#[derive(Debug, Default)]
+pub(super) struct RecentLists(Mutex<HashMap<MirrorPath, RecentList>>);
+
+#[derive(Debug)]
+struct RecentList {
+    inputs: Inputs,
+    expires: Instant,
+    body: Bytes,
+}
+
+/// What a list depends on, apart from the time and the dates of versions.
+#[derive(Debug)]
+struct Inputs {
+    upstream: Arc<AvailableVersions>,
+    catalog: Arc<Catalog>,
+    rules: Arc<Rules>,
+}
+
+impl RecentLists {
+    /// `versions` or `index.json`.
+    pub(super) async fn get(
+        &self,
+        provider: &Provider<'_>,
+        path: &MirrorPath,
+    ) -> Result<Bytes, Refusal> {
+        let deadline = Instant::now() + DATES_TIMEOUT;
+        let inputs = Inputs {
+            upstream: provider.versions(None).await?,
+            catalog: Arc::clone(&provider.catalog),
+            rules: provider.state.policy.current(),
+        };
+        if let Some(list) = self.0.lock().get(path).filter(|list| list.is_valid_for(&inputs)) {
+            return Ok(list.body.clone());
+        }
+        learn_dates(provider, &inputs.upstream, deadline).await;
+        let body = Bytes::from(render(provider, &inputs.upstream, path));
+        let (mut lists, now) = (self.0.lock(), Instant::now());
+        lists.retain(|_, list| now < list.expires);
+        let list = RecentList { inputs, expires: now + REUSE_PERIOD, body: body.clone() };
+        lists.insert(path.clone(), list);
+        Ok(body)
+    }
+}
+
+impl RecentList {
+    fn is_valid_for(&self, inputs: &Inputs) -> bool {
+        Arc::ptr_eq(&self.inputs.upstream, &inputs.upstream)
+            && Arc::ptr_eq(&self.inputs.catalog, &inputs.catalog)
+            && Arc::ptr_eq(&self.inputs.rules, &inputs.rules)
+            && Instant::now() < self.expires
+    }
+}
+
+fn render(provider: &Provider<'_>, upstream: &AvailableVersions, path: &MirrorPath) -> Vec<u8> {
+    let (allowed, catalog) = apply_rules(provider, upstream);
+    if path.as_str().ends_with("/index.json") {
+        return mirror_index(&allowed, &catalog).render().into();
+    }
+    let warnings = [upstream.warnings.clone(), index::status_warnings(&catalog)].concat();
+    let response = VersionsResponse { versions: listed_versions(&allowed, &catalog), warnings };
+    serde_json::to_vec(&response).expect("texts make JSON")
+}
+
+async fn learn_dates(provider: &Provider<'_>, upstream: &AvailableVersions, deadline: Instant) {
+    let source = &provider.pull.origins().source;
+    let date = |id| async move {
+        let EntryId::Provider(version) = id else { return Ok(None) };
+        source.release_date(provider.addr, &version).await.map_err(Diagnostic::from)
+    };
+    let ids: Vec<_> =
+        upstream.versions.iter().map(|it| EntryId::Provider(it.version.clone())).collect();
+    provider.state.policy.learn_dates(&provider.catalog, ids, deadline, date).await;
+}
+
+/// The allowed versions, and the catalog with an entry for each of the others.
+fn apply_rules<'v>(
+    provider: &Provider<'_>,
+    upstream: &'v AvailableVersions,
+) -> (Vec<&'v AvailableVersion>, Catalog) {
+    let (mut allowed, mut catalog) = (Vec::new(), Catalog::clone(&provider.catalog));
+    for offered in &upstream.versions {
+        let id = EntryId::Provider(offered.version.clone());
+        match provider.state.policy.status(&provider.catalog, &id, None) {
+            Status::Listed | Status::Pruned { .. } => allowed.push(offered),
+            status @ (Status::Denied { .. } | Status::HeldBack { .. }) => {
+                let contents = Contents::Provider(ProviderRelease::new(offered.version.clone()));
+                catalog.insert(Entry { status, ..Entry::new(contents) });
+            }
+        }
+    }
+    (allowed, catalog)
+}
+
+fn mirror_index(allowed: &[&AvailableVersion], catalog: &Catalog) -> MirrorIndex {
+    let stored = index::listed_releases(catalog).filter(|it| !it.packages.is_empty());
+    let versions = stored.map(|it| &it.version).chain(allowed.iter().map(|it| &it.version));
+    MirrorIndex { versions: versions.cloned().collect(), ..MirrorIndex::default() }
+}
+
+fn listed_versions(allowed: &[&AvailableVersion], catalog: &Catalog) -> Vec<ListedVersion> {
+    let stored = index::listed_releases(catalog);
+    let mut versions: BTreeMap<_, _> =
+        stored.filter_map(|it| Some((&it.version, index::listed_version(it)?))).collect();
+    for offered in allowed {
+        let listed = ListedVersion {
+            version: offered.version.to_string(),
+            protocols: offered.protocols.clone(),
+            platforms: offered.platforms.iter().map(Into::into).collect(),
+            discovered: offered.discovered,
+        };
+        versions.insert(&offered.version, listed);
+    }
+    versions.into_values().collect()
+}

@@ -1,0 +1,94 @@
+//! Work that all requests for one thing share, and that goes on if their clients hang up.
+
+use std::collections::HashMap;
+use std::hash::Hash;
+use std::sync::Arc;
+
+use axum::http::StatusCode;
+use parking_lot::Mutex;
+use tokio::sync::{Semaphore, watch};
+
+use crate::server::refusal::Refusal;
+
+/// The most tasks that run or wait. Clients choose the keys, so their number needs a limit.
+const MAX_TASKS: usize = 1024;
+
+type Tasks<K, V> = Arc<Mutex<HashMap<K, watch::Receiver<Option<V>>>>>;
+
+/// At most one task for each key.
+#[derive(Debug)]
+pub(super) struct SharedTasks<K, V> {
+    tasks: Tasks<K, V>,
+    permits: Arc<Semaphore>,
+}
+
+/// Removes a task's key when it ends, even by a panic.
+struct Registration<K: Eq + Hash, V> {
+    tasks: Tasks<K, V>,
+    key: K,
+}
+
+impl<K, V> SharedTasks<K, V>
+where
+    K: Eq + Hash + Clone + Send + 'static,
+    V: Clone + Send + Sync + 'static,
+{
+    /// Runs `limit` tasks at once; the others wait.
+    pub(super) fn new(limit: usize) -> Self {
+        Self { tasks: Arc::default(), permits: Arc::new(Semaphore::new(limit)) }
+    }
+
+    /// The result of the task for `key`, which is `work` unless there is one already.
+    pub(super) async fn run(
+        &self,
+        key: K,
+        work: impl Future<Output = V> + Send + 'static,
+    ) -> Result<V, Refusal> {
+        wait_for(&mut self.join(key, |_| work)?, |_| true).await
+    }
+
+    /// Like [`Self::run`], for a task that sends values on its way. Its result is the last one.
+    pub(super) fn join<F: Future<Output = V> + Send + 'static>(
+        &self,
+        key: K,
+        work: impl FnOnce(watch::Sender<Option<V>>) -> F,
+    ) -> Result<watch::Receiver<Option<V>>, Refusal> {
+        let mut tasks = self.tasks.lock();
+        if let Some(running) = tasks.get(&key) {
+            return Ok(running.clone());
+        }
+        if tasks.len() >= MAX_TASKS {
+            let reason = "too many requests are waiting for upstreams";
+            return Err(Refusal::new(StatusCode::SERVICE_UNAVAILABLE, reason));
+        }
+        let (sender, receiver) = watch::channel(None);
+        tasks.insert(key.clone(), receiver.clone());
+        drop(tasks);
+        let registration = Registration { tasks: Arc::clone(&self.tasks), key };
+        let (work, permits) = (Box::pin(work(sender.clone())), Arc::clone(&self.permits));
+        tokio::spawn(async move {
+            let _permit = permits.acquire().await;
+            let result = work.await;
+            // A client that has seen a failure starts a new task with its next request.
+            drop(registration);
+            sender.send_replace(Some(result));
+        });
+        Ok(receiver)
+    }
+}
+
+/// The current or next value of a task that meets `condition`. Fails if the task has ended without.
+pub(super) async fn wait_for<V: Clone>(
+    task: &mut watch::Receiver<Option<V>>,
+    condition: impl Fn(&V) -> bool,
+) -> Result<V, Refusal> {
+    let value = task.wait_for(|it| it.as_ref().is_some_and(&condition)).await;
+    let failed = || Refusal::new(StatusCode::INTERNAL_SERVER_ERROR, "the server has failed");
+    value.ok().and_then(|it| it.clone()).ok_or_else(failed)
+}
+
+impl<K: Eq + Hash, V> Drop for Registration<K, V> {
+    fn drop(&mut self) {
+        self.tasks.lock().remove(&self.key);
+    }
+}

@@ -1,0 +1,50 @@
+//! The hosts from which clients can make the server fetch (promise 9).
+
+use std::collections::BTreeSet;
+
+use crate::address::{Hostname, Tool};
+
+const DEFAULT_GIT_HOST: &str = "github.com";
+
+/// The two public registries, GitHub, and the hosts that the operator names.
+#[derive(Debug, Clone)]
+pub(crate) struct Upstreams {
+    registries: BTreeSet<Hostname>,
+    git_hosts: BTreeSet<Hostname>,
+}
+
+impl Upstreams {
+    /// Each of the `named` hosts may be a registry and a git server.
+    pub(crate) fn new(named: &[Hostname]) -> Self {
+        let with_defaults = |defaults: &[&str]| {
+            let defaults = defaults.iter().map(|it| it.parse().expect("a valid hostname"));
+            defaults.chain(named.iter().cloned()).collect()
+        };
+        Self {
+            registries: with_defaults(&Tool::ALL.map(Tool::default_host)),
+            git_hosts: with_defaults(&[DEFAULT_GIT_HOST]),
+        }
+    }
+
+    /// Whether `host` is an upstream without being named.
+    pub(crate) fn is_default(host: &Hostname) -> bool {
+        let defaults = Self::new(&[]);
+        defaults.has_registry(host) || defaults.has_git_host(host)
+    }
+
+    pub(crate) fn registries(&self) -> &BTreeSet<Hostname> {
+        &self.registries
+    }
+
+    pub(crate) fn git_hosts(&self) -> &BTreeSet<Hostname> {
+        &self.git_hosts
+    }
+
+    pub(crate) fn has_registry(&self, host: &Hostname) -> bool {
+        self.registries.contains(host)
+    }
+
+    pub(crate) fn has_git_host(&self, host: &Hostname) -> bool {
+        self.git_hosts.contains(host)
+    }
+}

@@ -1,0 +1,157 @@
+//! The pages for people, as HTML and in headless Chromium.
+
+use std::path::Path;
+use std::time::Duration;
+use std::{env, fs};
+
+use serde_json::{Value, json};
+
+use super::{NET, mirror_to};
+use crate::commands::fixture::{Fixture, HOST, LINUX};
+use crate::support::serve::{MirrorServer, RawResponse, TOKEN};
+use crate::support::signing::Signer;
+use crate::support::{ProviderSpec, TestContext, programs};
+
+const HOSTILE: &str = r#""'></title><img src=x onerror=alert(1)><script>alert(1)</script>"#;
+const HOSTILE_AS_TEXT: &str = "&lt;img src=x onerror=alert(1)&gt;&lt;script&gt;alert(1)";
+
+fn browse(server: &MirrorServer, path: &str) -> RawResponse {
+    server.send(&format!("GET /{path}"), &["Accept: text/html"])
+}
+
+fn write_catalog(cx: &TestContext, id: &str, entries: &[Value]) {
+    let catalog = json!({ "format": 1, "id": id, "keys": [], "entries": entries });
+    cx.write(&format!("mirror/catalogs/{id}.json"), catalog.to_string());
+}
+
+#[track_caller]
+fn assert_has(page: &str, present: &[&str], absent: &[&str]) {
+    for text in present {
+        assert!(page.contains(text), "`{text}` is missing: {page}");
+    }
+    for text in absent {
+        assert!(!page.contains(text), "`{text}` is shown: {page}");
+    }
+}
+
+/// The document after its script has run. With `PROVENDER_SCREENSHOTS`, also saves `NAME.png` there.
+fn open(cx: &TestContext, chromium: &Path, url: &str, name: &str) -> String {
+    // Chromium's sandbox does not start in a container, and its services are not on loopback.
+    let flags = "--headless --no-sandbox --disable-gpu --disable-dev-shm-usage --dump-dom \
+        --no-proxy-server --disable-background-networking --window-size=1280,900";
+    let mut arguments: Vec<String> = flags.split_whitespace().map(str::to_owned).collect();
+    arguments.push("--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1".to_owned());
+    arguments.push(format!("--user-data-dir={}", cx.path(name).display()));
+    let screenshots = env::var("PROVENDER_SCREENSHOTS").ok();
+    arguments.extend(screenshots.map(|dir| format!("--screenshot={dir}/{name}.png")));
+    arguments.push(url.to_owned());
+    cx.run_program(chromium, arguments).expect_code(0).stdout
+}
+
+#[test]
+fn chromium_shows_a_search_a_provider_and_a_hostile_name_as_text() {
+    let Some(chromium) = programs::find("chromium") else {
+        return;
+    };
+    let net = ProviderSpec::new("acme/net").version("1.0.0").version("2.0.0");
+    let fixture = Fixture::with_providers([net, ProviderSpec::new("acme/dns").version("1.0.0")]);
+    for address in [format!("{NET}@1.0.0"), format!("{NET}@2.0.0"), format!("{HOST}/acme/dns")] {
+        mirror_to(&fixture, "mirror", &address);
+    }
+    let (cx, id) = (&fixture.cx, format!("git/{}", "0".repeat(64)));
+    let refs = json!({ format!("refs/tags/{HOSTILE}"): "1".repeat(40) });
+    let source = format!("git.example.test/net{HOSTILE}");
+    let repository = json!({ "source": source, "refs": refs, "bundles": [] });
+    write_catalog(cx, &id, &[json!({ "contents": { "repository": repository } })]);
+    cx.write("provender.hcl", format!("deny \"{NET}@1.0.0\" {{ reason = {} }}", json!(HOSTILE)));
+    let server = MirrorServer::start(cx, "mirror");
+
+    let provider = format!("-/providers/{NET}");
+    let (source, link) =
+        (format!("source  = \"<span class=\"string\">{NET}<"), format!("\"{provider}\""));
+    // The script has shown the button, so the content security policy allows it.
+    let button = "aria-live=\"polite\">Copy";
+    let pages = [
+        ("search", "?q=NET", vec!["2 results", &link, "1 denied"]),
+        ("provider", &provider, vec![&source, LINUX, " KiB", ">denied<", ">today<", button]),
+        ("hostile", &format!("-/{id}"), vec!["git::https://git.example.test/net", button]),
+    ];
+    std::thread::scope(|scope| {
+        for (name, path, expected) in &pages {
+            let (chromium, url) = (&chromium, format!("{}{path}", server.url));
+            scope.spawn(move || {
+                let document = open(cx, chromium, &url, name);
+                assert_has(&document, expected, &["acme/dns"]);
+                assert_has(&document, &[HOSTILE_AS_TEXT], &["<img src=\"x\"", "<script>"]);
+            });
+        }
+    });
+}
+
+#[test]
+fn provider_page_explains_the_policy_and_names_no_root_module() {
+    let old = Duration::from_secs(30 * 24 * 3600);
+    let net = ProviderSpec::new("acme/net").age(old).version("1.0.0").version("1.1.0");
+    let fixture = Fixture::with_providers([net.version("2.0.0").age(Duration::ZERO)]);
+    fixture.root_in("secret-project", [("acme/net", "1.0.0")]);
+    let mirror = ["mirror", "--root", "secret-project", "--to", "mirror", "--platform", LINUX];
+    fixture.run(mirror).expect_code(0);
+    let catalog = fixture.cx.read(&format!("mirror/catalogs/providers/{NET}.json"));
+    assert!(catalog.contains("secret-project"));
+    let rules = format!(
+        "min_age = \"7d\"\ndeny \"{NET}@1.1.0\" {{ reason = \"deletes buckets\" }}\n\
+         deny \"{HOST}/acme/other\" {{ reason = \"unrelated\" }}\n"
+    );
+    fixture.cx.write("provender.hcl", rules);
+    let arguments = ["serve", "mirror", "--pull-through", "--upstream", HOST];
+    let server = MirrorServer::from_command(fixture.cx.command(arguments));
+    assert_eq!(server.get(&format!("{NET}/versions")).status(), 200);
+    fixture.registry.clear_requests();
+
+    let page = |query: &str| browse(&server, &format!("-/providers/{NET}{query}"));
+    let key = Signer::publisher().key_id();
+    let expected =
+        [key, "30 days ago", "deletes buckets", "too new until", "../../../../-/style.css"];
+    assert_has(&page("").text(), &expected, &["secret-project", "unrelated"]);
+    assert_has(&page("?version=2.0.0").text(), &["2.0.0 is held back"], &["required_providers"]);
+    assert_has(&browse(&server, "").text(), &["1 version"], &["secret-project"]);
+    assert_eq!(page("?version=9.0.0").status(), 404);
+    assert_eq!(browse(&server, &format!("-/providers/{HOST}/acme/other")).status(), 404);
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
+}
+
+#[test]
+fn pages_need_the_token_and_never_show_it() {
+    let fixture = Fixture::standard();
+    fs::create_dir(fixture.cx.work_dir().join("mirror")).unwrap();
+    let server = MirrorServer::start_with_token(&fixture.cx, &["mirror"]);
+    let login = format!("Authorization: Bearer {TOKEN}");
+    for path in ["", "-/setup?show=files"] {
+        assert_eq!(browse(&server, path).status(), 401);
+        let page = server.send(&format!("GET /{path}"), &[&login, "Accept: text/html"]);
+        assert!(page.header("content-security-policy").unwrap().starts_with("default-src 'none'"));
+        assert_has(&page.text(), &[&format!("{}settings/provender.tfrc", server.url)], &[TOKEN]);
+    }
+    assert!(server.send("GET /", &[&login]).text().starts_with("To use this mirror"));
+}
+
+#[test]
+fn long_lists_have_pages_and_survive_a_damaged_catalog() {
+    let Fixture { cx, .. } = Fixture::standard();
+    let package = json!({ "sha256": "0".repeat(64), "size": 1 });
+    let release = |minor| json!({ "version": format!("1.{minor}.0"), "package": package });
+    let entries: Vec<_> =
+        (0..1000).map(|it| json!({ "contents": { "module": release(it) } })).collect();
+    let id = |index: usize| format!("modules/{HOST}/acme/m{index:03}/any");
+    for index in 0..1000 {
+        write_catalog(&cx, &id(index), if index == 0 { &entries } else { &entries[..1] });
+    }
+    cx.write(&format!("mirror/catalogs/{}.json", id(1)), "damaged");
+    let server = MirrorServer::start(&cx, "mirror");
+    let page = |path: &str| browse(&server, path).text();
+    assert_has(&page(""), &["Page 1 of 20", "1.999.0", "unreadable", "m049"], &["m050"]);
+    assert_has(&page("?q=acme&page=99"), &["?q=acme&amp;page=19", "m999"], &["m949"]);
+    assert_has(&page("?q=m12+any"), &["10 results"], &["Page 1"]);
+    assert_has(&page("?q=%22%3E%3Cb%3E"), &["Nothing matches"], &["<b>"]);
+    assert_has(&page(&format!("-/{}?page=2", id(0))), &[">1.949.0<", ">1.900.0<"], &["1.950.0"]);
+}

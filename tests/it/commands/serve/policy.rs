@@ -1,0 +1,204 @@
+//! The rules of `provender.hcl` in a running server, and what it records in its mirror.
+
+use std::fs;
+use std::time::{Duration, Instant};
+
+use serde_json::{Value, json};
+
+use super::{NET, archive_path, mirror_module, mirror_to};
+use crate::commands::fixture::{Fixture, HOST, LINUX, change};
+use crate::commands::module_fixture::ModuleFixture;
+use crate::support::registry::paths;
+use crate::support::serve::MirrorServer;
+use crate::support::signing::Signer;
+use crate::support::{ProviderSpec, Reply, TestBucket};
+
+const DAY: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// Repeats a request until it has the status.
+#[track_caller]
+fn await_status(server: &MirrorServer, path: &str, status: u16) {
+    let start = Instant::now();
+    while server.get(path).status() != status {
+        assert!(start.elapsed().as_secs() < 60, "{path} never had status {status}");
+    }
+}
+
+fn versions(server: &MirrorServer) -> Vec<String> {
+    let list: Value = serde_json::from_slice(&server.get(&format!("{NET}/versions")).body).unwrap();
+    let versions = list["versions"].as_array().unwrap().iter();
+    versions.map(|it| it["version"].as_str().unwrap().to_owned()).collect()
+}
+
+fn stop(mut server: MirrorServer) {
+    server.terminate();
+    assert_eq!(server.wait().0, Some(0));
+}
+
+#[test]
+fn rules_for_stored_versions_change_without_a_restart() {
+    let net = ProviderSpec::new("acme/net").version("1.0.0").age(DAY * 30).version("1.1.0");
+    let mut fixture = Fixture::with_providers([net.age(DAY * 30).version("2.0.0").age(DAY)]);
+    fixture.mirror([NET, "--all-versions"]).expect_code(0);
+    mirror_module(&mut fixture, &["1.0.0"]);
+    let mut server = MirrorServer::start(&fixture.cx, "mirror");
+    let module = format!("modules/{HOST}/acme/vpc/aws/1.0.0/module.zip");
+    assert_eq!(versions(&server), ["1.0.0", "1.1.0", "2.0.0"]);
+
+    let deny = format!("deny \"{NET}@1.1.0\" {{ reason = \"bad\" }}\ndeny \"{HOST}/*/*/*\" {{}}\n");
+    fixture.cx.write("provender.hcl", format!("min_age = \"7d\"\n{deny}"));
+    await_status(&server, &module, 410);
+    assert_eq!(versions(&server), ["1.0.0"]);
+    for (version, reason) in [("1.1.0", "is denied: bad"), ("2.0.0", "is held back until")] {
+        for path in [archive_path(version), format!("{NET}/{version}.json")] {
+            let response = server.get(&path);
+            assert!(response.status() == 410 && response.text().contains(reason), "{response:?}");
+        }
+    }
+    // This client has no rules of its own, and reads `catalog.json`.
+    fixture.root_in("client", [("acme/net", "")]);
+    fixture.install_in("client", ["--from", &server.url]).expect_code(0);
+    assert!(fixture.cx.read("client/.terraform.lock.hcl").contains("\"1.0.0\""));
+
+    fixture.cx.write("provender.hcl", "deny {");
+    server.wait_for_stderr("keeping the old rules");
+    assert_eq!(versions(&server), ["1.0.0"]);
+    fixture.cx.write("provender.hcl", "");
+    await_status(&server, &module, 200);
+    assert_eq!(server.get(&archive_path("1.1.0")).status(), 200);
+}
+
+#[test]
+fn only_the_pinned_keys_may_sign_stored_and_pulled_versions() {
+    let fixture = Fixture::standard();
+    mirror_to(&fixture, "mirror", &format!("{NET}@1.0.0"));
+    let pin = |key: &Signer| fixture.cx.write("keys.txt", format!("{NET} {}\n", key.fingerprint()));
+    pin(Signer::untrusted());
+    let serve = ["serve", "mirror", "--pull-through", "--upstream", HOST, "--keys", "keys.txt"];
+    let server = MirrorServer::from_command(fixture.cx.command(serve));
+    let stored = server.get(&archive_path("1.0.0"));
+    assert!(stored.status() == 410 && stored.text().contains("signed by key"), "{stored:?}");
+    assert_ne!(server.get(&archive_path("2.0.0")).status(), 200);
+    assert_eq!(fixture.downloads("acme/net", "2.0.0"), 0);
+    pin(Signer::publisher());
+    await_status(&server, &archive_path("1.0.0"), 200);
+    assert_eq!(server.get(&archive_path("2.0.0")).status(), 200);
+}
+
+#[test]
+fn long_upstream_list_needs_few_dates() {
+    let old = (0..495).map(|minor| format!("1.{minor}.0"));
+    let net = old.fold(ProviderSpec::new("acme/net"), |net, it| net.only_listed(&it));
+    let dated = [("1.7.1", 1), ("1.495.0", 40), ("1.496.0", 30), ("1.497.0", 2), ("2.0.0", 1)];
+    let net = dated.iter().fold(net, |net, (version, days)| net.version(version).age(DAY * *days));
+    let fixture = Fixture::with_providers([net]);
+    fixture.cx.write("provender.hcl", "min_age = \"7d\"\n");
+    let serve = ["serve", "mirror", "--pull-through", "--upstream", HOST];
+    let server = MirrorServer::from_command(fixture.cx.command(serve));
+
+    // A direct request needs no list before it.
+    assert_eq!(server.get(&archive_path("2.0.0")).status(), 410);
+    assert_eq!(fixture.downloads("acme/net", "2.0.0"), 0);
+    let listed = versions(&server);
+    let is_listed = dated.map(|(version, _)| listed.iter().any(|it| it == version));
+    assert_eq!((listed.len(), is_listed), (497, [false, true, true, false, false]));
+    let requests = fixture.registry.requests().len();
+    assert!(requests < 30, "{:?}", fixture.registry.request_lines());
+    assert_eq!(versions(&server), listed);
+    assert_eq!(fixture.registry.requests().len(), requests);
+}
+
+#[test]
+fn download_counts_as_a_request() {
+    let fixture = Fixture::standard();
+    fixture.mirror([NET, "--all-versions"]).expect_code(0);
+    let catalog = format!("mirror/catalogs/providers/{NET}.json");
+    change(&fixture.cx.work_dir().join(&catalog), |it| {
+        for entry in it["entries"].as_array_mut().unwrap() {
+            entry["requested"] = json!("2020-01-01");
+        }
+    });
+    let server = MirrorServer::start(&fixture.cx, "mirror");
+    assert_eq!(server.get(&archive_path("1.0.0")).status(), 200);
+    assert_eq!(server.send(&format!("HEAD /{}", archive_path("1.1.0")), &[]).status(), 200);
+    assert_eq!(versions(&server).len(), 3);
+    stop(server);
+    let stored: Value = serde_json::from_str(&fixture.cx.read(&catalog)).unwrap();
+    let is_old = [0, 1, 2].map(|it| stored["entries"][it]["requested"] == "2020-01-01");
+    assert_eq!(is_old, [false, true, true]);
+}
+
+#[test]
+fn mirror_that_cannot_or_must_not_be_written_is_served() {
+    let fixture = Fixture::standard();
+    let outside = fixture.cx.path("outside");
+    mirror_to(&fixture, outside.to_str().unwrap(), NET);
+    let assert_serves = |server: MirrorServer| {
+        assert_eq!(server.get(&format!("{HOST}/acme/dns/versions")).status(), 404);
+        assert_eq!(server.get(&archive_path("2.0.0")).status(), 200);
+        stop(server);
+        assert!(!outside.join("catalogs/misses.json").exists());
+    };
+    fixture.cx.write("provender.hcl", format!("mirror = {outside:?}\n"));
+    assert_serves(MirrorServer::from_command(fixture.cx.command(["serve"])));
+    // Unlike permissions, this stops root as well.
+    fs::remove_file(outside.join("catalogs/.lock")).unwrap();
+    fs::create_dir(outside.join("catalogs/.lock")).unwrap();
+    assert_serves(MirrorServer::start(&fixture.cx, outside.to_str().unwrap()));
+}
+
+#[test]
+fn misses_of_replicas_cross_the_air_gap() {
+    let mut modules = ModuleFixture::new();
+    let repository = modules.repository("net");
+    repository.commit([("main.tf", "")], "v1");
+    let fixture = &mut modules.fixture;
+    let rewrite = format!("[url {:?}]\ninsteadOf = https://github.com/acme/net\n", repository.bare);
+    let git_config = fixture.cx.write("gitconfig", rewrite);
+    fixture.cx.env("GIT_CONFIG_GLOBAL", git_config);
+    mirror_module(fixture, &["1.0.0"]);
+    fs::remove_dir_all(fixture.cx.work_dir().join("mirror")).unwrap();
+    fixture.registry.route(&paths::versions("acme/typo"), Reply::status(404));
+    let bucket = TestBucket::start(&mut fixture.cx);
+    let inside = bucket.url("tf");
+
+    let servers = [(); 2].map(|()| MirrorServer::start(&fixture.cx, &inside));
+    for (server, path) in servers.iter().cycle().zip([
+        format!("{NET}/1.0.0/download/linux/amd64"),
+        format!("{HOST}/acme/typo/versions"),
+        format!("modules/{HOST}/acme/vpc/aws/versions"),
+        "git/github.com/acme/net.git/info/refs?service=git-upload-pack".to_owned(),
+        format!("{NET}/not-a-version.json"),
+        "favicon.ico".to_owned(),
+    ]) {
+        assert_eq!(server.get(&path).status(), 404, "{path}");
+    }
+    servers.into_iter().for_each(stop);
+    let misses = || {
+        fixture.run(["mirror", "receipt", "receipt.json", "--mirror", &inside]).expect_code(0);
+        serde_json::from_str::<Value>(&fixture.cx.read("receipt.json")).unwrap()["misses"].take()
+    };
+    let (typo, vpc) = (format!("{HOST}/acme/typo"), format!("{HOST}/acme/vpc/aws"));
+    let net = format!("{NET}@1.0.0/{LINUX}");
+    assert_eq!(misses(), json!([net, typo, vpc, "git::https://github.com/acme/net"]));
+
+    fs::create_dir(fixture.cx.work_dir().join("mirror")).unwrap();
+    let export = |options: &[&str]| {
+        let usual =
+            ["mirror", "export", "new.tar", "--since", "receipt.json", "--mirror", "mirror"];
+        fixture.cx.run(usual.iter().chain(options)).expect_code(0)
+    };
+    fixture.registry.clear_requests();
+    let offered = export(&[]);
+    assert!(offered.stderr.contains(&vpc) && offered.stdout.is_empty(), "{offered}");
+    let public = export(&["--include-misses"]);
+    assert!(public.stderr.contains(&format!("pass `--allow-host {HOST}`")), "{public}");
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
+    let all = export(&["--include-misses", "--allow-host", HOST]);
+    let digest = all.stdout.trim();
+    fixture
+        .run(["mirror", "import", "new.tar", "--digest", digest, "--to", &inside])
+        .expect_code(0);
+    assert_eq!(misses(), json!([typo]), "{public}{all}");
+    fixture.run(["verify", "--mirror", &inside]).expect_code(0);
+}

@@ -1,0 +1,263 @@
+//! Providers through a server that fills its mirror.
+
+use std::io::{BufRead, BufReader, Read};
+use std::net::TcpStream;
+use std::{env, fs, thread};
+
+use serde_json::Value;
+use sha2::{Digest, Sha256};
+
+use super::{NET, archive_path, large_fixture, mirror_to};
+use crate::commands::fixture::{Fixture, HOST, LINUX};
+use crate::support::registry::{Dialect, paths};
+use crate::support::serve::{MirrorServer, RawResponse};
+use crate::support::signing::Signer;
+use crate::support::{Fault, ProviderSpec, Signing, TestRegistry, When, tree};
+
+fn start(fixture: &Fixture, options: &[&str]) -> MirrorServer {
+    let arguments = [&["serve", "mirror", "--upstream", HOST], options].concat();
+    MirrorServer::from_command(fixture.cx.command(arguments))
+}
+
+fn json(server: &MirrorServer, path: &str) -> Value {
+    let response = server.get(path);
+    assert_eq!(response.status(), 200, "{path}: {}", response.head);
+    serde_json::from_slice(&response.body).unwrap()
+}
+
+/// The versions in both protocols, which must agree.
+fn versions(server: &MirrorServer) -> Vec<String> {
+    let index = json(server, &format!("{NET}/index.json"));
+    let versions: Vec<String> = index["versions"].as_object().unwrap().keys().cloned().collect();
+    let list = json(server, &format!("{NET}/versions"));
+    let listed = list["versions"].as_array().unwrap().iter().map(|it| it["version"].clone());
+    assert_eq!(listed.collect::<Vec<_>>(), versions);
+    versions
+}
+
+fn origin_path() -> String {
+    paths::archive("acme/net", "1.0.0", LINUX)
+}
+
+/// Requests for the whole package.
+fn downloads(fixture: &Fixture) -> usize {
+    let requests = fixture.registry.requests_for(&origin_path());
+    requests.iter().filter(|it| it.header("range").is_none()).count()
+}
+
+/// Requests the package, and waits for the first byte of its body.
+fn begin_download(server: &MirrorServer) -> BufReader<TcpStream> {
+    let socket = server.begin(&format!("GET /{}", archive_path("1.0.0")), &[], b"");
+    let mut body = BufReader::new(socket);
+    let head: Vec<_> =
+        body.by_ref().lines().map(Result::unwrap).take_while(|it| !it.is_empty()).collect();
+    assert!(head[0].ends_with("200 OK"), "{head:?}");
+    assert!(!body.fill_buf().unwrap().is_empty());
+    body
+}
+
+fn digest(mut body: impl Read) -> Vec<u8> {
+    let (mut hasher, mut buffer) = (Sha256::new(), vec![0; 64 << 10]);
+    while let count @ 1.. = body.read(&mut buffer).unwrap() {
+        hasher.update(&buffer[..count]);
+    }
+    hasher.finalize().to_vec()
+}
+
+#[test]
+fn lock_file_equals_that_of_a_direct_install_and_the_mirror_is_ordinary() {
+    let net = ProviderSpec::new("acme/net").version("1.0.0").version("1.1.0");
+    let mut fixture = Fixture::with_providers([net]);
+    fixture.root([("acme/net", "~> 1.0")]);
+    fixture.install(["--no-cache"]).expect_code(0);
+    let direct = fixture.lock_file();
+    let server = start(&fixture, &[]);
+    server.configure(&mut fixture.cx);
+    for is_stored in [false, true] {
+        fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")).unwrap();
+        fs::remove_file(fixture.cx.work_dir().join(".terraform.lock.hcl")).unwrap();
+        fixture.registry.clear_requests();
+        fixture.install(["--no-cache"]).expect_code(0);
+        assert_eq!(fixture.lock_file(), direct);
+        assert_eq!(fixture.registry.request_lines().is_empty(), is_stored);
+    }
+    fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
+}
+
+#[test]
+fn only_the_request_for_a_package_downloads_it() {
+    let net = ProviderSpec::new("acme/net").platforms([LINUX, "darwin_arm64"]).version("1.0.0");
+    let builder = TestRegistry::builder().dialect(Dialect::OpenTofu).provider(net);
+    let fixture = Fixture::from_builder(builder);
+    let server = start(&fixture, &[]);
+    let metadata = json(&server, &format!("{NET}/1.0.0/download/linux/amd64"));
+    assert_eq!(metadata["packages"].as_object().unwrap().len(), 2);
+    let hashes = |platform| {
+        json(&server, &format!("{NET}/1.0.0.json"))["archives"][platform]["hashes"].clone()
+    };
+    let zh = |platform| fixture.registry.zh("acme/net", "1.0.0", platform);
+    assert_eq!(hashes(LINUX), serde_json::json!([zh(LINUX)]));
+    let head = server.send(&format!("HEAD /{}", archive_path("1.0.0")), &[]);
+    assert_eq!(head.status(), 200);
+    assert_ne!(head.header("content-length"), Some("0"));
+    assert_eq!(downloads(&fixture), 0);
+
+    let package = server.get(&archive_path("1.0.0"));
+    assert_eq!(package.body, fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX));
+    assert_eq!(hashes(LINUX)[0], fixture.registry.h1("acme/net", "1.0.0", LINUX));
+    assert_eq!(hashes("darwin_arm64"), serde_json::json!([zh("darwin_arm64")]));
+}
+
+#[test]
+fn lists_are_kept_until_a_version_is_unknown_and_outlive_their_upstream() {
+    let net = |a, b| ProviderSpec::new("acme/net").version(a).version(b);
+    let fixture = Fixture::with_providers([net("0.9.0", "1.0.0")]);
+    mirror_to(&fixture, "mirror", &format!("{NET}@0.9.0"));
+    let (caching, eager) = (start(&fixture, &[]), start(&fixture, &["--list-ttl", "0"]));
+    assert_eq!(versions(&caching), ["0.9.0", "1.0.0"]);
+    assert_eq!(versions(&eager), ["0.9.0", "1.0.0"]);
+
+    fixture.registry.publish(&net("1.0.0", "2.0.0"));
+    assert_eq!(versions(&caching), ["0.9.0", "1.0.0"]);
+    assert_eq!(versions(&eager), ["0.9.0", "1.0.0", "2.0.0"]);
+    json(&caching, &format!("{NET}/2.0.0.json"));
+    assert_eq!(versions(&caching), ["0.9.0", "1.0.0", "2.0.0"]);
+
+    fixture.registry.fault(&paths::versions("acme/net"), Fault::status(400));
+    assert_eq!(versions(&eager), ["0.9.0", "1.0.0", "2.0.0"]);
+    let restarted = start(&fixture, &[]);
+    assert_eq!(versions(&restarted), ["0.9.0"]);
+    json(&restarted, &format!("{NET}/0.9.0.json"));
+    assert_eq!(restarted.get(&format!("{NET}/2.0.0.json")).status(), 502);
+}
+
+#[test]
+fn without_arguments_only_the_public_hosts_are_upstreams() {
+    let fixture = Fixture::standard();
+    let server = MirrorServer::from_command(fixture.cx.command(["serve"]));
+    let settings = server.get("settings/provender.tfrc").text();
+    for host in ["registry.terraform.io", "registry.opentofu.org"] {
+        assert!(settings.contains(&format!("host \"{host}\"")), "{settings}");
+    }
+    assert!(server.get("settings/gitconfig").text().contains("insteadOf = https://github.com/"));
+    for path in [format!("{NET}/versions"), archive_path("1.0.0")] {
+        assert_eq!(server.get(&path).status(), 404);
+    }
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
+}
+
+#[test]
+fn token_and_private_locations_need_allow_host() {
+    let net = ProviderSpec::new("acme/net").version("1.0.0");
+    let builder = TestRegistry::builder().bearer_token("secret").separate_download_host();
+    let mut fixture = Fixture::from_builder(builder.provider(net));
+    fixture.cx.env("TF_TOKEN_registry_example_test", "secret");
+    let status = |options: &[&str]| start(&fixture, options).get(&archive_path("1.0.0")).status();
+    assert_eq!(status(&[]), 502);
+    assert!(fixture.registry.requests().iter().all(|it| it.header("authorization").is_none()));
+    assert_eq!(status(&["--allow-host", HOST]), 502);
+    assert_eq!(fixture.registry.downloads().request_lines(), [""; 0]);
+    let downloads = format!("127.0.0.1:{}", fixture.registry.downloads().port());
+    assert_eq!(status(&["--allow-host", HOST, "--allow-host", &downloads]), 200);
+}
+
+/// `PROVENDER_TEST_FULL_SIZE` makes it 200 clients and 100 MB.
+#[test]
+fn clients_share_one_download_that_outlives_the_first_of_them() {
+    let is_full_size = env::var_os("PROVENDER_TEST_FULL_SIZE").is_some();
+    let (count, size) = if is_full_size { (200, 100_000_000) } else { (8, 12 << 20) };
+    let net = ProviderSpec::new("acme/net").payload_size(size).version("1.0.0");
+    let fixture = Fixture::with_providers([net]);
+    let package = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX);
+    fixture.registry.fault_when(&origin_path(), When::Nth(1), Fault::Stall { after: 2 << 20 });
+    let server = start(&fixture, &[]);
+    drop(begin_download(&server));
+    let bodies: Vec<_> = (0..count).map(|_| begin_download(&server)).collect();
+    fixture.registry.resume_stalled();
+    let clients: Vec<_> = bodies.into_iter().map(|it| thread::spawn(|| digest(it))).collect();
+    let expected = digest(&package[..]);
+    for client in clients {
+        assert_eq!(client.join().unwrap(), expected);
+    }
+    assert_eq!(downloads(&fixture), 1);
+    if let Some(peak) = server.peak_memory() {
+        assert!(peak < 150 << 10, "{peak} KiB");
+        println!("{count} clients, {} bytes, at most {peak} KiB", package.len());
+    }
+}
+
+#[test]
+fn client_does_not_notice_that_the_origin_broke_off_once() {
+    let fixture = large_fixture();
+    fixture.registry.fault_when(&origin_path(), When::Nth(1), Fault::Truncate { after: 2 << 20 });
+    let package = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX);
+    let server = start(&fixture, &[]);
+    assert_eq!(digest(begin_download(&server)), digest(&package[..]));
+    assert_eq!(downloads(&fixture), 1);
+}
+
+#[test]
+fn wrong_package_is_neither_completed_nor_stored() {
+    let net = || ProviderSpec::new("acme/net").payload_size(1 << 20);
+    for (net, fault) in [
+        (net().tampered(), None),
+        (net().wrong_shasum(), None),
+        (net().signing(Signing::UntrustedKey), None),
+        (net().signing(Signing::OtherDocument), None),
+        (net(), Some(Fault::Longer { extra: 1 << 20 })),
+        (net(), Some(Fault::Truncate { after: 300 << 10 })),
+    ] {
+        let fixture = Fixture::with_providers([net.version("1.0.0")]);
+        if let Some(fault) = fault {
+            fixture.registry.fault(&origin_path(), fault);
+        }
+        let server = start(&fixture, &[]);
+        assert_incomplete(&server.get(&archive_path("1.0.0")));
+        assert_nothing_stored(&fixture);
+    }
+}
+
+#[test]
+fn end_of_a_package_is_held_back_until_it_is_verified() {
+    let net = ProviderSpec::new("acme/net").payload_size(2 << 20).tampered().version("1.0.0");
+    let fixture = Fixture::with_providers([net]);
+    let size = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX).len();
+    fixture.registry.fault(&origin_path(), Fault::Stall { after: size - 1 });
+    let server = start(&fixture, &[]);
+    let mut body = begin_download(&server);
+    body.read_exact(&mut vec![0; 1 << 20]).unwrap();
+    fixture.registry.resume_stalled();
+    let received = (1 << 20) + body.read_to_end(&mut Vec::new()).unwrap();
+    assert!(received <= size - (64 << 10), "{received} of {size}");
+    assert_nothing_stored(&fixture);
+}
+
+#[test]
+fn metadata_with_a_new_key_is_refused() {
+    let fixture = Fixture::standard();
+    mirror_to(&fixture, "mirror", &format!("{NET}@1.0.0"));
+    let stranger = Signer::untrusted().armor();
+    let net = ProviderSpec::new("acme/net").signing(Signing::UntrustedKey).edit_download(|it| {
+        it["signing_keys"]["gpg_public_keys"][0]["ascii_armor"] = stranger.into();
+    });
+    fixture.registry.publish(&net.version("3.0.0"));
+    let server = start(&fixture, &[]);
+    for path in [format!("{NET}/3.0.0/download/linux/amd64"), archive_path("3.0.0")] {
+        assert_eq!(server.get(&path).status(), 502, "{path}");
+    }
+    assert_eq!(fixture.downloads("acme/net", "3.0.0"), 0);
+}
+
+fn assert_incomplete(response: &RawResponse) {
+    let announced = response.header("content-length").map(|it| it.parse::<usize>().unwrap());
+    let is_cut = response.status() == 200 && Some(response.body.len()) < announced;
+    assert!(is_cut || response.status() == 502, "{}", response.head);
+}
+
+/// A hidden partial download may remain, which the next one continues.
+fn assert_nothing_stored(fixture: &Fixture) {
+    let root = fixture.cx.work_dir().join("mirror");
+    let mut names = if root.exists() { tree::names(&root) } else { Vec::new() };
+    names.retain(|it| root.join(it).is_file() && !it.contains("/."));
+    assert_eq!(names, [""; 0]);
+}

@@ -1,0 +1,102 @@
+//! The tools as clients of a server that pulls through, with only the settings that it hands out.
+
+use std::env;
+use std::process::Command;
+use std::time::Duration;
+
+use crate::support::registry::paths;
+use crate::support::serve::MirrorServer;
+use crate::support::terraform::{self, RealTool};
+use crate::support::{Fault, Reply, Request, TestContext, TestRegistry, TestServer};
+
+use super::fixture::{HOST, configuration, current_platform, provider};
+use super::modules::{call, publish, repository, services};
+
+/// The size of the provider in megabytes. If it is set, each connection to it has 4 MB/s.
+const SLOW_MEGABYTES: &str = "PROVENDER_TEST_SLOW_MEGABYTES";
+
+fn context() -> TestContext {
+    TestContext::new(env!("CARGO_BIN_EXE_provender"))
+}
+
+/// Runs `init` in a new home, and returns the lock file.
+fn init(client: &TestContext, tool: &RealTool, root: &str) -> String {
+    client.write("main.tf", root);
+    let init = client.run_program(&tool.program, ["init", "-no-color"]).expect_code(0);
+    assert!(init.stdout.contains("signed, key ID"), "{init}");
+    assert_eq!(client.read(".terraform/modules/net/sub/main.tf"), "# sub");
+    assert_eq!(client.read(".terraform/modules/app/sub/main.tf"), "# sub");
+    client.read(".terraform.lock.hcl")
+}
+
+/// The client cannot resolve the registry's name, and trusts no origin's certificate.
+fn init_through(server: &MirrorServer, tool: &RealTool, root: &str) -> String {
+    let mut client = context();
+    client.env("SSL_CERT_FILE", client.path("no-certificates"));
+    server.configure(&mut client);
+    init(&client, tool, root)
+}
+
+fn assert_pulls_through(tool: &RealTool) {
+    let megabytes = env::var(SLOW_MEGABYTES).ok().map(|it| it.parse::<usize>().unwrap());
+    let mut host = context();
+    repository(&host.path("net"), &[("main.tf", ""), ("sub/main.tf", "# sub")]);
+    let mut publish_refs = Command::new("git");
+    publish_refs.arg("update-server-info").current_dir(host.path("net"));
+    assert!(publish_refs.status().unwrap().success());
+    let git = TestServer::serve_directory(&host.path(""));
+    let source = format!("git::{}//sub?ref=v1", git.url("/net/.git"));
+    let net = provider("acme/net").payload_size(megabytes.unwrap_or(1) * 1_000_000);
+    let registry = TestRegistry::new([net.version("1.0.0")]);
+    publish(&registry, "acme/app/any", "1.0.0", &[]);
+    let location = Reply::status(204).header("X-Terraform-Get", &source);
+    registry.route("/v1/modules/acme/app/any/1.0.0/download", location);
+    host.config(&services(&registry));
+    host.env("GIT_SSL_CAINFO", git.ca_file());
+    let root = configuration(&[(&format!("{HOST}/acme/net"), "~> 1.0")])
+        + &call("app", &format!("{HOST}/acme/app/any"), "~> 1.0")
+        + &call("net", &source, "");
+    let direct = init(&host, tool, &root);
+
+    let package = paths::archive("acme/net", "1.0.0", &current_platform());
+    if megabytes.is_some() {
+        registry.fault(&package, Fault::Slow { chunk: 200_000, pause: Duration::from_millis(50) });
+    }
+    registry.clear_requests();
+    let git_host = git.host();
+    let serve = ["serve", "mirror", "--pull-through", "--upstream", HOST, "--upstream", &git_host];
+    let server = MirrorServer::from_command(host.command(serve));
+    assert_eq!(init_through(&server, tool, &root), direct);
+    // A slow download goes on in ranges.
+    let downloads = || {
+        let is_first =
+            |it: &&Request| it.header("range").is_none_or(|it| it.starts_with("bytes=0-"));
+        registry.requests_for(&package).iter().filter(is_first).count()
+    };
+    assert_eq!(downloads(), 1);
+
+    if megabytes.is_some() {
+        // The download takes longer than `provender` waits for one response.
+        let empty =
+            MirrorServer::from_command(host.command(serve.map(|it| it.replace("mirror", "empty"))));
+        let client = context();
+        client.write("main.tf", &root);
+        client.run(["--tool", tool.name, "install", "--from", &empty.url]).expect_code(0);
+        assert_eq!(downloads(), 2);
+    }
+
+    // After a restart, the server remembers no response.
+    drop((server, registry, git));
+    let server = MirrorServer::from_command(host.command(serve));
+    assert_eq!(init_through(&server, tool, &root), direct);
+    host.run(["verify", "--mirror", "mirror"]).expect_code(0);
+}
+
+#[test]
+fn init_fills_an_empty_mirror_and_then_needs_no_origin() {
+    std::thread::scope(|scope| {
+        for tool in terraform::all() {
+            scope.spawn(move || assert_pulls_through(&tool));
+        }
+    });
+}
