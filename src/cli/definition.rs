@@ -71,8 +71,9 @@ pub enum Command {
     /// Serve a mirror to unmodified `terraform`, `tofu` and `git`
     ///
     /// Speaks the provider registry, module registry and network mirror protocols, and git's smart
-    /// protocol. Prints how to set up a client. Never writes to the mirror, and shows its changes
-    /// without a restart. Ctrl-C or SIGTERM lets running downloads finish.
+    /// protocol. Prints how to set up a client. Shows changes of the mirror without a restart. With
+    /// pull-through, stores what clients request. Ctrl-C or SIGTERM lets running downloads
+    /// finish.
     Serve(ServeArgs),
     /// Lock providers, for several platforms at once, and modules
     ///

@@ -134,7 +134,7 @@ impl Server {
 }
 
 impl Service {
-    /// The handshake is part of the task, so that a slow client delays no other (facts/serving 5.1).
+    /// The handshake is part of the task, so that a slow client delays no other.
     fn spawn(&self, socket: TcpStream, peer: IpAddr, watcher: Watcher) {
         let service = self.clone();
         tokio::spawn(async move {

@@ -1,7 +1,7 @@
 //! One download for all clients of a provider package. Each reads the file while it grows.
 //!
 //! A client gets the end of the file only once the package is verified and stored. If that fails,
-//! or the download starts over, its connection is cut (promise 3; facts/serving 5.4).
+//! or the download starts over, its connection is cut (promise 3).
 
 use std::fs::File;
 use std::io::{self, Read as _, Seek as _, SeekFrom};

@@ -60,7 +60,7 @@ impl RecentLists {
             return Ok(list.body.clone());
         }
         learn_dates(provider, &inputs.upstream, deadline).await;
-        let body = Bytes::from(render(provider, &inputs.upstream, path));
+        let body = Bytes::from(render(provider, &inputs.upstream, path)?);
         let (mut lists, now) = (self.0.lock(), Instant::now());
         lists.retain(|_, list| now < list.expires);
         let list = RecentList { inputs, expires: now + REUSE_PERIOD, body: body.clone() };
@@ -78,14 +78,21 @@ impl RecentList {
     }
 }
 
-fn render(provider: &Provider<'_>, upstream: &AvailableVersions, path: &MirrorPath) -> Vec<u8> {
+fn render(
+    provider: &Provider<'_>,
+    upstream: &AvailableVersions,
+    path: &MirrorPath,
+) -> Result<Vec<u8>, Refusal> {
     let (allowed, catalog) = apply_rules(provider, upstream);
     if path.as_str().ends_with("/index.json") {
-        return mirror_index(&allowed, &catalog).render().into();
+        return Ok(mirror_index(&allowed, &catalog).render().into());
+    }
+    if allowed.is_empty() {
+        Refusal::unless_any_listed(&catalog)?;
     }
     let warnings = [upstream.warnings.clone(), index::status_warnings(&catalog)].concat();
     let response = VersionsResponse { versions: listed_versions(&allowed, &catalog), warnings };
-    serde_json::to_vec(&response).expect("texts make JSON")
+    Ok(serde_json::to_vec(&response).expect("texts make JSON"))
 }
 
 async fn learn_dates(provider: &Provider<'_>, upstream: &AvailableVersions, deadline: Instant) {

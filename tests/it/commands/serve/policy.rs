@@ -202,3 +202,13 @@ fn misses_of_replicas_cross_the_air_gap() {
     assert_eq!(misses(), json!([typo]), "{public}{all}");
     fixture.run(["verify", "--mirror", &inside]).expect_code(0);
 }
+
+#[test]
+fn upstream_list_without_an_allowed_version_is_refused_with_the_reason() {
+    let fixture = Fixture::standard();
+    fixture.cx.write("provender.hcl", format!("deny \"{NET}\" {{ reason = \"abandoned\" }}\n"));
+    let serve = ["serve", "mirror", "--pull-through", "--upstream", HOST];
+    let server = MirrorServer::from_command(fixture.cx.command(serve));
+    let response = server.get(&format!("{NET}/versions"));
+    assert!(response.status() == 410 && response.text().contains("abandoned"), "{response:?}");
+}
