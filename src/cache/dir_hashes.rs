@@ -9,6 +9,7 @@
 use std::collections::HashMap;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::Once;
 use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
@@ -39,6 +40,13 @@ type HashCell = Arc<OnceLock<Option<PackageHash>>>;
 
 impl DirHashCache {
     pub(crate) fn new(dir: RootedPath) -> Self {
+        // Removes what a killed run has left. The directory may be missing or read-only.
+        static CLEANUP: Once = Once::new();
+        CLEANUP.call_once(|| {
+            if let Err(error) = crate::fs::remove_stale_temps(&dir) {
+                tracing::debug!("{error}: {}", error.source);
+            }
+        });
         Self { dir, hashes: Arc::default() }
     }
 

@@ -58,10 +58,13 @@ fn begin_download(server: &MirrorServer) -> BufReader<TcpStream> {
 
 fn digest(mut body: impl Read) -> Vec<u8> {
     let (mut hasher, mut buffer) = (Sha256::new(), vec![0; 64 << 10]);
-    while let count @ 1.. = body.read(&mut buffer).unwrap() {
-        hasher.update(&buffer[..count]);
+    loop {
+        match body.read(&mut buffer) {
+            Ok(0) => return hasher.finalize().to_vec(),
+            Ok(count) => hasher.update(&buffer[..count]),
+            Err(error) => assert_eq!(error.kind(), std::io::ErrorKind::Interrupted, "{error}"),
+        }
     }
-    hasher.finalize().to_vec()
 }
 
 #[test]
