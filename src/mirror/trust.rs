@@ -234,7 +234,7 @@ pub fn verify_release(
     Ok(checksums)
 }
 
-/// Fails if one of the `entries` contradicts its own signed document, whoever may have signed it.
+/// Fails if one of the `entries` contradicts its own signed document, regardless of the signer.
 /// Blocks like [`verify_release`].
 pub(super) fn check_consistency<'e>(
     catalog: &Catalog,

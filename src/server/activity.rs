@@ -22,7 +22,7 @@ const WRITE_INTERVAL: Duration = Duration::from_secs(5);
 pub(crate) enum ActivityMode {
     /// Not at all, because an untrusted project file has named the mirror (promise 2).
     ReadOnly,
-    /// It records requests and misses, beside whoever fills the mirror.
+    /// It records requests and misses, while other processes fill the mirror.
     Record,
     /// It fills the mirror itself, so it has no misses to record.
     PullThrough,

@@ -40,7 +40,7 @@ impl Session<'_> {
         };
         let dir = file.parent().unwrap_or(file);
         let location = location_from(dir, setting);
-        // A file that came with the checkout may be a stranger's (promise 2).
+        // A file that came with the checkout is untrusted (promise 2).
         if access == MirrorAccess::Write
             && !self.project.is_explicit
             && !self.is_in_repository(dir, &location)

@@ -117,7 +117,7 @@ impl Run<'_> {
         self.inspect(job, meta, package).await.map(Some)
     }
 
-    /// Lists an archive that only another program vouches for, if unsigned packages are allowed.
+    /// Lists an archive that only another program verified, if unsigned packages are allowed.
     async fn adopt_unverified(&self, job: &Job) -> Result<Option<Addition>, Diagnostic> {
         let is_allowed = job.state == FileState::Stray
             && job.provider.trust.check_signer(&job.id.addr, None).is_ok()

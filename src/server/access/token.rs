@@ -10,7 +10,7 @@ use subtle::ConstantTimeEq as _;
 use crate::secret::Secret;
 use crate::server::request::header_text;
 
-/// Whoever sees a signed URL can test guesses at its token.
+/// A signed URL allows offline guessing of its token.
 const MIN_TOKEN_LEN: usize = 16;
 
 /// A token in the syntax of RFC 6750, which needs no escaping in a header or in HCL.

@@ -61,7 +61,7 @@ fn label(name: &str) -> &str {
     if is_plain { name } else { "this" }
 }
 
-/// An HCL string. A source comes from a stranger, and must not add code where it is pasted.
+/// An HCL string. A source is untrusted, and must not add code where it is pasted.
 fn quote(text: &str) -> String {
     serde_json::Value::from(text).to_string().replace("${", "$${").replace("%{", "%%{")
 }

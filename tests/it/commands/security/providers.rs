@@ -85,7 +85,7 @@ fn key_that_a_mirror_has_pinned_holds_on_a_new_machine() {
         assert!(outcome.stderr.contains("is known to use `"), "{outcome}");
     }
     fixture.run(["mirror", "--to", "other", "--platform", LINUX, NEW]).expect_code(0);
-    // This machine now knows only the stranger's key.
+    // This machine now knows only the untrusted key.
     for outcome in [fixture.mirror([NEW]), fixture.mirror(["--from", "other"])] {
         let outcome = outcome.expect_code(10);
         assert!(outcome.stderr.contains("--accept-new-keys"), "{outcome}");
