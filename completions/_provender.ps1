@@ -48,6 +48,7 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('-V', '-V ', [CompletionResultType]::ParameterName, 'Print version')
             [CompletionResult]::new('--version', '--version', [CompletionResultType]::ParameterName, 'Print version')
             [CompletionResult]::new('install', 'install', [CompletionResultType]::ParameterValue, 'Install the modules and providers of a root module, or single providers or modules')
+            [CompletionResult]::new('exec', 'exec', [CompletionResultType]::ParameterValue, 'Run a command in which `terraform init` and `tofu init` use `provender`')
             [CompletionResult]::new('mirror', 'mirror', [CompletionResultType]::ParameterValue, 'Create or update a mirror of providers and modules')
             [CompletionResult]::new('prune', 'prune', [CompletionResultType]::ParameterValue, 'Remove unneeded provider versions from a mirror')
             [CompletionResult]::new('serve', 'serve', [CompletionResultType]::ParameterValue, 'Serve a mirror to unmodified `terraform`, `tofu` and `git`')
@@ -74,6 +75,7 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('--expired-keys', '--expired-keys', [CompletionResultType]::ParameterName, 'How to treat signatures made by expired keys [default: same as the tool]')
             [CompletionResult]::new('--var', '--var', [CompletionResultType]::ParameterName, 'Set a variable that is used in module sources; repeatable')
             [CompletionResult]::new('--var-file', '--var-file', [CompletionResultType]::ParameterName, 'File with values of variables, like `terraform.tfvars`; repeatable')
+            [CompletionResult]::new('--allow-env', '--allow-env', [CompletionResultType]::ParameterName, 'Let `get_env` in Terragrunt units read this variable; repeatable')
             [CompletionResult]::new('-C', '-C ', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
             [CompletionResult]::new('--chdir', '--chdir', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
             [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]')
@@ -107,6 +109,38 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('--version', '--version', [CompletionResultType]::ParameterName, 'Print version')
             break
         }
+        'provender;exec' {
+            [CompletionResult]::new('--stand-ins', '--stand-ins', [CompletionResultType]::ParameterName, 'Write the stand-ins into DIR instead, for programs that take a path, e.g. `TG_TF_PATH`')
+            [CompletionResult]::new('--from', '--from', [CompletionResultType]::ParameterName, 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]')
+            [CompletionResult]::new('--expired-keys', '--expired-keys', [CompletionResultType]::ParameterName, 'How to treat signatures made by expired keys [default: same as the tool]')
+            [CompletionResult]::new('-C', '-C ', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
+            [CompletionResult]::new('--chdir', '--chdir', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
+            [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]')
+            [CompletionResult]::new('--min-age', '--min-age', [CompletionResultType]::ParameterName, 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)')
+            [CompletionResult]::new('--tool', '--tool', [CompletionResultType]::ParameterName, 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)')
+            [CompletionResult]::new('-j', '-j', [CompletionResultType]::ParameterName, 'Number of packages to download at the same time [default: 24]')
+            [CompletionResult]::new('--jobs', '--jobs', [CompletionResultType]::ParameterName, 'Number of packages to download at the same time [default: 24]')
+            [CompletionResult]::new('--cache-dir', '--cache-dir', [CompletionResultType]::ParameterName, 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user''s cache directory]')
+            [CompletionResult]::new('--ca-file', '--ca-file', [CompletionResultType]::ParameterName, 'Trust these CA certificates in addition to the system''s; repeatable')
+            [CompletionResult]::new('--client-cert', '--client-cert', [CompletionResultType]::ParameterName, 'Client certificate for servers that ask for one; needs `--client-key`')
+            [CompletionResult]::new('--client-key', '--client-key', [CompletionResultType]::ParameterName, 'Private key of `--client-cert`, unencrypted')
+            [CompletionResult]::new('--allow-host', '--allow-host', [CompletionResultType]::ParameterName, 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable')
+            [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)')
+            [CompletionResult]::new('--offline', '--offline', [CompletionResultType]::ParameterName, 'Do not use the network')
+            [CompletionResult]::new('--no-cache', '--no-cache', [CompletionResultType]::ParameterName, 'Do not read or write the package cache')
+            [CompletionResult]::new('--trust-filenames', '--trust-filenames', [CompletionResultType]::ParameterName, 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)')
+            [CompletionResult]::new('-q', '-q', [CompletionResultType]::ParameterName, 'Print only errors and requested output, such as the list of `versions`')
+            [CompletionResult]::new('--quiet', '--quiet', [CompletionResultType]::ParameterName, 'Print only errors and requested output, such as the list of `versions`')
+            [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Print decisions and requests; use twice to add headers (never secrets)')
+            [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Print decisions and requests; use twice to add headers (never secrets)')
+            [CompletionResult]::new('--json', '--json', [CompletionResultType]::ParameterName, 'Print the result as one JSON document on stdout')
+            [CompletionResult]::new('--no-progress', '--no-progress', [CompletionResultType]::ParameterName, 'Do not show progress bars')
+            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('-V', '-V ', [CompletionResultType]::ParameterName, 'Print version')
+            [CompletionResult]::new('--version', '--version', [CompletionResultType]::ParameterName, 'Print version')
+            break
+        }
         'provender;mirror' {
             [CompletionResult]::new('--to', '--to', [CompletionResultType]::ParameterName, 'Mirror to add to: a directory, created if it does not exist, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX` [default: `PROVENDER_MIRROR`, or `mirror` in the project file]')
             [CompletionResult]::new('--root', '--root', [CompletionResultType]::ParameterName, 'Mirror what the root modules in these directories require, at the versions in their lock files')
@@ -120,6 +154,7 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('--expired-keys', '--expired-keys', [CompletionResultType]::ParameterName, 'How to treat signatures made by expired keys [default: same as the tool]')
             [CompletionResult]::new('--var', '--var', [CompletionResultType]::ParameterName, 'Set a variable that is used in module sources; repeatable')
             [CompletionResult]::new('--var-file', '--var-file', [CompletionResultType]::ParameterName, 'File with values of variables, like `terraform.tfvars`; repeatable')
+            [CompletionResult]::new('--allow-env', '--allow-env', [CompletionResultType]::ParameterName, 'Let `get_env` in Terragrunt units read this variable; repeatable')
             [CompletionResult]::new('-C', '-C ', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
             [CompletionResult]::new('--chdir', '--chdir', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
             [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]')
@@ -294,6 +329,7 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('--exclude', '--exclude', [CompletionResultType]::ParameterName, 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]')
             [CompletionResult]::new('--var', '--var', [CompletionResultType]::ParameterName, 'Set a variable that is used in module sources; repeatable')
             [CompletionResult]::new('--var-file', '--var-file', [CompletionResultType]::ParameterName, 'File with values of variables, like `terraform.tfvars`; repeatable')
+            [CompletionResult]::new('--allow-env', '--allow-env', [CompletionResultType]::ParameterName, 'Let `get_env` in Terragrunt units read this variable; repeatable')
             [CompletionResult]::new('--wanted-within', '--wanted-within', [CompletionResultType]::ParameterName, 'How long a version stays needed after a run of `provender mirror` wanted it')
             [CompletionResult]::new('--grace', '--grace', [CompletionResultType]::ParameterName, 'How long to keep the files of a version that is no longer listed')
             [CompletionResult]::new('-C', '-C ', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
@@ -375,6 +411,7 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('--expired-keys', '--expired-keys', [CompletionResultType]::ParameterName, 'How to treat signatures made by expired keys [default: same as the tool]')
             [CompletionResult]::new('--var', '--var', [CompletionResultType]::ParameterName, 'Set a variable that is used in module sources; repeatable')
             [CompletionResult]::new('--var-file', '--var-file', [CompletionResultType]::ParameterName, 'File with values of variables, like `terraform.tfvars`; repeatable')
+            [CompletionResult]::new('--allow-env', '--allow-env', [CompletionResultType]::ParameterName, 'Let `get_env` in Terragrunt units read this variable; repeatable')
             [CompletionResult]::new('-C', '-C ', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
             [CompletionResult]::new('--chdir', '--chdir', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
             [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]')
@@ -413,6 +450,7 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('--from', '--from', [CompletionResultType]::ParameterName, 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]')
             [CompletionResult]::new('--var', '--var', [CompletionResultType]::ParameterName, 'Set a variable that is used in module sources; repeatable')
             [CompletionResult]::new('--var-file', '--var-file', [CompletionResultType]::ParameterName, 'File with values of variables, like `terraform.tfvars`; repeatable')
+            [CompletionResult]::new('--allow-env', '--allow-env', [CompletionResultType]::ParameterName, 'Let `get_env` in Terragrunt units read this variable; repeatable')
             [CompletionResult]::new('-C', '-C ', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
             [CompletionResult]::new('--chdir', '--chdir', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
             [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]')
@@ -460,7 +498,7 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('--client-key', '--client-key', [CompletionResultType]::ParameterName, 'Private key of `--client-cert`, unencrypted')
             [CompletionResult]::new('--allow-host', '--allow-host', [CompletionResultType]::ParameterName, 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable')
             [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)')
-            [CompletionResult]::new('--recursive', '--recursive', [CompletionResultType]::ParameterName, 'List every root module in `--chdir` and below')
+            [CompletionResult]::new('--recursive', '--recursive', [CompletionResultType]::ParameterName, 'List every root module in `--chdir` and below, and what each directory is taken for')
             [CompletionResult]::new('--offline', '--offline', [CompletionResultType]::ParameterName, 'Do not use the network')
             [CompletionResult]::new('--no-cache', '--no-cache', [CompletionResultType]::ParameterName, 'Do not read or write the package cache')
             [CompletionResult]::new('--trust-filenames', '--trust-filenames', [CompletionResultType]::ParameterName, 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)')
@@ -485,6 +523,7 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('--expired-keys', '--expired-keys', [CompletionResultType]::ParameterName, 'How to treat signatures made by expired keys [default: same as the tool]')
             [CompletionResult]::new('--var', '--var', [CompletionResultType]::ParameterName, 'Set a variable that is used in module sources; repeatable')
             [CompletionResult]::new('--var-file', '--var-file', [CompletionResultType]::ParameterName, 'File with values of variables, like `terraform.tfvars`; repeatable')
+            [CompletionResult]::new('--allow-env', '--allow-env', [CompletionResultType]::ParameterName, 'Let `get_env` in Terragrunt units read this variable; repeatable')
             [CompletionResult]::new('-C', '-C ', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
             [CompletionResult]::new('--chdir', '--chdir', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
             [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]')
@@ -1052,6 +1091,7 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
         }
         'provender;help' {
             [CompletionResult]::new('install', 'install', [CompletionResultType]::ParameterValue, 'Install the modules and providers of a root module, or single providers or modules')
+            [CompletionResult]::new('exec', 'exec', [CompletionResultType]::ParameterValue, 'Run a command in which `terraform init` and `tofu init` use `provender`')
             [CompletionResult]::new('mirror', 'mirror', [CompletionResultType]::ParameterValue, 'Create or update a mirror of providers and modules')
             [CompletionResult]::new('prune', 'prune', [CompletionResultType]::ParameterValue, 'Remove unneeded provider versions from a mirror')
             [CompletionResult]::new('serve', 'serve', [CompletionResultType]::ParameterValue, 'Serve a mirror to unmodified `terraform`, `tofu` and `git`')
@@ -1071,6 +1111,9 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             break
         }
         'provender;help;install' {
+            break
+        }
+        'provender;help;exec' {
             break
         }
         'provender;help;mirror' {

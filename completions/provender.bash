@@ -25,6 +25,9 @@ _provender() {
             provender,completions)
                 cmd="provender__subcmd__completions"
                 ;;
+            provender,exec)
+                cmd="provender__subcmd__exec"
+                ;;
             provender,explain)
                 cmd="provender__subcmd__explain"
                 ;;
@@ -136,6 +139,9 @@ _provender() {
             provender__subcmd__help,completions)
                 cmd="provender__subcmd__help__subcmd__completions"
                 ;;
+            provender__subcmd__help,exec)
+                cmd="provender__subcmd__help__subcmd__exec"
+                ;;
             provender__subcmd__help,explain)
                 cmd="provender__subcmd__help__subcmd__explain"
                 ;;
@@ -233,7 +239,7 @@ _provender() {
 
     case "${cmd}" in
         provender)
-            opts="-C -j -q -v -h -V --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help"
+            opts="-C -j -q -v -h -V --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 1 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1204,6 +1210,84 @@ _provender() {
             COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
             return 0
             ;;
+        provender__subcmd__exec)
+            opts="-C -j -q -v -h -V --stand-ins --from --expired-keys --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --stand-ins)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --from)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --expired-keys)
+                    COMPREPLY=($(compgen -W "accept warn reject" -- "${cur}"))
+                    return 0
+                    ;;
+                --chdir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                -C)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --config)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --min-age)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --tool)
+                    COMPREPLY=($(compgen -W "terraform tofu both" -- "${cur}"))
+                    return 0
+                    ;;
+                --jobs)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                -j)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --cache-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --ca-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --client-cert)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --client-key)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --allow-host)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --color)
+                    COMPREPLY=($(compgen -W "auto always never" -- "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
         provender__subcmd__explain)
             opts="-C -j -q -v -h -V --platform --from --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
@@ -1279,7 +1363,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__help)
-            opts="install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help"
+            opts="install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1433,6 +1517,20 @@ _provender() {
             return 0
             ;;
         provender__subcmd__help__subcmd__completions)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        provender__subcmd__help__subcmd__exec)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
@@ -1699,7 +1797,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__install)
-            opts="-C -j -q -v -h -V --dir --platform --upgrade --locked --recursive --exclude --providers-only --modules-only --from --expired-keys --var --var-file --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --dir --platform --upgrade --locked --recursive --exclude --providers-only --modules-only --from --expired-keys --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1730,6 +1828,10 @@ _provender() {
                     return 0
                     ;;
                 --var-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --allow-env)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -1867,7 +1969,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__lock)
-            opts="-C -j -q -v -h -V --platform --upgrade --check --recursive --exclude --missing-platform --providers-only --modules-only --from --expired-keys --var --var-file --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --platform --upgrade --check --recursive --exclude --missing-platform --providers-only --modules-only --from --expired-keys --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1898,6 +2000,10 @@ _provender() {
                     return 0
                     ;;
                 --var-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --allow-env)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -2163,7 +2269,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__mirror)
-            opts="-C -j -q -v -h -V --to --root --recursive --lock --latest --all-versions --exclude --platform --include-prereleases --from --missing-platform --require-signature --accept-new-keys --replace --keys --expired-keys --var --var-file --check --no-dependencies --providers-only --dry-run --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version receipt export import settings"
+            opts="-C -j -q -v -h -V --to --root --recursive --lock --latest --all-versions --exclude --platform --include-prereleases --from --missing-platform --require-signature --accept-new-keys --replace --keys --expired-keys --var --var-file --allow-env --check --no-dependencies --providers-only --dry-run --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version receipt export import settings"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2214,6 +2320,10 @@ _provender() {
                     return 0
                     ;;
                 --var-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --allow-env)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -2569,7 +2679,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__outdated)
-            opts="-C -j -q -v -h -V --check --all --recursive --exclude --from --var --var-file --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --check --all --recursive --exclude --from --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2588,6 +2698,10 @@ _provender() {
                     return 0
                     ;;
                 --var-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --allow-env)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -2651,7 +2765,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__prune)
-            opts="-C -j -q -v -h -V --mirror --lock --recursive --exclude --var --var-file --wanted-within --grace --apply --all --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --mirror --lock --recursive --exclude --var --var-file --allow-env --wanted-within --grace --apply --all --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2674,6 +2788,10 @@ _provender() {
                     return 0
                     ;;
                 --var-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --allow-env)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -2851,7 +2969,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__verify)
-            opts="-C -j -q -v -h -V --lock --mirror --registry --recursive --exclude --platform --quick --require-signature --keys --fix --expired-keys --var --var-file --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --lock --mirror --registry --recursive --exclude --platform --quick --require-signature --keys --fix --expired-keys --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2886,6 +3004,10 @@ _provender() {
                     return 0
                     ;;
                 --var-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --allow-env)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;

@@ -49,6 +49,7 @@ complete -c provender -n "__fish_provender_needs_command" -l no-progress -d 'Do 
 complete -c provender -n "__fish_provender_needs_command" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_needs_command" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_needs_command" -f -a "install" -d 'Install the modules and providers of a root module, or single providers or modules'
+complete -c provender -n "__fish_provender_needs_command" -f -a "exec" -d 'Run a command in which `terraform init` and `tofu init` use `provender`'
 complete -c provender -n "__fish_provender_needs_command" -f -a "mirror" -d 'Create or update a mirror of providers and modules'
 complete -c provender -n "__fish_provender_needs_command" -f -a "prune" -d 'Remove unneeded provider versions from a mirror'
 complete -c provender -n "__fish_provender_needs_command" -f -a "serve" -d 'Serve a mirror to unmodified `terraform`, `tofu` and `git`'
@@ -74,6 +75,7 @@ warn\t'Accept them with a warning'
 reject\t'Reject them'"
 complete -c provender -n "__fish_provender_using_subcommand install" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand install" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand install" -l allow-env -d 'Let `get_env` in Terragrunt units read this variable; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand install" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand install" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand install" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
@@ -103,6 +105,35 @@ complete -c provender -n "__fish_provender_using_subcommand install" -l json -d 
 complete -c provender -n "__fish_provender_using_subcommand install" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand install" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand install" -s V -l version -d 'Print version'
+complete -c provender -n "__fish_provender_using_subcommand exec" -l stand-ins -d 'Write the stand-ins into DIR instead, for programs that take a path, e.g. `TG_TF_PATH`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand exec" -l from -d 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand exec" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
+warn\t'Accept them with a warning'
+reject\t'Reject them'"
+complete -c provender -n "__fish_provender_using_subcommand exec" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand exec" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand exec" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
+complete -c provender -n "__fish_provender_using_subcommand exec" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand exec" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
+complete -c provender -n "__fish_provender_using_subcommand exec" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand exec" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand exec" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand exec" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
+complete -c provender -n "__fish_provender_using_subcommand exec" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand exec" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
+always\t'Always'
+never\t'Never'"
+complete -c provender -n "__fish_provender_using_subcommand exec" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand exec" -l no-cache -d 'Do not read or write the package cache'
+complete -c provender -n "__fish_provender_using_subcommand exec" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
+complete -c provender -n "__fish_provender_using_subcommand exec" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
+complete -c provender -n "__fish_provender_using_subcommand exec" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
+complete -c provender -n "__fish_provender_using_subcommand exec" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand exec" -l no-progress -d 'Do not show progress bars'
+complete -c provender -n "__fish_provender_using_subcommand exec" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c provender -n "__fish_provender_using_subcommand exec" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l to -d 'Mirror to add to: a directory, created if it does not exist, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX` [default: `PROVENDER_MIRROR`, or `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l root -d 'Mirror what the root modules in these directories require, at the versions in their lock files' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l lock -d 'Mirror exactly the providers and versions in these lock files, but no modules' -r -F
@@ -118,6 +149,7 @@ warn\t'Accept them with a warning'
 reject\t'Reject them'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l allow-env -d 'Let `get_env` in Terragrunt units read this variable; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
@@ -269,6 +301,7 @@ complete -c provender -n "__fish_provender_using_subcommand prune" -l lock -d 'K
 complete -c provender -n "__fish_provender_using_subcommand prune" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand prune" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand prune" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand prune" -l allow-env -d 'Let `get_env` in Terragrunt units read this variable; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand prune" -l wanted-within -d 'How long a version stays needed after a run of `provender mirror` wanted it' -r
 complete -c provender -n "__fish_provender_using_subcommand prune" -l grace -d 'How long to keep the files of a version that is no longer listed' -r
 complete -c provender -n "__fish_provender_using_subcommand prune" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
@@ -344,6 +377,7 @@ warn\t'Accept them with a warning'
 reject\t'Reject them'"
 complete -c provender -n "__fish_provender_using_subcommand lock" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand lock" -l allow-env -d 'Let `get_env` in Terragrunt units read this variable; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand lock" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand lock" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
@@ -377,6 +411,7 @@ complete -c provender -n "__fish_provender_using_subcommand outdated" -l exclude
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l from -d 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand outdated" -l allow-env -d 'Let `get_env` in Terragrunt units read this variable; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand outdated" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
@@ -421,7 +456,7 @@ complete -c provender -n "__fish_provender_using_subcommand list" -l allow-host 
 complete -c provender -n "__fish_provender_using_subcommand list" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
-complete -c provender -n "__fish_provender_using_subcommand list" -l recursive -d 'List every root module in `--chdir` and below'
+complete -c provender -n "__fish_provender_using_subcommand list" -l recursive -d 'List every root module in `--chdir` and below, and what each directory is taken for'
 complete -c provender -n "__fish_provender_using_subcommand list" -l offline -d 'Do not use the network'
 complete -c provender -n "__fish_provender_using_subcommand list" -l no-cache -d 'Do not read or write the package cache'
 complete -c provender -n "__fish_provender_using_subcommand list" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
@@ -441,6 +476,7 @@ warn\t'Accept them with a warning'
 reject\t'Reject them'"
 complete -c provender -n "__fish_provender_using_subcommand verify" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand verify" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand verify" -l allow-env -d 'Let `get_env` in Terragrunt units read this variable; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand verify" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand verify" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand verify" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
@@ -886,23 +922,24 @@ complete -c provender -n "__fish_provender_using_subcommand man" -l json -d 'Pri
 complete -c provender -n "__fish_provender_using_subcommand man" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand man" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand man" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "install" -d 'Install the modules and providers of a root module, or single providers or modules'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "mirror" -d 'Create or update a mirror of providers and modules'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "prune" -d 'Remove unneeded provider versions from a mirror'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "serve" -d 'Serve a mirror to unmodified `terraform`, `tofu` and `git`'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "lock" -d 'Lock providers, for several platforms at once, and modules'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "outdated" -d 'Show which providers and modules have newer versions'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "list" -d 'List what a root module has locked and installed, or what a mirror holds'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "verify" -d 'Verify lock files, installed packages and mirrors'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "versions" -d 'List the available versions of a provider or module'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "explain" -d 'Show where a provider would be downloaded from, and why'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "cache" -d 'Inspect, verify and clean up the package cache'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "login" -d 'Log in to a host and store the token where `terraform` and `tofu` find it'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "logout" -d 'Remove the stored token of a host'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "auth" -d 'Show credentials, print a token for scripts, install the credentials helper'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "completions" -d 'Print the completion script for a shell'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "man" -d 'Print the manual page, or write all pages into a directory'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "install" -d 'Install the modules and providers of a root module, or single providers or modules'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "exec" -d 'Run a command in which `terraform init` and `tofu init` use `provender`'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "mirror" -d 'Create or update a mirror of providers and modules'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "prune" -d 'Remove unneeded provider versions from a mirror'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "serve" -d 'Serve a mirror to unmodified `terraform`, `tofu` and `git`'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "lock" -d 'Lock providers, for several platforms at once, and modules'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "outdated" -d 'Show which providers and modules have newer versions'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "list" -d 'List what a root module has locked and installed, or what a mirror holds'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "verify" -d 'Verify lock files, installed packages and mirrors'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "versions" -d 'List the available versions of a provider or module'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "explain" -d 'Show where a provider would be downloaded from, and why'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "cache" -d 'Inspect, verify and clean up the package cache'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "login" -d 'Log in to a host and store the token where `terraform` and `tofu` find it'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "logout" -d 'Remove the stored token of a host'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "auth" -d 'Show credentials, print a token for scripts, install the credentials helper'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "completions" -d 'Print the completion script for a shell'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "man" -d 'Print the manual page, or write all pages into a directory'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "receipt" -d 'Write a list of what a mirror has, for `export --since`'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "export" -d 'Write the contents of a mirror into one file, to carry it across an air gap'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "import" -d 'Verify an exported file, and add its contents to a mirror'

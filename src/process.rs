@@ -1,12 +1,16 @@
-//! Child processes that are killed together with their descendants.
+//! Child processes that are killed together with their descendants, and the command that replaces
+//! this process.
 //!
 //! The callers choose the program, its arguments and its environment.
 
 use std::collections::BTreeSet;
+use std::ffi::OsStr;
 use std::io;
 
 use parking_lot::{Mutex, MutexGuard};
 use tokio::process::{Child, Command};
+
+use crate::diagnostic::{Diagnostic, ExitCode};
 
 /// The groups of all running processes; `None` once the program ends.
 static RUNNING: Mutex<Option<BTreeSet<u32>>> = Mutex::new(Some(BTreeSet::new()));
@@ -19,6 +23,40 @@ fn running() -> MutexGuard<'static, Option<BTreeSet<u32>>> {
 /// when threads may still wait for some of them.
 pub(crate) fn kill_all() {
     running().take().into_iter().flatten().for_each(kill_group);
+}
+
+/// A command for [`replace_with`].
+#[expect(clippy::disallowed_methods, reason = "the user names the program (promise 1)")]
+pub(crate) fn user_command(program: &OsStr) -> std::process::Command {
+    std::process::Command::new(program)
+}
+
+/// Runs `command` in place of this process. Returns only if it cannot start.
+pub(crate) fn replace_with(mut command: std::process::Command) -> Diagnostic {
+    let error = exec(&mut command);
+    let message = format!("cannot run `{}`", command.get_program().display());
+    ExitCode::Local.error(message).caused_by(&error)
+}
+
+#[cfg(unix)]
+fn exec(command: &mut std::process::Command) -> io::Error {
+    std::os::unix::process::CommandExt::exec(command)
+}
+
+/// Waits for the command, and exits with its code. It gets Ctrl-C itself, and may take its time.
+#[cfg(not(unix))]
+#[expect(clippy::exit, reason = "the code of a process has more than 8 bits there")]
+fn exec(command: &mut std::process::Command) -> io::Error {
+    let mut wait = || {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+        let _guard = runtime.enter();
+        let _ctrl_c = tokio::signal::windows::ctrl_c()?;
+        command.status()
+    };
+    match wait() {
+        Ok(status) => std::process::exit(status.code().unwrap_or(1)),
+        Err(error) => error,
+    }
 }
 
 /// A child process and its descendants. Dropping it kills all of them if the process is still

@@ -6,8 +6,9 @@ use clap::{Parser, Subcommand};
 
 use crate::cli::args::GlobalArgs;
 use crate::cli::commands::{
-    AuthArgs, CacheArgs, CompletionsArgs, ExplainArgs, InstallArgs, ListArgs, LockArgs, LoginArgs,
-    LogoutArgs, ManArgs, MirrorArgs, OutdatedArgs, PruneArgs, ServeArgs, VerifyArgs, VersionsArgs,
+    AuthArgs, CacheArgs, CompletionsArgs, ExecArgs, ExplainArgs, InstallArgs, ListArgs, LockArgs,
+    LoginArgs, LogoutArgs, ManArgs, MirrorArgs, OutdatedArgs, PruneArgs, ServeArgs, VerifyArgs,
+    VersionsArgs,
 };
 use crate::cli::manual::ADDRESS_HELP;
 use crate::cli::output::SummaryFormat;
@@ -51,6 +52,17 @@ pub enum Command {
     /// With a module address, installs the files of that module directly into `--dir`, which must
     /// be empty or not exist yet. Other modules in the same package are left out.
     Install(InstallArgs),
+    /// Run a command in which `terraform init` and `tofu init` use `provender`
+    ///
+    /// Puts stand-ins for `terraform` and `tofu` first on `PATH`, so it works with Terragrunt, Atmos,
+    /// Terramate and Makefiles. On `init` and `get`, a stand-in installs modules and providers from
+    /// the package cache or the mirror, and then becomes the real tool. Other commands go straight to
+    /// the tool. The exit code is that of the command.
+    ///
+    /// Under Terragrunt, the module lock beside `terragrunt.hcl` applies. If a configuration cannot
+    /// be read, the stand-in warns and leaves it to the tool. If a package cannot be downloaded or
+    /// verified, or the project file denies it, the tool is not started.
+    Exec(ExecArgs),
     /// Create or update a mirror of providers and modules
     ///
     /// The directory works as a filesystem mirror, and as a network mirror when a web server serves
@@ -152,6 +164,7 @@ impl Command {
         match self {
             Self::Install(args) => CommandOptions {
                 variables: &args.variables.variables,
+                allowed_env: &args.variables.allowed_env,
                 is_recursive: args.recursive,
                 excluded: &args.exclude.exclude,
                 keys: args.keys,
@@ -162,15 +175,18 @@ impl Command {
                 },
                 ..CommandOptions::default()
             },
+            Self::Exec(args) => CommandOptions { keys: args.keys, ..CommandOptions::default() },
             Self::Mirror(args) => args.options(),
             Self::Prune(args) => CommandOptions {
                 variables: &args.variables.variables,
+                allowed_env: &args.variables.allowed_env,
                 is_recursive: args.is_recursive(),
                 excluded: &args.exclude.exclude,
                 ..CommandOptions::default()
             },
             Self::Lock(args) => CommandOptions {
                 variables: &args.variables.variables,
+                allowed_env: &args.variables.allowed_env,
                 is_recursive: args.recursive,
                 excluded: &args.exclude.exclude,
                 keys: args.keys,
@@ -178,6 +194,7 @@ impl Command {
             },
             Self::Verify(args) => CommandOptions {
                 variables: &args.variables.variables,
+                allowed_env: &args.variables.allowed_env,
                 is_recursive: args.recursive,
                 excluded: &args.exclude.exclude,
                 keys: args.keys,
@@ -185,6 +202,7 @@ impl Command {
             },
             Self::Outdated(args) => CommandOptions {
                 variables: &args.variables.variables,
+                allowed_env: &args.variables.allowed_env,
                 is_recursive: args.recursive,
                 excluded: &args.exclude.exclude,
                 ..CommandOptions::default()
@@ -217,6 +235,7 @@ impl Command {
     pub fn name(&self) -> &'static str {
         match self {
             Self::Install(_) => "install",
+            Self::Exec(_) => "exec",
             Self::Mirror(args) => args.name(),
             Self::Prune(_) => "prune",
             Self::Serve(_) => "serve",

@@ -169,6 +169,11 @@ const ENVIRONMENT: &[(&str, &str)] = &[
         "The directory for the providers and modules of a root module, instead of `.terraform`.",
     ),
     (
+        "TG_TF_DEFAULT_REGISTRY_HOST",
+        "The registry of `tfr:///` sources in Terragrunt units, instead of the tool's own.",
+    ),
+    ("TG_TF_PATH", "The program that Terragrunt runs. Its name is a hint for `--tool`."),
+    (
         "TF_VAR_*",
         "Values of variables. They are used in module sources only if `--tool` or `PROVENDER_TOOL` is set.",
     ),
@@ -200,6 +205,7 @@ const ENVIRONMENT: &[(&str, &str)] = &[
         "Seconds without any data after which a connection is closed. `git` may take ten times as long \
          for a small repository. Default 30. Must be a whole number above 0.",
     ),
+    ("PROVENDER_EXEC", "Set by `exec`, to pass its options to the stand-ins."),
     ("PROVENDER_TRUST_FILENAMES", "If `1` or `true`, same as `--trust-filenames`."),
     (
         "OPENTOFU_ENFORCE_GPG_VALIDATION",
@@ -443,6 +449,11 @@ const JSON_FIELDS: &[(&str, &str)] = &[
         "Only for `list` without `--mirror`: a list of objects with `kind` (`provider` or `module`), `address`, `key` (the call of a \
          module), `root` (with `--recursive`), `locked` (a version or null) and `installed` (a list of versions). A module without \
          versions has `yes` instead.",
+    ),
+    (
+        "directories",
+        "Only for `list --recursive`: a list of objects with `directory`, `role` and `reason`. The roles of root modules are `root`, \
+         `unit` and `stack`; the others are `source`, `component`, `included`, `module` and `library`.",
     ),
     (
         "mirrored",

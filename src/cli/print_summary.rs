@@ -2,7 +2,7 @@
 
 use std::io;
 
-use crate::cli::output::{JsonReport, finding_lines, stdout_width, verification_line};
+use crate::cli::output::{JsonReport, Verbosity, changes_table, stdout_width, verification_lines};
 use crate::cli::session::Session;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::project::RootsSummary;
@@ -33,9 +33,7 @@ pub(super) fn report_verification(
     if printer.is_json() {
         printer.json(&JsonReport::from_verification(command, verification));
     } else {
-        let mut lines = finding_lines(&verification.findings, stdout_width());
-        lines.push(verification_line(verification));
-        printer.output(lines);
+        printer.output(verification_lines(verification, stdout_width()));
         let failure = verification.failure();
         printer.errors(failure.iter().chain(verification.summary.errors()));
     }
@@ -59,6 +57,12 @@ pub(super) fn report_roots(
     if printer.is_json() {
         printer.json(&JsonReport::from_tree(command, tree));
     } else {
+        // With `-v`, each package and call has had its line.
+        if let Some(table) =
+            changes_table(tree).filter(|_| printer.verbosity() == Verbosity::Normal)
+        {
+            printer.note_table(&table);
+        }
         printer.errors(tree.summaries().flat_map(Summary::errors));
         printer.summary(session.summary_format.roots_lines(tree, printer.verbosity()));
     }

@@ -3,6 +3,7 @@
 
 use std::ffi::OsString;
 use std::io::{self, IsTerminal};
+use std::path::Path;
 use std::process;
 use std::time::Duration;
 
@@ -14,6 +15,7 @@ use crate::cli::args::{ColorChoice, GlobalArgs};
 use crate::cli::compatibility::{compat_hint, translate_args};
 use crate::cli::credentials_helper::{is_helper_call, run_helper};
 use crate::cli::definition::{Cli, Command};
+use crate::cli::help::command_with_help;
 use crate::cli::interrupt::{InterruptListener, SHUTDOWN_TIMEOUT, ignore_file_size_signal};
 use crate::cli::output::{
     Colour, JsonReport, Printer, PrinterOptions, RunningCommand, Verbosity, install_logger,
@@ -22,13 +24,14 @@ use crate::cli::output::{
 use crate::cli::panics::catch_panics;
 use crate::cli::print_summary::stdout_error;
 use crate::cli::session::Session;
+use crate::cli::stand_in::{run_stand_in, tool_named};
 use crate::diagnostic::{Diagnostic, ExitCode, Hint, hint};
 use crate::process::kill_all;
 use crate::settings::{Environment, environment, find_invalid_numeric_variable};
 
 /// Runs the program and prints all results and errors. The first argument is the program's name,
-/// which decides whether it acts as a credentials helper. Sets the logger and the panic hook of the
-/// process.
+/// which decides whether it acts as a credentials helper or as a stand-in. Sets the logger and the
+/// panic hook of the process.
 pub fn run(
     args: impl IntoIterator<Item = OsString>,
     environment: &Environment,
@@ -39,15 +42,22 @@ pub fn run(
         install_logger(&printer);
         return run_helper(&args, &printer);
     }
+    if let Some(tool) = args.first().map(Path::new).and_then(tool_named) {
+        return run_stand_in(tool, &args[1..], environment);
+    }
     let args = translate_args(args);
     let cli = match Cli::try_parse_from(&args) {
         Ok(cli) => cli,
-        Err(error) => return report_usage(&args, &error),
+        Err(error) => {
+            // Only a command line that prints help pays for its layout.
+            let with_help = command_with_help().try_get_matches_from(&args).err();
+            return report_usage(&args, &with_help.unwrap_or(error));
+        }
     };
     let printer = Printer::new(printer_options(&cli.global, environment));
     install_logger(&printer);
     running_command(&args).install();
-    let code = match catch_panics(|| execute(&cli, environment, &printer)) {
+    let code = match catch_panics(|| execute(&cli, &args, environment, &printer)) {
         Ok(code) => code,
         Err(error) => {
             report_failure(&printer, cli.command.name(), &error);
@@ -107,9 +117,26 @@ fn thread_start_error(cause: &io::Error) -> Diagnostic {
 
 fn execute(
     cli: &Cli,
+    args: &[OsString],
     environment: &Environment,
     printer: &Printer,
 ) -> Result<Option<ExitCode>, Diagnostic> {
+    // Without signal handlers, so that its command inherits which signals are ignored.
+    if let Command::Exec(exec) = &cli.command {
+        let options = cli.command.options();
+        let session = Session::new(&cli.global, &options, environment, printer.clone())?;
+        return exec.run(&session, args).map(|()| None);
+    }
+    with_session(cli, environment, printer, async |session| dispatch(session, &cli.command).await)
+}
+
+/// Runs `work` in the session of a command, until it ends or a signal interrupts it.
+pub(super) fn with_session<T>(
+    cli: &Cli,
+    environment: &Environment,
+    printer: &Printer,
+    work: impl AsyncFnOnce(&Session<'_>) -> Result<T, Diagnostic>,
+) -> Result<T, Diagnostic> {
     if let Some(name) = environment.non_unicode_variable() {
         let error = format!("the environment variable `{name}` is not valid UTF-8");
         return Err(ExitCode::Usage.error(error).hint("change its value, or unset it"));
@@ -132,7 +159,7 @@ fn execute(
         ignore_file_size_signal();
         tokio::select! {
             result = async {
-                let result = dispatch(&session, &cli.command).await;
+                let result = work(&session).await;
                 session.project.policy().undated_warning().iter().for_each(|it| session.printer.note(it));
                 session.save_signing_keys().await;
                 session.cache.trim().await;
@@ -156,6 +183,7 @@ async fn dispatch(
 ) -> Result<Option<ExitCode>, Diagnostic> {
     match command {
         Command::Install(args) => args.run(session).await,
+        Command::Exec(_) => unreachable!("`exec` needs no runtime"),
         Command::Mirror(args) => Box::pin(args.run(session)).await,
         Command::Prune(args) => args.run(session).await,
         Command::Serve(args) => args.run(session).await,
@@ -235,7 +263,7 @@ fn usage_failure(error: &clap::Error, hint: Option<Hint>) -> Diagnostic {
 }
 
 /// A printer with default settings, for when there are no parsed options.
-fn plain_printer(json: bool) -> Printer {
+pub(super) fn plain_printer(json: bool) -> Printer {
     Printer::new(PrinterOptions {
         verbosity: Verbosity::Normal,
         colour: Colour::Off,
@@ -244,7 +272,7 @@ fn plain_printer(json: bool) -> Printer {
     })
 }
 
-fn printer_options(args: &GlobalArgs, environment: &Environment) -> PrinterOptions {
+pub(super) fn printer_options(args: &GlobalArgs, environment: &Environment) -> PrinterOptions {
     let verbosity = match (args.quiet, args.verbose) {
         (true, _) => Verbosity::Quiet,
         (false, 0) => Verbosity::Normal,

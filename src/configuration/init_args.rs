@@ -41,7 +41,7 @@ impl VariableArg {
     /// The values in the arguments that the environment adds to the tools' `init`. Their other
     /// flags are ignored. Fails with the name of a variable that cannot be split into words.
     pub(crate) fn from_environment(environment: &Environment) -> Result<Vec<Self>, &'static str> {
-        let parse_flag = |(flag, value): (&str, String)| match flag {
+        let parse_flag = |(flag, value): (String, String)| match flag.as_str() {
             "var" => Self::parse(&value),
             "var-file" => Some(Self::File(value.into())),
             _ => None,
@@ -62,36 +62,44 @@ pub(crate) fn plugin_dirs(environment: &Environment) -> Result<Vec<PathBuf>, &'s
     Ok(flags.filter(|(flag, _)| *flag == "plugin-dir").map(|(_, dir)| dir.into()).collect())
 }
 
-/// The flags with values in [`CLI_ARGS_VARIABLES`]: `-FLAG VALUE` or `-FLAG=VALUE`, with one or two
-/// dashes.
-fn parse_init_flags(
-    environment: &Environment,
-) -> Result<Vec<(&'static str, String)>, &'static str> {
+/// The flags with values in [`CLI_ARGS_VARIABLES`].
+fn parse_init_flags(environment: &Environment) -> Result<Vec<(String, String)>, &'static str> {
     let mut words = Vec::new();
     for name in CLI_ARGS_VARIABLES {
         words.extend(split_words(environment.get(name).unwrap_or_default()).ok_or(name)?);
     }
+    Ok(parse_flags(words).into_iter().filter_map(|it| Some((it.name, it.value?))).collect())
+}
+
+/// A flag of `init`, without its dashes.
+#[derive(Debug)]
+pub(crate) struct Flag {
+    pub(crate) name: String,
+    pub(crate) value: Option<String>,
+}
+
+/// Parses `-FLAG`, `-FLAG VALUE` and `-FLAG=VALUE`, with one or two dashes.
+pub(crate) fn parse_flags(words: impl IntoIterator<Item = String>) -> Vec<Flag> {
     let (mut words, mut flags) = (words.into_iter(), Vec::new());
     while let Some(word) = words.next() {
         let Some(flag) = word.strip_prefix('-') else {
             continue;
         };
         let flag = flag.strip_prefix('-').unwrap_or(flag);
-        let (flag, value) = match flag.split_once('=') {
-            Some((flag, value)) => (flag, Some(value.to_owned())),
+        let (name, value) = match flag.split_once('=') {
+            Some((name, value)) => (name, Some(value.to_owned())),
+            None if FLAGS_WITH_VALUES.contains(&flag) => (flag, words.next()),
             None => (flag, None),
         };
-        if let Some(flag) = FLAGS_WITH_VALUES.into_iter().find(|it| *it == flag) {
-            flags.extend(value.or_else(|| words.next()).map(|value| (flag, value)));
-        }
+        flags.push(Flag { name: name.to_owned(), value });
     }
-    Ok(flags)
+    flags
 }
 
 /// Splits arguments as the tools do. Unlike in a shell, `\` escapes every character in double
 /// quotes, and `#` starts no comment. `None` for open quotes, and for operators of a shell, at
 /// which the tools stop or change their rules.
-fn split_words(text: &str) -> Option<Vec<String>> {
+pub(crate) fn split_words(text: &str) -> Option<Vec<String>> {
     let (mut words, mut word, mut quote) = (Vec::new(), None::<String>, None);
     let mut characters = text.chars();
     while let Some(c) = characters.next() {

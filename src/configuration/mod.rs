@@ -3,38 +3,46 @@
 //! - `root_modules` finds the root modules below a directory (`--recursive`).
 //! - `root_module` describes one of them: its repository, data directory and workspace. `tfvars`
 //!   and `init_args` supply the values of its variables.
+//! - `root_kind` tells Terragrunt units from plain root modules.
 //! - `tool_choice` decides whether the rules of `terraform` or of `tofu` apply.
 //! - `scan` reads the `.tf` files of one module, and `module_walk` follows the module calls.
 //! - `eval` evaluates the `source` and `version` of module calls.
+//! - `terragrunt` reads the source and the generated files of a Terragrunt unit.
 //! - `state` reads the providers in a local state file.
 
 mod eval;
 mod init_args;
 mod module_call_error;
 mod module_walk;
+mod root_kind;
 mod root_module;
 mod root_modules;
 mod scan;
 mod state;
 mod state_address_mode;
+mod terragrunt;
 mod tfvars;
 mod tool_choice;
+mod working_copy;
 
 pub use eval::ModuleInputs;
-pub(crate) use init_args::{VariableArg, plugin_dirs};
+pub(crate) use init_args::{Flag, VariableArg, parse_flags, plugin_dirs, split_words};
 pub(crate) use module_call_error::ModuleCallError;
 pub use module_call_error::ModuleCallErrorKind;
 pub(crate) use module_walk::TreeModule;
 pub use module_walk::{ModuleWalk, UnresolvedCall};
+pub(crate) use root_kind::{RootKind, is_working_copy};
 pub use root_module::RootModule;
 pub(crate) use root_module::data_dir;
 pub(crate) use root_modules::{
-    DiscoveredRootModule, DiscoveredRootModules, RootModuleSearch, RootModulesError,
-    find_root_modules,
+    ClassifiedDirectory, DirectoryRole, DiscoveredRootModule, DiscoveredRootModules,
+    RootModuleSearch, RootModulesError, find_root_modules,
 };
 pub(crate) use scan::StateLocation;
 pub use scan::{CallSource, ModuleKind, ScanError, scan_module};
 pub(crate) use state::state_files;
 pub use state::{STATE_FILE, read_state_providers};
+pub(crate) use terragrunt::{UnitEnvironment, UnitSource, UnknownPart};
 pub(crate) use tool_choice::ChosenBy;
 pub use tool_choice::ToolChoice;
+pub(crate) use working_copy::unit_of_working_copy;

@@ -6,6 +6,7 @@ use std::path::{Component, Path, PathBuf};
 use crate::address::{Platform, Tool};
 use crate::configuration::eval::{FileAccess, InputValue, ModuleInputs, ValueRestriction};
 use crate::configuration::init_args::VariableArg;
+use crate::configuration::root_kind::RootKind;
 use crate::configuration::state_address_mode::StateAddressMode;
 use crate::configuration::tfvars::{load_auto_tfvars, load_var_file};
 use crate::configuration::tool_choice::{ChosenBy, ToolChoice};
@@ -26,8 +27,9 @@ const DATA_DIR: &str = ".terraform";
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RootModule {
     pub dir: PathBuf,
+    pub(crate) kind: RootKind,
     /// The absolute path of `dir`, as a tool that runs there sees it.
-    working_dir: PathBuf,
+    pub(super) working_dir: PathBuf,
     /// `.terraform`, or the directory in `TF_DATA_DIR`.
     pub data_dir: RootedPath,
     pub tool: Tool,
@@ -42,6 +44,8 @@ pub struct RootModule {
     /// other root modules and for mirrors.
     pub is_first_party: bool,
     is_in_repository: bool,
+    /// The Terragrunt unit whose module lock applies, if this is its working directory.
+    pub(crate) module_lock_owner: Option<Box<RootModule>>,
     /// The workspace in `TF_WORKSPACE`.
     pub(crate) env_workspace: Option<String>,
     /// Values of variables from `TF_VAR_*`.
@@ -79,9 +83,11 @@ impl RootModule {
         let repository =
             repository.with_denied(denied_data_dirs(&dir, data_dir.unchecked(), environment));
         let root = Self {
+            kind: RootKind::Plain,
             working_dir: working_dir(&dir, environment),
             repository,
             is_first_party: true,
+            module_lock_owner: None,
             is_in_repository: repository_root.is_some(),
             env_variables: env_variables.collect(),
             env_variable_args: VariableArg::from_environment(environment),

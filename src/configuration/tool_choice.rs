@@ -1,8 +1,9 @@
 //! Detects whether a root module is for `terraform` or `tofu`, if the user does not specify it.
 //!
 //! It checks these kinds of hints in order: configuration that only one tool reads, the lock file,
-//! version files such as `.opentofu-version`, the CLI configuration, and the installed programs. If
-//! hints of one kind disagree, the next kind decides.
+//! a Terragrunt unit's `terraform_binary`, version files such as `.opentofu-version`, `TG_TF_PATH`,
+//! the CLI configuration, and the installed programs. If hints of one kind disagree, the next kind
+//! decides.
 //!
 //! The repository may be untrusted, so only [`ChosenBy::User`] lets module sources use values from
 //! the environment (promise 5).
@@ -12,10 +13,11 @@ use std::path::Path;
 
 use crate::address::{Hostname, Tool};
 use crate::configuration::scan;
-use crate::fs;
+use crate::configuration::terragrunt::{Unit, unit_file};
+use crate::fs::{self, ReadRoot};
 use crate::hcl::MAX_HCL_BYTES;
 use crate::lockfile::{LOCK_FILE_NAME, parse_header_tool};
-use crate::settings::{Environment, find_repository_root, tofu_only_config_file};
+use crate::settings::{Environment, environment, find_repository_root, tofu_only_config_file};
 
 /// The maximum size of files that select tool versions.
 const MAX_VERSION_FILE_BYTES: u64 = 1 << 16;
@@ -53,18 +55,20 @@ impl ToolChoice {
         Self { tool, chosen_by: ChosenBy::ProjectFile }
     }
 
-    /// Detects the tool from the CLI configuration, or else from the programs in `PATH`.
+    /// Detects the tool from `TG_TF_PATH`, the CLI configuration, or else the programs in `PATH`.
     pub fn detect_on_machine(environment: &Environment, home: Option<&Path>) -> Self {
         let settings = tofu_only_config_file(environment, home)
             .map(|file| ToolHints::single(Tool::Tofu, &file));
-        let hints = settings.unwrap_or_else(|| installed_program_hints(environment));
+        let program = environment.non_empty(environment::TG_TF_PATH);
+        let program = program.and_then(|it| ToolHints::from_program(it, environment::TG_TF_PATH));
+        let hints = program.or(settings).unwrap_or_else(|| installed_program_hints(environment));
         Self::from_hints(hints, "default")
             .unwrap_or(Self { tool: Tool::default(), chosen_by: ChosenBy::Default })
     }
 
     /// The choice for the root module in `dir`, if its repository has hints at a tool.
     pub fn detect_in_repository(dir: &Path) -> Option<Self> {
-        let detectors = [configuration_hints, lock_file_hints, version_file_hints];
+        let detectors = [configuration_hints, lock_file_hints, unit_hints, version_file_hints];
         let subject = format!("`{}`", dir.display());
         detectors.iter().find_map(|hints| Self::from_hints(hints(dir), &subject))
     }
@@ -75,8 +79,16 @@ impl ToolChoice {
     pub fn for_root_module(self, dir: &Path) -> Self {
         match self.chosen_by {
             ChosenBy::User | ChosenBy::ProjectFile => self,
-            ChosenBy::Hints | ChosenBy::Default => Self::detect_in_repository(dir).unwrap_or(self),
+            ChosenBy::Hints | ChosenBy::Default => {
+                Self::detect_in_repository(dir).unwrap_or_else(|| self.without_hints_in(dir))
+            }
         }
+    }
+
+    /// The choice for a root module whose repository has no hints. Terragrunt's default is `tofu`.
+    pub(super) fn without_hints_in(self, dir: &Path) -> Self {
+        let is_default_unit = self.chosen_by == ChosenBy::Default && unit_file(dir).is_some();
+        if is_default_unit { Self { tool: Tool::Tofu, ..self } } else { self }
     }
 
     /// A note that the tool is only assumed. `None` if it was chosen or detected, or if `host` is
@@ -107,6 +119,13 @@ struct ToolHints(BTreeMap<Tool, String>);
 impl ToolHints {
     fn single(tool: Tool, file: &Path) -> Self {
         Self(BTreeMap::from([(tool, file.display().to_string())]))
+    }
+
+    /// The hint of a `setting` whose value is the name or path of a program.
+    fn from_program(program: &str, setting: &str) -> Option<Self> {
+        let name = Path::new(program).file_stem()?;
+        let tool = Tool::ALL.into_iter().find(|tool| *name == *tool.to_string())?;
+        Some(Self(BTreeMap::from([(tool, setting.to_owned())])))
     }
 
     /// The tool that all hints indicate.
@@ -140,6 +159,15 @@ fn lock_file_hints(dir: &Path) -> ToolHints {
     };
     let hint = |tool| (tool, LOCK_FILE_NAME.to_owned());
     tools.into_iter().map(hint).collect()
+}
+
+/// The program that a Terragrunt unit runs.
+fn unit_hints(dir: &Path) -> ToolHints {
+    let program = unit_file(dir).and_then(|_| {
+        let top = find_repository_root(dir, None);
+        Unit::read_program(dir, &ReadRoot::for_checkout(top.as_deref().unwrap_or(dir)))
+    });
+    program.and_then(|it| ToolHints::from_program(&it, "terraform_binary")).unwrap_or_default()
 }
 
 /// Files that select tool versions, from the nearest directory that has any, up to the root of the
@@ -216,8 +244,11 @@ mod tests {
         let by_terraform = format!("{terraform}{entry}");
         let lock = format!("root/{LOCK}");
         let lock = lock.as_str();
+        let unit = ("root/terragrunt.hcl", "include {\n path = \"../a.hcl\"\n}\n");
         for (files, expected) in [
             (vec![], None),
+            (vec![unit, ("a.hcl", "terraform_binary = \"/bin/tofu\"")], Some(Tool::Tofu)),
+            (vec![unit, ("a.hcl", "terraform_binary = \"wrapper\"")], None),
             (vec![("root/main.tofu", "")], Some(Tool::Tofu)),
             (vec![("root/.hidden.tofu", "")], None),
             (vec![("root/tests/a.tofutest.hcl", "")], Some(Tool::Tofu)),
@@ -269,5 +300,12 @@ mod tests {
         std::fs::write(home.join(settings), "").unwrap();
         let choice = detect_with_path("both");
         assert_eq!((choice.tool, choice.chosen_by), (Tool::Tofu, ChosenBy::Hints));
+    }
+
+    #[test]
+    fn tool_is_detected_from_the_program_of_terragrunt() {
+        let variables = [("TG_TF_PATH".to_owned(), "/opt/bin/tofu".to_owned())];
+        let choice = ToolChoice::detect_on_machine(&variables.into_iter().collect(), None);
+        assert_eq!(choice, ToolChoice { tool: Tool::Tofu, chosen_by: ChosenBy::Hints });
     }
 }

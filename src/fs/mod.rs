@@ -37,6 +37,7 @@ mod fcntl_lock;
 mod fill;
 mod fingerprint;
 mod link;
+mod link_program;
 mod list;
 mod local_copy;
 mod lock;
@@ -82,11 +83,12 @@ pub(crate) use fingerprint::{
     wait_for_clock_tick,
 };
 pub(crate) use link::link_dir;
+pub(crate) use link_program::link_program;
 pub(crate) use list::file_names;
 pub use local_copy::LocalCopy;
 pub use lock::FileLock;
 pub(crate) use lock::cancel_lock_waits;
-pub(crate) use normalize::normalize_path;
+pub(crate) use normalize::{normalize_path, relative_path};
 pub(crate) use partial::{parse_partial_name, partial_name};
 pub(crate) use private_dir::{create_private_dir_all, is_world_writable};
 pub(crate) use read::{open_file, read_capped};

@@ -26,6 +26,13 @@ pub(crate) fn normalize_path(path: &Path) -> PathBuf {
     normalized
 }
 
+/// The path that leads from the directory `from` to `to`. Both must be absolute and normalised.
+pub(crate) fn relative_path(from: &Path, to: &Path) -> PathBuf {
+    let common = from.components().zip(to.components()).take_while(|(a, b)| a == b).count();
+    let up = from.components().skip(common).map(|_| Component::ParentDir);
+    normalize_path(&up.chain(to.components().skip(common)).collect::<PathBuf>())
+}
+
 /// The directory that contains `path`.
 pub(super) fn parent_or_current_dir(path: &Path) -> &Path {
     match path.parent() {

@@ -181,7 +181,8 @@ impl ModuleVisitor for RootModuleInstaller<'_, '_> {
                 module_fetcher.install(resolved, &self.modules_dir.package_dir(&call.key)).await?;
             let (key, source) = (&call.key, call.source.redacted());
             let version = version.as_ref().map(|it| format!(" {it}")).unwrap_or_default();
-            reporter.note(&format!("installed module `{key}` from `{source}`{version}"));
+            let text = format!("installed module `{key}` from `{source}`{version}");
+            reporter.note_in_root(&text, None);
             Ok(self.modules_dir.manifest_dir(key, &dir))
         };
         fetch_each(calls, *jobs, install).await
@@ -270,7 +271,7 @@ impl RootModuleInstaller<'_, '_> {
         self.modules_dir.write_manifest(old, &self.manifest).await?;
         self.lock_check.report(self.installer.reporter);
         let has_failed = self.outcomes.iter().any(|it| it.error.is_some());
-        if !has_failed && self.walk.failures.is_empty() {
+        if !has_failed && self.walk.failures.is_empty() && !self.walk.has_unknown_parts() {
             self.lock_check.reject_unused_entries()?;
         }
         Ok(InstalledModules { walk: self.walk, outcomes: self.outcomes })
@@ -280,8 +281,8 @@ impl RootModuleInstaller<'_, '_> {
 /// Starts a walk over the module tree of `root`, with the given values of its variables.
 pub(crate) fn start_walk(root: &RootModule) -> Result<ModuleWalk, Diagnostic> {
     let walk = ModuleWalk::start(root, &root.inputs())?;
-    if walk.modules.values().all(|it| it.source.is_none() && it.scan.declarations.files.is_empty())
-    {
+    let is_empty = walk.modules.get("").is_some_and(|it| it.scan.declarations.files.is_empty());
+    if is_empty && !walk.has_unknown_parts() {
         let message = format!("`{}` contains no configuration files", root.dir.display());
         let hint = hint!("use `--recursive` for all root modules in `--chdir DIR` and below, or name a single one")
 .and(hint!(["install", "ADDRESS", "--dir", "DIR"], " and ", ["mirror", "ADDRESS"], " need none"));

@@ -64,6 +64,7 @@ pub(crate) fn module_lock_differs(changes: &[String]) -> Diagnostic {
 
 /// Reads the module lock of a root module; `None` if there is none. Blocks.
 pub(crate) fn read_module_lock(root: &RootModule) -> Result<Option<ModuleLock>, LockFileError> {
+    let root = root.module_lock_owner.as_deref().unwrap_or(root);
     read_module_lock_in(&root.dir, Some(&root.repository))
 }
 
@@ -168,6 +169,7 @@ impl ModuleLockCheck {
                 // Nothing is locked, whether the module lock was deleted or never written.
                 None => (self.mode == LockMode::Locked).then_some(ModuleLockGap::Absent),
             };
+            let gap = gap.filter(|_| call.needs_lock_entry());
             if let Some(gap) = &gap {
                 self.unlocked.insert(call.key.clone(), gap.clone());
             }
@@ -190,10 +192,13 @@ impl ModuleLockCheck {
                 "note: the modules in `{MODULE_LOCK_NAME}` keep their versions; run `provender lock --upgrade` to upgrade them"
             )),
             LockMode::Keep if self.unlocked.is_empty() => {}
-            LockMode::Keep => reporter.note(&format!(
-                "note: {}; run `provender lock` to lock them",
-                describe_unlocked(&self.unlocked)
-            )),
+            LockMode::Keep => {
+                let unlocked = describe_unlocked(&self.unlocked);
+                let text = format!("note: {unlocked}; run `provender lock` to lock them");
+                let for_all =
+                    "note: some modules are not locked; run `provender lock --recursive` to lock them";
+                reporter.note_in_root(&text, Some(for_all));
+            }
         }
     }
 

@@ -26,14 +26,19 @@ pub(crate) struct ListedPackage {
 
 /// Everything that is locked or installed in `root`: providers, then modules that are not local.
 pub(crate) async fn list_root(root: &RootModule) -> Result<Vec<ListedPackage>, Diagnostic> {
-    let mut listed = list_providers(root).await?;
-    listed.extend(list_modules(root)?);
+    let copy = root.working_copy();
+    let installed = copy.as_ref().unwrap_or(root);
+    let mut listed = list_providers(root, installed).await?;
+    listed.extend(list_modules(root, installed)?);
     Ok(listed)
 }
 
-async fn list_providers(root: &RootModule) -> Result<Vec<ListedPackage>, Diagnostic> {
+async fn list_providers(
+    root: &RootModule,
+    installed: &RootModule,
+) -> Result<Vec<ListedPackage>, Diagnostic> {
     let locks = read_locks(root)?;
-    let dir = root.data_dir.join("providers");
+    let dir = installed.data_dir.join("providers");
     let mut all = ProvidersDir::new(dir.clone()).providers()?;
     all.extend(locks.providers.keys().cloned());
     let source = FilesystemMirrorSource::new(dir.unchecked(), AcceptedLayouts::Any);
@@ -52,9 +57,12 @@ async fn list_providers(root: &RootModule) -> Result<Vec<ListedPackage>, Diagnos
     Ok(listed)
 }
 
-fn list_modules(root: &RootModule) -> Result<Vec<ListedPackage>, Diagnostic> {
+fn list_modules(
+    root: &RootModule,
+    installed: &RootModule,
+) -> Result<Vec<ListedPackage>, Diagnostic> {
     let lock = read_module_lock(root)?.unwrap_or_default();
-    let manifest = ModulesDir::for_root(root).read_manifest(root.tool)?;
+    let manifest = ModulesDir::for_root(installed).read_manifest(root.tool)?;
     let is_local = |source: &str| source.is_empty() || source.starts_with('.');
     let mut installed = manifest.records;
     installed.retain(|_, record| !is_local(&record.source));

@@ -20,7 +20,7 @@ pub(crate) use outdated::{
 pub(crate) use roots::{
     Completeness, RootOutcome, RootRequirements, RootsSummary, UpgradePolicy,
     adopt_terraform_locks, discover_root_modules, read_lock_file, read_locks,
-    requirements_with_state, requires_providers, root_requirements,
+    requirements_with_state, requires_providers, root_requirements, warn_about_unknown_parts,
 };
 pub use roots::{DependencyScope, RootContext};
 pub(crate) use verify::{

@@ -4,7 +4,6 @@ use crate::diagnostic::{ExitCode, hint};
 use crate::hash::{HashScheme, PackageHash};
 use crate::package::LockMatch;
 use crate::provider::error::PackageError;
-use crate::provider::providers_dir::StagedPackage;
 
 /// How strictly the lock file applies to an installation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -37,13 +36,13 @@ impl<'l> LockedHashes<'l> {
         }
     }
 
-    /// Fails if the `staged` package does not match the lock file. `lock_match` is the result of
-    /// comparing it, and `hashes` are those of its archive.
+    /// Fails if a package does not match the lock file. `lock_match` is the result of comparing it,
+    /// `hashes` are those of its archive, and `h1` is that of its directory.
     pub(crate) fn check(
         self,
         lock_match: LockMatch,
         hashes: &[PackageHash],
-        staged: &StagedPackage,
+        h1: &PackageHash,
     ) -> Result<(), PackageError> {
         let (locked, exit_code) = match self {
             Self::Unlocked => return Ok(()),
@@ -56,7 +55,7 @@ impl<'l> LockedHashes<'l> {
             LockMatch::NothingToCompare => hashes.to_vec(),
             LockMatch::Mismatch { got: actual } => actual,
         };
-        if locked.contains(staged.h1()) {
+        if locked.contains(h1) {
             return Ok(());
         }
         let has_known_scheme = |hash: &&PackageHash| hash.scheme() != HashScheme::Other;

@@ -5,14 +5,6 @@ pub(crate) fn pluralize(count: usize, noun: &str) -> String {
     if count == 1 { format!("1 {noun}") } else { format!("{count} {noun}s") }
 }
 
-/// Joins up to ten texts with commas, and counts the rest.
-pub(crate) fn format_list(texts: &[String]) -> String {
-    const MAX_ITEMS: usize = 10;
-    let (first, rest) = texts.split_at(texts.len().min(MAX_ITEMS));
-    let first = first.join(", ");
-    if rest.is_empty() { first } else { format!("{first} and {} more", rest.len()) }
-}
-
 /// A human-readable size, e.g. `17 B` or `1.2 MiB`.
 pub(crate) fn format_bytes(size: u64) -> String {
     const UNITS: [(&str, u64); 3] = [("GiB", 1 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10)];
@@ -31,12 +23,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn counts_lists_and_sizes_are_formatted() {
+    fn counts_and_sizes_are_formatted() {
         assert_eq!(pluralize(1, "package"), "1 package");
         assert_eq!(pluralize(0, "package"), "0 packages");
-        let texts = vec!["a".to_owned(); 12];
-        assert_eq!(format_list(&texts[..2]), "a, a");
-        assert!(format_list(&texts).ends_with("a, a and 2 more"));
         for (size, text) in [
             (0, "0 B"),
             (1023, "1023 B"),

@@ -17,7 +17,7 @@ mod write_mode;
 
 pub use action::Action;
 pub(crate) use finding::{Finding, FindingKind, FindingSubject, Fixability, ModuleSubject};
-pub(crate) use format::{format_bytes, format_list, pluralize};
+pub(crate) use format::{format_bytes, pluralize};
 pub(crate) use module_outcome::ModuleOutcome;
 pub(crate) use outcome::{NAME_PLATFORMS_HINT, package_error};
 pub use outcome::{PackageOutcome, Summary};

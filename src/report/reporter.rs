@@ -57,6 +57,16 @@ pub trait Reporter: Send + Sync {
     fn on_finish(&self, outcome: &PackageOutcome);
     /// For messages that are worth a line in a normal run.
     fn note(&self, text: &str);
+    /// A message about one root module. A run over many prints only `for_all`, once.
+    fn note_in_root(&self, text: &str, _for_all: Option<&str>) {
+        self.note(text);
+    }
+    /// The modules of the root module with this index are read next, out of `total` root modules.
+    fn on_root_start(&self, _index: usize, _total: usize) {}
+    /// A root module begins to wait for provider packages.
+    fn on_root_pending(&self) {}
+    /// That root module has all of its packages.
+    fn on_root_finish(&self) {}
 }
 
 /// Prints nothing; for tests, and for callers that only need the result.

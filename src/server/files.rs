@@ -33,7 +33,10 @@ pub(super) async fn get(State(state): State<Arc<ServerState>>, request: Parts) -
     response.into_response()
 }
 
-async fn get_any(state: &Arc<ServerState>, request: &Parts) -> Result<Response, Refusal> {
+pub(super) async fn get_any(
+    state: &Arc<ServerState>,
+    request: &Parts,
+) -> Result<Response, Refusal> {
     match get_file(state, request).await {
         Err(refusal) if refusal.is_unknown_path() => match archives::get(state, request).await {
             Err(other) if other.is_unknown_path() => {
@@ -58,7 +61,10 @@ fn miss(request: &Parts) -> Option<Miss> {
 }
 
 /// Responds with the file that a directory mirror has at the request's path.
-async fn get_file(state: &Arc<ServerState>, request: &Parts) -> Result<Response, Refusal> {
+pub(super) async fn get_file(
+    state: &Arc<ServerState>,
+    request: &Parts,
+) -> Result<Response, Refusal> {
     let path = decode_path(request.uri.path())?;
     let (id, name) = split_path(path.as_str()).ok_or_else(Refusal::not_found)?;
     if let Some(response) = pull_through::providers::get(state, &id, name, &path, request).await? {

@@ -7,7 +7,7 @@
 //! - `listener` accepts connections, with TLS and timeouts.
 //! - `middleware` runs `access`, `metrics` and `access_log` for every request.
 //! - `routes` maps requests to `files` (the registry and network mirror protocols), `git`,
-//!   `archives` and `settings`.
+//!   `archives`, `discovery` and `settings`.
 //! - `pull_through` adds what the mirror lacks, from the allowed upstreams.
 //! - `catalogs` keeps catalogs in memory, and is the only code that looks for them.
 //! - `policy` applies the project file to them, and `activity` records requests and misses.
@@ -19,6 +19,7 @@ mod access_log;
 mod activity;
 mod archives;
 mod catalogs;
+mod discovery;
 mod download;
 mod files;
 mod git;

@@ -18,6 +18,7 @@ use crate::server::access::{Access, HEALTH_PATH};
 use crate::server::access_log::LogFormat;
 use crate::server::activity::Activity;
 use crate::server::catalogs::CatalogCache;
+use crate::server::discovery::{self, DEFAULT_MODULES_PATH, DISCOVERY_PATH};
 use crate::server::git::Repositories;
 use crate::server::listener::ServerOptions;
 use crate::server::metrics::Metrics;
@@ -66,6 +67,8 @@ pub(super) fn router(mirror: Mirror, options: ServerOptions) -> Router {
         .merge(page::routes())
         .route(&format!("/{CLI_CONFIG_PATH}"), get(cli_config))
         .route(&format!("/{GIT_CONFIG_PATH}"), get(git_config))
+        .route(DISCOVERY_PATH, get(discovery::services))
+        .route(&format!("/{DEFAULT_MODULES_PATH}{{*path}}"), get(discovery::default_module_file))
         .route(HEALTH_PATH, get("ok\n"))
         .route("/metrics", get(render_metrics))
         .route("/git/{*path}", get(git::get).post(git::post))

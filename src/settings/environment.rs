@@ -96,6 +96,12 @@ pub const TF_DATA_DIR: &str = "TF_DATA_DIR";
 /// The workspace whose local state is read, instead of the selected one. Ignored if empty.
 pub const TF_WORKSPACE: &str = "TF_WORKSPACE";
 
+/// The program that Terragrunt runs. Ignored if empty.
+pub const TG_TF_PATH: &str = "TG_TF_PATH";
+
+/// The registry of Terragrunt's `tfr:///` sources. Ignored if empty.
+pub const TG_TF_DEFAULT_REGISTRY_HOST: &str = "TG_TF_DEFAULT_REGISTRY_HOST";
+
 /// The ssh command that git uses. The key of a module source is added to it.
 pub const GIT_SSH_COMMAND: &str = "GIT_SSH_COMMAND";
 
@@ -126,6 +132,9 @@ pub const PROVENDER_CONFIG: &str = "PROVENDER_CONFIG";
 
 /// The mirror to read from and write to, like `mirror` in the project file. Ignored if empty.
 pub const PROVENDER_MIRROR: &str = "PROVENDER_MIRROR";
+
+/// The options of `provender exec`, for its stand-ins. Ignored if empty.
+pub const PROVENDER_EXEC: &str = "PROVENDER_EXEC";
 
 /// The minimum age of releases, like `--min-age`. Ignored if empty.
 pub const PROVENDER_MIN_AGE: &str = "PROVENDER_MIN_AGE";
@@ -251,6 +260,15 @@ impl Environment {
         Self { non_unicode_variable, ..environment }
     }
 
+    /// The same variables, with `name` set to `value`.
+    #[must_use]
+    pub fn with(mut self, name: &str, value: &str) -> Self {
+        if self.variables.insert(name.to_owned(), value.to_owned()).is_none() {
+            self.order.push(name.to_owned());
+        }
+        self
+    }
+
     /// A variable that must not be ignored, but whose value is not Unicode.
     pub fn non_unicode_variable(&self) -> Option<&str> {
         self.non_unicode_variable.as_deref()
@@ -282,12 +300,8 @@ impl Environment {
 
 impl FromIterator<(String, String)> for Environment {
     fn from_iter<I: IntoIterator<Item = (String, String)>>(pairs: I) -> Self {
-        let mut environment = Self::default();
-        for (name, value) in pairs {
-            if environment.variables.insert(name.clone(), value).is_none() {
-                environment.order.push(name);
-            }
-        }
-        environment
+        let add =
+            |environment: Self, (name, value): (String, String)| environment.with(&name, &value);
+        pairs.into_iter().fold(Self::default(), add)
     }
 }

@@ -19,6 +19,9 @@ use unicode_normalization::UnicodeNormalization;
 /// The tools' module manifest, which is in the same directory as the packages.
 const MANIFEST_FILE_NAME: &str = "modules.json";
 
+/// The key of a Terragrunt unit's source.
+const UNIT_SOURCE: &str = "terragrunt-source";
+
 /// Most file systems allow 255, but local modules need no directory.
 const MAX_LEN: usize = 4096;
 
@@ -51,6 +54,16 @@ impl CallKey {
     /// The key `module-NUMBER`, for a module that no configuration calls.
     pub fn numbered(number: usize) -> Self {
         Self(format!("module-{number}"))
+    }
+
+    /// The key of a Terragrunt unit's source. The calls in it have no prefix, because the tool sees
+    /// it as the root module.
+    pub fn unit_source() -> Self {
+        Self(UNIT_SOURCE.to_owned())
+    }
+
+    pub fn is_unit_source(&self) -> bool {
+        self.0 == UNIT_SOURCE
     }
 
     /// The key of a call made by this module. `name` is the name of the call, or `test.FILE.RUN`

@@ -24,4 +24,4 @@ pub(crate) use request::{ModuleRequest, invalid_constraint};
 pub use source::ModuleSource;
 pub(crate) use source::RegistryModule;
 pub use source_error::ModuleSourceError;
-pub(crate) use subdir::clean_path;
+pub(crate) use subdir::{clean_path, join as join_subdir, split as split_subdir};

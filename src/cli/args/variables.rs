@@ -6,12 +6,16 @@ use crate::configuration::VariableArg;
 
 const VALUE: &str = "var";
 const FILE: &str = "var_file";
+const ALLOW_ENV: &str = "allow_env";
 
-/// `--var` and `--var-file`, in the order of the command line. Later ones take precedence.
+/// `--var`, `--var-file` and `--allow-env`.
 #[derive(Debug, Clone, Default)]
 pub struct VariableArgs {
-    /// The values. Paths are relative to `--chdir`.
+    /// The values, in the order of the command line. Later ones take precedence. Paths are relative
+    /// to `--chdir`.
     pub variables: Vec<VariableArg>,
+    /// The environment variables that Terragrunt units may read.
+    pub allowed_env: Vec<String>,
 }
 
 impl Args for VariableArgs {
@@ -30,7 +34,13 @@ impl Args for VariableArgs {
             .action(ArgAction::Append)
             .value_parser(value_parser!(std::path::PathBuf))
             .help("File with values of variables, like `terraform.tfvars`; repeatable");
-        command.arg(value).arg(file)
+        let allow_env = Arg::new(ALLOW_ENV)
+            .long("allow-env")
+            .value_name("NAME")
+            .action(ArgAction::Append)
+            .value_delimiter(',')
+            .help("Let `get_env` in Terragrunt units read this variable; repeatable");
+        command.arg(value).arg(file).arg(allow_env)
     }
 
     fn augment_args_for_update(command: Command) -> Command {
@@ -48,7 +58,14 @@ impl FromArgMatches for VariableArgs {
             indices(VALUE).zip(values.cloned()).collect();
         variables.extend(indices(FILE).zip(files));
         variables.sort_by_key(|(index, _)| *index);
-        Ok(Self { variables: variables.into_iter().map(|(_, variable)| variable).collect() })
+        Ok(Self {
+            variables: variables.into_iter().map(|(_, variable)| variable).collect(),
+            allowed_env: matches
+                .get_many::<String>(ALLOW_ENV)
+                .unwrap_or_default()
+                .cloned()
+                .collect(),
+        })
     }
 
     fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), Error> {

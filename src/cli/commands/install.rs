@@ -12,12 +12,17 @@ use crate::cli::print_summary::{report, report_roots};
 use crate::cli::session::{
     RootModules, SearchMode, Session, SourceSelection, parse_platforms, reject_directories,
 };
+use crate::configuration::RootKind;
 use crate::diagnostic::{Diagnostic, ExitCode, hint};
 use crate::project::{
     DependencyScope, InstallDirRequest, InstallRequest, RootsSummary, install_into_directory,
     install_roots,
 };
 use crate::provider::LockMode;
+use crate::settings::temp_dir;
+
+const UNITS_NOTE: &str =
+    "note: for Terragrunt units this only fills the cache; use `provender exec -- terragrunt ...`";
 
 #[derive(Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
@@ -111,6 +116,7 @@ impl InstallArgs {
         let cache = session.writable_cache();
         let clients = root_modules.any_clients();
         let fetcher = clients.fetcher(&reporter, cache.as_ref());
+        let marks = (!self.locked).then(|| root_modules.mark_unfinished(session));
         let (mut roots, mut results) = (Vec::new(), Vec::new());
         for group in root_modules.groups(session) {
             let request = InstallRequest {
@@ -119,13 +125,23 @@ impl InstallArgs {
                 lock_mode: self.lock_mode(),
                 jobs: session.jobs,
                 scope: DependencyScope::from_flags(self.providers_only, self.modules_only),
+                temp_dir: temp_dir(session.environment),
             };
             results.extend(install_roots(&fetcher, &request).await);
             roots.extend(request.roots);
         }
         drop(reporter);
+        if roots.iter().any(|root| root.module.is_unit()) {
+            session.printer.note(UNITS_NOTE);
+        }
+        if roots.iter().any(|root| root.module.kind == RootKind::Stack) {
+            session.printer.note("note: for Terraform Stacks this only fills the cache");
+        }
         if self.recursive {
             let tree = RootsSummary::new("install", &roots, results);
+            if let Some(marks) = marks.filter(|_| tree.exit_code().is_none()) {
+                marks.remove();
+            }
             return Ok(report_roots(session, "install", &tree));
         }
         Ok(report(session, "install", &results.remove(0)?))

@@ -3,8 +3,9 @@
 use clap::Args;
 
 use crate::cli::args::ExcludeArgs;
-use crate::cli::output::{JsonReport, Lines, ListedRow, Table, mirror_lines};
-use crate::cli::session::{MirrorAccess, SearchMode, Session, find_root_modules};
+use crate::cli::output::{JsonReport, ListedRow, directory_lines, mirror_lines, package_lines};
+use crate::cli::session::{MirrorAccess, SearchMode, Session, search_directories};
+use crate::configuration::DiscoveredRootModule;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::mirror::list::list_mirror;
 use crate::project::{ListedPackage, list_root};
@@ -17,7 +18,7 @@ pub struct ListArgs {
     #[expect(clippy::option_option, reason = "this is how clap describes an optional value")]
     pub mirror: Option<Option<String>>,
 
-    /// List every root module in `--chdir` and below
+    /// List every root module in `--chdir` and below, and what each directory is taken for
     #[arg(long)]
     pub recursive: bool,
 
@@ -39,52 +40,37 @@ impl ListArgs {
             }
             return Ok(None);
         }
-        let rows = self.rows(session).await?;
-        if session.printer.is_json() {
-            session.printer.json(&JsonReport::from_listed(rows));
+        let (rows, directories) = if self.recursive {
+            let discovered = search_directories(session, SearchMode::Lenient).await?;
+            (recursive_rows(session, discovered.roots).await?, discovered.directories)
         } else {
-            session.printer.output(self.root_lines(&rows));
+            let root = session.root_module(session.dir.clone(), session.tool_choice());
+            let listing = list_root(&root).await?.into_iter();
+            (listing.map(|package| listed_row(package, None)).collect(), Vec::new())
+        };
+        if session.printer.is_json() {
+            session.printer.json(&JsonReport::from_listed(rows, &directories));
+        } else {
+            session.printer.output(package_lines(&rows));
+            if self.recursive {
+                session.printer.output("");
+                session.printer.output(directory_lines(&directories));
+            }
         }
         Ok(None)
     }
+}
 
-    async fn rows(&self, session: &Session<'_>) -> Result<Vec<ListedRow>, Diagnostic> {
-        if !self.recursive {
-            let root = session.root_module(session.dir.clone(), session.tool_choice());
-            let listing = list_root(&root).await?;
-            return Ok(listing.into_iter().map(|package| listed_row(package, None)).collect());
-        }
-        let mut rows = Vec::new();
-        for root_module in find_root_modules(session, SearchMode::Lenient).await? {
-            let listing =
-                list_root(&session.root_module(root_module.dir, root_module.tool)).await?;
-            rows.extend(
-                listing.into_iter().map(|it| listed_row(it, Some(root_module.name.clone()))),
-            );
-        }
-        Ok(rows)
+async fn recursive_rows(
+    session: &Session<'_>,
+    roots: Vec<DiscoveredRootModule>,
+) -> Result<Vec<ListedRow>, Diagnostic> {
+    let mut rows = Vec::new();
+    for root in roots {
+        let listing = list_root(&session.root_module(root.dir, root.tool)).await?;
+        rows.extend(listing.into_iter().map(|it| listed_row(it, Some(root.name.clone()))));
     }
-
-    fn root_lines(&self, rows: &[ListedRow]) -> Lines {
-        if rows.is_empty() {
-            return Lines::from("nothing is locked or installed");
-        }
-        let mut headers = vec!["address", "locked", "installed", "module"];
-        headers.extend(self.recursive.then_some("root"));
-        let mut table = Table::new(&headers);
-        for row in rows {
-            let installed = row.installed.join(", ");
-            let mut cells = vec![
-                row.address.clone(),
-                row.locked.clone().unwrap_or_else(|| "-".to_owned()),
-                if installed.is_empty() { "-".to_owned() } else { installed },
-                row.key.clone().unwrap_or_default(),
-            ];
-            cells.extend(row.root.clone());
-            table.add_row(cells);
-        }
-        table.render()
-    }
+    Ok(rows)
 }
 
 fn listed_row(package: ListedPackage, root: Option<String>) -> ListedRow {

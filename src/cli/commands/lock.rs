@@ -100,7 +100,11 @@ impl LockArgs {
         let cache = session.writable_cache();
         let clients = roots.any_clients();
         let fetcher = clients.fetcher(&reporter, cache.as_ref());
+        let marks = (!self.check).then(|| roots.mark_unfinished(session));
         let tree = lock_roots(&fetcher, &request).await;
+        if let Some(marks) = marks.filter(|_| tree.exit_code().is_none()) {
+            marks.remove();
+        }
         drop(reporter);
         if self.check && tree.exit_code().is_none() && !session.printer.is_json() {
             session.printer.summary("lock files are up to date");

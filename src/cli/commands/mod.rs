@@ -6,6 +6,7 @@
 mod auth;
 mod cache;
 mod completions;
+mod exec;
 mod explain;
 mod install;
 mod install_module;
@@ -28,6 +29,7 @@ pub(crate) use auth::AuthArgs;
 pub(crate) use cache::CacheArgs;
 pub(crate) use completions::CompletionsArgs;
 pub use completions::completion_script;
+pub(crate) use exec::ExecArgs;
 pub(crate) use explain::ExplainArgs;
 pub(crate) use install::InstallArgs;
 pub(crate) use list::ListArgs;

@@ -71,7 +71,7 @@ impl OutdatedArgs {
         if not_installed == 0 {
             return;
         }
-        let modules = pluralize(not_installed, "module");
+        let modules = pluralize(not_installed, "module call");
         let hint = hint!("run ", ["install", "--modules-only"], " first");
         let hint = if self.recursive { hint.for_roots(&RootOption::Recursive) } else { hint };
         tracing::warn!("left out the requirements of {modules} not installed yet; {hint}");
@@ -88,11 +88,7 @@ impl OutdatedArgs {
         printer.errors(&report.failures);
         // If an error left nothing to compare, the error message is enough.
         if !entries.is_empty() || report.failures.is_empty() {
-            let table = OutdatedTable {
-                shows_all: self.all,
-                is_recursive: self.recursive,
-                default_host: session.tool.default_host(),
-            };
+            let table = OutdatedTable { shows_all: self.all, is_recursive: self.recursive };
             printer.output(table.render(&entries));
         }
     }

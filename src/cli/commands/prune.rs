@@ -10,7 +10,7 @@ use jiff::{SignedDuration, Timestamp};
 use crate::cli::args::{ExcludeArgs, VariableArgs};
 use crate::cli::commands::mirror::TargetArgs;
 use crate::cli::output::{JsonReport, pluralize, prune_lines};
-use crate::cli::session::{MirrorAccess, SearchMode, Session, find_root_modules};
+use crate::cli::session::{MirrorAccess, SearchMode, Session, search_directories};
 use crate::configuration::{RootModule, RootModulesError};
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::lockfile::LOCK_FILE_NAME;
@@ -214,7 +214,7 @@ async fn describes_mirror(session: &Session<'_>) -> bool {
     let Some(file) = session.project.file() else { return false };
     file.has_mirror_entries()
         || !matches!(
-            find_root_modules(session, SearchMode::Lenient).await,
+            search_directories(session, SearchMode::Lenient).await,
             Err(RootModulesError::NotFound { .. })
         )
 }

@@ -4,7 +4,7 @@ use clap::Args;
 
 use crate::address::ModuleRequest;
 use crate::cli::args::FromArgs;
-use crate::cli::output::{JsonReport, Lines, Table, VersionRow};
+use crate::cli::output::{JsonReport, Lines, Table, VersionRow, format_list};
 use crate::cli::session::{Session, SourceSelection};
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::module::list_module_versions;
@@ -80,7 +80,7 @@ fn version_row(listing: &ListedVersions, available: &AvailableVersion) -> Versio
 fn render_table(rows: impl Iterator<Item = VersionRow>) -> Lines {
     let mut table = Table::new(&["version", "protocols", "platforms"]);
     for row in rows {
-        table.add_row(vec![row.version, row.protocols.join(", "), row.platforms.join(", ")]);
+        table.add_row(vec![row.version, format_list(&row.protocols), format_list(&row.platforms)]);
     }
     table.render()
 }

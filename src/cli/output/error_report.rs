@@ -1,8 +1,9 @@
 //! Splits an error into its parts, so that text and JSON show the same.
 
 use std::collections::HashMap;
+use std::path::PathBuf;
 
-use crate::cli::output::format_list;
+use crate::cli::output::abbreviation::{format_list, root_module_dir};
 use crate::cli::output::hints::filter_hints;
 use crate::diagnostic::{Diagnostic, Problem, RootOption, Scope, Snippet};
 
@@ -25,6 +26,8 @@ struct AffectedRoots<'e> {
     verb: &'static str,
     /// The error of the first, without its root module.
     cause: &'e Diagnostic,
+    /// The directory of the first.
+    dir: Option<PathBuf>,
     /// In backticks.
     roots: Vec<String>,
     /// The location of the error in each root module.
@@ -39,13 +42,24 @@ impl<'e> AffectedRoots<'e> {
             return None;
         };
         let locations = cause.location().iter().map(ToString::to_string).collect();
-        Some(Self { verb, cause, roots: vec![format!("`{dir}`")], locations })
+        Some(Self {
+            verb,
+            cause,
+            dir: root_module_dir(dir),
+            roots: vec![format!("`{dir}`")],
+            locations,
+        })
     }
 
-    /// The messages without locations, which are the same for all affected root modules.
+    /// The messages without locations and without the directory of the root module, which are the
+    /// same for all affected root modules.
     fn reason(&self) -> Vec<String> {
         let causes = self.cause.chain().skip(1).map(ToString::to_string);
-        std::iter::once(self.cause.message_citing("")).chain(causes).collect()
+        let without_dir = |message: String| match self.dir.as_ref().and_then(|it| it.to_str()) {
+            Some(dir) => message.replace(dir, ""),
+            None => message,
+        };
+        std::iter::once(self.cause.message_citing("")).chain(causes).map(without_dir).collect()
     }
 }
 
@@ -102,7 +116,10 @@ impl ErrorReport {
             match distinct.get_mut(index) {
                 Some((_, Some(all))) => {
                     all.roots.extend(affected.roots);
-                    all.locations.extend(affected.locations);
+                    // Root modules may share the file that has the error.
+                    let mut locations = affected.locations;
+                    locations.retain(|location| !all.locations.contains(location));
+                    all.locations.extend(locations);
                 }
                 Some((_, None)) | None => distinct.push((error, Some(affected))),
             }
@@ -116,7 +133,7 @@ impl ErrorReport {
     /// The report of `error`, which names the root modules if there are several.
     fn with_affected_roots(error: &Diagnostic, affected: Option<AffectedRoots<'_>>) -> Self {
         let mut report = Self::new(error);
-        if let Some(AffectedRoots { verb, cause, roots, locations }) =
+        if let Some(AffectedRoots { verb, cause, roots, locations, .. }) =
             affected.filter(|it| it.roots.len() > 1)
         {
             report.hints = filter_hints(error.hints(), Some(&RootOption::Recursive));

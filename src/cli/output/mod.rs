@@ -2,8 +2,10 @@
 //!
 //! `Printer` writes to stdout and stderr, and `Lines` escapes untrusted text for it. `text` and
 //! `json` format the results of commands, `error_report` and `snippet` format errors, and
-//! `progress` draws the bars. `dialog` and `prompt` read input during a login.
+//! `progress` draws the bars. `abbreviation`, `wrap` and `table` make text fit the screen.
+//! `dialog` and `prompt` read input during a login.
 
+mod abbreviation;
 mod dialog;
 mod error_report;
 mod hints;
@@ -18,8 +20,10 @@ mod snippet;
 mod table;
 mod terminal;
 mod text;
+mod wrap;
 
-pub(crate) use crate::report::{format_bytes, format_list, pluralize};
+pub(crate) use crate::report::{format_bytes, pluralize};
+pub(crate) use abbreviation::{Abbreviations, format_list, format_roots};
 pub(crate) use dialog::TerminalDialog;
 pub(crate) use hints::RunningCommand;
 pub(crate) use json::ListedRow;
@@ -34,7 +38,7 @@ pub(crate) use table::Table;
 pub(crate) use terminal::{is_interactive, stdout_width};
 pub(crate) use text::{
     CredentialsRow, ExplanationReport, HostReport, OutdatedTable, SummaryFormat,
-    cache_finding_line, cache_lines, cache_totals, cached_module_lines, explanation_lines,
-    finding_lines, login_lines, logout_lines, mirror_lines, plan_lines, prune_lines, status_lines,
-    verification_line,
+    cache_finding_line, cache_lines, cache_totals, cached_module_lines, changes_table,
+    directory_lines, explanation_lines, login_lines, logout_lines, mirror_lines, package_lines,
+    plan_lines, prune_lines, status_lines, verification_lines,
 };

@@ -12,6 +12,9 @@ use crate::cli::output::error_report::ErrorReport;
 use crate::cli::output::json::{JsonPackage, JsonReport};
 use crate::cli::output::lines::{Lines, sanitize_json, sanitize_line, sanitize_url};
 use crate::cli::output::snippet;
+use crate::cli::output::table::Table;
+use crate::cli::output::terminal::{stderr_width, stdout_width};
+use crate::cli::output::wrap::message_lines;
 use crate::diagnostic::Diagnostic;
 use crate::report::PackageOutcome;
 use crate::secret::Secret;
@@ -19,6 +22,8 @@ use crate::secret::Secret;
 /// A server runs for months, so it repeats warnings, and remembers only so many.
 const WARNING_INTERVAL: Duration = Duration::from_secs(10 * 60);
 const MAX_REMEMBERED_WARNINGS: usize = 1000;
+
+const DETAIL_INDENT: &str = "  ";
 
 /// How much is printed, from least to most.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -57,6 +62,8 @@ pub(crate) struct Printer {
     bars: Option<MultiProgress>,
     stdout: Arc<Mutex<dyn Write + Send>>,
     stderr: Arc<Mutex<dyn Write + Send>>,
+    /// Where messages on stderr wrap; `None` if it is not a terminal.
+    stderr_width: Option<usize>,
     write_error: Arc<Mutex<Option<io::Error>>>,
     finished: Arc<Mutex<Vec<JsonPackage>>>,
     warned: Arc<Mutex<HashMap<String, Instant>>>,
@@ -65,11 +72,9 @@ pub(crate) struct Printer {
 impl Printer {
     /// A printer for stdout and stderr of the process.
     pub(crate) fn new(options: PrinterOptions) -> Self {
-        Self::with_streams(
-            options,
-            Arc::new(Mutex::new(io::stdout())),
-            Arc::new(Mutex::new(io::stderr())),
-        )
+        let (stdout, stderr) = (Mutex::new(io::stdout()), Mutex::new(io::stderr()));
+        let printer = Self::with_streams(options, Arc::new(stdout), Arc::new(stderr));
+        Self { stderr_width: stderr_width(), ..printer }
     }
 
     /// A printer for other streams.
@@ -85,6 +90,7 @@ impl Printer {
             bars: bars.then(MultiProgress::new),
             stdout,
             stderr,
+            stderr_width: None,
             write_error: Arc::default(),
             finished: Arc::default(),
             warned: Arc::default(),
@@ -130,7 +136,9 @@ impl Printer {
     /// Prints what a run has done on stdout, unless `-q` is given.
     pub(crate) fn summary(&self, lines: impl Into<Lines>) {
         if self.options.verbosity >= Verbosity::Normal {
-            self.output(lines);
+            let width = stdout_width();
+            let wrapped = lines.into().into_iter().flat_map(|it| message_lines("", &it, width));
+            self.output(wrapped.collect::<Lines>());
         }
     }
 
@@ -174,7 +182,14 @@ impl Printer {
     /// Prints a line on stderr, unless `-q` is given.
     pub(crate) fn note(&self, text: &str) {
         if self.options.verbosity >= Verbosity::Normal {
-            self.write_stderr_line(&sanitize_line(text));
+            self.write_stderr_line(&self.message("", text));
+        }
+    }
+
+    /// Prints a table on stderr, unless `-q` is given.
+    pub(crate) fn note_table(&self, table: &Table) {
+        if self.options.verbosity >= Verbosity::Normal {
+            self.write_stderr_line(table.render_within(self.stderr_width).to_string().trim_end());
         }
     }
 
@@ -237,16 +252,16 @@ impl Printer {
         let messages = messages.map(|message| self.labelled("error:", "31;1", message));
         let mut text = messages.collect::<Vec<_>>().join("\n");
         for cause in &report.causes {
-            text.push_str("\n  caused by: ");
-            text.push_str(&sanitize_line(cause));
+            text.extend(["\n", &self.message("  caused by: ", cause)]);
         }
         let reason = report.causes.last().unwrap_or(&report.message);
         let mut details = snippet::render(report.snippet.as_ref(), reason);
         for problem in &report.problems {
-            details.push(sanitize_line(&problem.message));
+            let width = self.stderr_width.map(|width| width.saturating_sub(DETAIL_INDENT.len()));
+            details.extend(message_lines("", &problem.message, width));
             details.extend(snippet::render(problem.snippet.as_ref(), &problem.message));
         }
-        text.extend(details.iter().flat_map(|line| ["\n  ", line]));
+        text.extend(details.iter().flat_map(|line| ["\n", DETAIL_INDENT, line]));
         if !report.hints.is_empty() {
             text.push('\n');
         }
@@ -265,9 +280,14 @@ impl Printer {
         }
     }
 
-    /// A line that starts with a label. Only the label is coloured.
+    /// A message that starts with a label. Only the label is coloured.
     fn labelled(&self, label: &str, colour: &str, text: &str) -> String {
-        format!("{} {}", self.paint(label, colour), sanitize_line(text))
+        self.message(&format!("{label} "), text).replacen(label, &self.paint(label, colour), 1)
+    }
+
+    /// A message for stderr, escaped, on as many lines as the terminal needs.
+    fn message(&self, label: &str, text: &str) -> String {
+        message_lines(label, text, self.stderr_width).join("\n")
     }
 
     fn paint(&self, text: &str, colour: &str) -> String {
@@ -297,7 +317,6 @@ impl Printer {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cli::output::table::Table;
     use crate::diagnostic::{ExitCode, Problems};
 
     fn capture(options: PrinterOptions, act: impl Fn(&Printer)) -> (String, String) {
@@ -360,7 +379,7 @@ mod tests {
             printer.print_url(text);
             let mut table = Table::new(&["a"]);
             table.add_row(vec![text.to_owned()]);
-            printer.output(table.render());
+            printer.output(table.render_within(None));
         });
         for line in out.lines().chain(err.lines()) {
             assert!(!line.trim_start().starts_with("::"), "{out}{err}");

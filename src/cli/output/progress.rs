@@ -1,4 +1,5 @@
-//! Shows the progress of a run: bars on a terminal, otherwise one line per package.
+//! Shows the progress of a run: bars on a terminal, and one line per package. A run over several
+//! root modules has a single bar, and reports its packages in a table at the end.
 
 use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
@@ -19,6 +20,7 @@ pub(crate) struct ProgressReporter {
     printer: Printer,
     /// Its default registry is left out of addresses.
     tool: Tool,
+    is_recursive: bool,
     bars: Option<Bars>,
     /// The lines about modules and packages so far. Several root modules share most of them.
     printed: Mutex<BTreeSet<String>>,
@@ -26,8 +28,8 @@ pub(crate) struct ProgressReporter {
 
 const PACKAGE_TEMPLATE: &str = "{prefix:36!} {wide_bar} {bytes:>9}/{total_bytes:<9} {msg}";
 const UNKNOWN_SIZE_TEMPLATE: &str = "{prefix:36!} {spinner} {bytes:>9} {msg}";
-const TOTAL_TEMPLATE: &str =
-    "{prefix} packages {wide_bar} {bytes}/{total_bytes} {bytes_per_sec} {eta} left";
+const TOTAL_TEMPLATE: &str = "{prefix} {wide_bar} {bytes}/{total_bytes} {bytes_per_sec} {eta} left";
+const ROOTS_TEMPLATE: &str = "modules of {pos}/{len} root modules {wide_bar} {eta} left";
 
 /// How often the bars are redrawn while no data arrives.
 const TICK_INTERVAL: Duration = Duration::from_millis(200);
@@ -37,6 +39,10 @@ struct Bars {
     total: ProgressBar,
     planned: AtomicUsize,
     finished: AtomicUsize,
+    /// The number of root modules, or 0 unless there are several.
+    roots: AtomicUsize,
+    /// How many of them wait for packages.
+    pending_roots: AtomicUsize,
     active: Mutex<HashMap<PackageId, ProgressBar>>,
 }
 
@@ -47,21 +53,42 @@ impl Bars {
             total: ProgressBar::hidden(),
             planned: AtomicUsize::new(0),
             finished: AtomicUsize::new(0),
+            roots: AtomicUsize::new(0),
+            pending_roots: AtomicUsize::new(0),
             active: Mutex::default(),
         }
     }
 
+    fn show_total(&self, template: &str) {
+        self.multi.add(self.total.clone());
+        self.total.set_style(style(template));
+        self.total.enable_steady_tick(TICK_INTERVAL);
+    }
+
+    fn has_roots(&self) -> bool {
+        self.roots.load(Ordering::Relaxed) > 0
+    }
+
     fn show_count(&self) {
-        let finished = self.finished.load(Ordering::Relaxed);
-        let planned = self.planned.load(Ordering::Relaxed);
-        self.total.set_prefix(format!("{finished}/{planned}"));
+        let [finished, planned, roots, pending] =
+            [&self.finished, &self.planned, &self.roots, &self.pending_roots]
+                .map(|count| count.load(Ordering::Relaxed));
+        self.total.set_prefix(match roots {
+            0 => format!("{finished}/{planned} packages"),
+            _ => format!("{}/{roots} root modules", roots.saturating_sub(pending)),
+        });
     }
 }
 
 impl ProgressReporter {
-    pub(crate) fn new(printer: Printer, tool: Tool) -> Self {
+    pub(crate) fn new(printer: Printer, tool: Tool, is_recursive: bool) -> Self {
         let bars = printer.bars().map(Bars::new);
-        Self { printer, tool, bars, printed: Mutex::default() }
+        Self { printer, tool, is_recursive, bars, printed: Mutex::default() }
+    }
+
+    /// Whether the lines about single root modules are left out.
+    fn is_brief(&self) -> bool {
+        self.is_recursive && self.printer.verbosity() < Verbosity::Verbose
     }
 
     /// Prints a line only the first time that `key` occurs, or every time with `-v`.
@@ -86,15 +113,46 @@ impl ProgressReporter {
 impl Reporter for ProgressReporter {
     fn on_plan(&self, packages: usize) {
         let Some(bars) = &self.bars else { return };
-        bars.multi.add(bars.total.clone());
-        bars.total.set_style(style(TOTAL_TEMPLATE));
+        if bars.has_roots() {
+            // It has counted root modules so far.
+            bars.total.reset();
+            bars.total.set_length(0);
+        }
         bars.planned.store(packages, Ordering::Relaxed);
         bars.show_count();
-        bars.total.enable_steady_tick(TICK_INTERVAL);
+        bars.show_total(TOTAL_TEMPLATE);
+    }
+
+    fn on_root_start(&self, index: usize, total: usize) {
+        let Some(bars) = self.bars.as_ref().filter(|_| total > 1) else { return };
+        bars.total.set_length(total as u64);
+        bars.total.set_position(index as u64);
+        if index == 0 {
+            bars.roots.store(total, Ordering::Relaxed);
+            bars.show_total(ROOTS_TEMPLATE);
+        }
+    }
+
+    fn on_root_pending(&self) {
+        if let Some(bars) = &self.bars {
+            bars.pending_roots.fetch_add(1, Ordering::Relaxed);
+        }
+    }
+
+    fn on_root_finish(&self) {
+        if let Some(bars) = &self.bars {
+            bars.pending_roots.fetch_sub(1, Ordering::Relaxed);
+            bars.show_count();
+        }
     }
 
     fn on_download_start(&self, id: &PackageId, _: &Path) {
         let Some(bars) = &self.bars else { return };
+        if bars.has_roots() {
+            // It only counts the bytes for the total.
+            bars.active.lock().insert(id.clone(), ProgressBar::hidden());
+            return;
+        }
         let bar = ProgressBar::new_spinner().with_style(style(UNKNOWN_SIZE_TEMPLATE));
         let bar = bars.multi.insert_before(&bars.total, bar);
         bar.set_prefix(short_name(id));
@@ -152,6 +210,9 @@ impl Reporter for ProgressReporter {
             bars.finished.fetch_add(1, Ordering::Relaxed);
             bars.show_count();
         }
+        if outcome.root.is_some() && self.is_brief() {
+            return;
+        }
         // Unchanged packages are counted in the summary. A line for each would hide the rest.
         let line = outcome_line(outcome, self.tool, self.printer.verbosity());
         match outcome.action {
@@ -173,6 +234,12 @@ impl Reporter for ProgressReporter {
     fn note(&self, text: &str) {
         self.note_once(text.to_owned(), text);
     }
+
+    fn note_in_root(&self, text: &str, for_all: Option<&str>) {
+        if let Some(text) = if self.is_brief() { for_all } else { Some(text) } {
+            self.note(text);
+        }
+    }
 }
 
 impl Drop for ProgressReporter {
@@ -187,19 +254,7 @@ impl Drop for ProgressReporter {
 /// key and the root module.
 fn outcome_line(outcome: &PackageOutcome, tool: Tool, verbosity: Verbosity) -> String {
     let is_detailed = verbosity >= Verbosity::Verbose;
-    let verb = match outcome.action {
-        Action::Installed => "installed",
-        Action::Mirrored => "mirrored",
-        Action::Locked => "locked",
-        Action::WouldLock => "would lock",
-        Action::Kept => "kept",
-        Action::WouldFetch => "would fetch",
-        Action::Skipped => "skipped",
-        Action::Removed => "removed",
-        Action::WouldRemove => "would remove",
-        Action::Verified => "verified",
-        Action::Failed => "failed",
-    };
+    let verb = action_verb(outcome.action);
     let verdict = outcome.verdict.as_ref().map(|verdict| match verdict {
         Verdict::Signed { expired: false, .. } if !is_detailed => "signed".to_owned(),
         Verdict::Signed { .. } | Verdict::Checksum | Verdict::Unauthenticated => {
@@ -217,6 +272,22 @@ fn outcome_line(outcome: &PackageOutcome, tool: Tool, verbosity: Verbosity) -> S
     let PackageId { addr, version, platform } = &outcome.id;
     let addr = addr.for_display(tool);
     format!("{verb} `{addr}` {previous}{version} for `{platform}`{root}{details}")
+}
+
+pub(super) fn action_verb(action: Action) -> &'static str {
+    match action {
+        Action::Installed => "installed",
+        Action::Mirrored => "mirrored",
+        Action::Locked => "locked",
+        Action::WouldLock => "would lock",
+        Action::Kept => "kept",
+        Action::WouldFetch => "would fetch",
+        Action::Skipped => "skipped",
+        Action::Removed => "removed",
+        Action::WouldRemove => "would remove",
+        Action::Verified => "verified",
+        Action::Failed => "failed",
+    }
 }
 
 /// How a package was verified, e.g. `signed by KEY_ID` or `checksum only`.
@@ -243,7 +314,7 @@ mod tests {
 
     #[test]
     fn templates_are_valid() {
-        for template in [PACKAGE_TEMPLATE, UNKNOWN_SIZE_TEMPLATE, TOTAL_TEMPLATE] {
+        for template in [PACKAGE_TEMPLATE, UNKNOWN_SIZE_TEMPLATE, TOTAL_TEMPLATE, ROOTS_TEMPLATE] {
             ProgressStyle::with_template(template).unwrap();
         }
     }

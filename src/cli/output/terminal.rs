@@ -10,6 +10,12 @@ pub(crate) fn stdout_width() -> Option<usize> {
     Some(usize::from(columns))
 }
 
+/// Like [`stdout_width`], for stderr.
+pub(super) fn stderr_width() -> Option<usize> {
+    let (Width(columns), _) = terminal_size_of(stderr())?;
+    Some(usize::from(columns))
+}
+
 /// Whether a user can see a prompt and answer it.
 pub(crate) fn is_interactive() -> bool {
     stdin().is_terminal() && stderr().is_terminal()

@@ -12,6 +12,8 @@ use crate::configuration::VariableArg;
 pub(crate) struct CommandOptions<'a> {
     /// Values for the variables of root modules.
     pub(crate) variables: &'a [VariableArg],
+    /// The environment variables that Terragrunt units may read.
+    pub(crate) allowed_env: &'a [String],
     /// Whether the command works on all root modules below `--chdir`.
     pub(crate) is_recursive: bool,
     /// Directories that `--recursive` skips.

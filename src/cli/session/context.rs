@@ -7,13 +7,13 @@ use std::sync::OnceLock;
 
 use crate::address::{DirPattern, Hostname, ModuleRequest, Platform, ProviderRequest, Tool};
 use crate::cli::args::{GlobalArgs, KeyArgs, ToolName, not_a_directory};
-use crate::cli::output::{Printer, ProgressReporter, SummaryFormat};
+use crate::cli::output::{Abbreviations, Printer, ProgressReporter, SummaryFormat};
 use crate::cli::session::cache::SessionCache;
 use crate::cli::session::command_options::CommandOptions;
 use crate::cli::session::package_sources::NetworkMode;
 use crate::cli::session::project_file::ProjectSettings;
 use crate::cli::session::remote_mirrors::RemoteMirrors;
-use crate::configuration::{ChosenBy, RootModule, ToolChoice, VariableArg};
+use crate::configuration::{ChosenBy, RootModule, ToolChoice, UnitEnvironment, VariableArg};
 use crate::diagnostic::{Diagnostic, ExitCode, ResultExt};
 use crate::http::{AllowedHosts, ClientIdentity};
 use crate::provider::SeenSigners;
@@ -54,6 +54,7 @@ pub(crate) struct Session<'e> {
     pub(super) signers: SeenSigners,
     pub(super) keys: KeyArgs,
     variables: Vec<VariableArg>,
+    pub(crate) unit_environment: UnitEnvironment,
     pub(super) ca_files: Vec<PathBuf>,
     pub(super) client_identity: Option<ClientIdentity>,
     pub(crate) allowed_hosts: AllowedHosts,
@@ -61,7 +62,7 @@ pub(crate) struct Session<'e> {
     /// Directories that `--recursive` skips.
     pub(crate) excluded: Vec<DirPattern>,
     pub(crate) project: ProjectSettings,
-    pub(super) working_dir: PathBuf,
+    pub(crate) working_dir: PathBuf,
     pub(crate) checkout: Checkout,
     /// Whether `host` blocks in CLI configuration files inside the checkout apply.
     pub(super) trusts_checkout: bool,
@@ -82,6 +83,13 @@ impl<'e> Session<'e> {
         })?;
         let dir =
             args.chdir.as_ref().map_or_else(|| working_dir.clone(), |dir| working_dir.join(dir));
+        Abbreviations {
+            working_dir: Some(working_dir.clone()),
+            search_dir: Some(dir.clone()),
+            tool: None,
+            is_verbose: args.verbose > 0,
+        }
+        .install();
         if !dir.is_dir() {
             return Err(not_a_directory(&dir));
         }
@@ -113,6 +121,7 @@ impl<'e> Session<'e> {
         };
         let root = options.root_module.map_or_else(|| dir.clone(), |root| dir.join(root));
         let choice = default_tool.for_root_module(&root);
+        Abbreviations::set_tool(second_tool.is_none().then_some(choice.tool));
         let ca_files = args.ca_file.iter().map(|file| dir.join(file)).collect();
         let client_identity = client_identity(args, &dir);
         let checkout = Checkout::from_working_dirs(
@@ -142,6 +151,7 @@ impl<'e> Session<'e> {
             signers: SeenSigners::default(),
             keys: options.keys,
             variables,
+            unit_environment: UnitEnvironment::new(environment, options.allowed_env),
             ca_files,
             client_identity,
             allowed_hosts: args.allow_host.iter().cloned().collect(),
@@ -157,7 +167,7 @@ impl<'e> Session<'e> {
 
     /// Shows the progress of a run until it is dropped.
     pub(crate) fn reporter(&self) -> ProgressReporter {
-        ProgressReporter::new(self.printer.clone(), self.tool)
+        ProgressReporter::new(self.printer.clone(), self.tool, self.is_recursive)
     }
 
     /// Resolves the path of an argument relative to `--chdir`.
@@ -190,7 +200,8 @@ impl<'e> Session<'e> {
         } else {
             root
         };
-        root.with_denied_dirs(self.cache_dirs()).with_variables(self.variables.clone())
+        let root = root.with_denied_dirs(self.cache_dirs()).with_variables(self.variables.clone());
+        root.with_detected_kind(&self.unit_environment)
     }
 
     /// The directories of the package cache and the plugin caches that are inside the checkout.

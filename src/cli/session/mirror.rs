@@ -144,6 +144,11 @@ fn location_from(base: &Path, text: &str) -> String {
     if is_url(text) { text.to_owned() } else { base.join(text).display().to_string() }
 }
 
+/// The value of `--from` for a process in another directory than `base`.
+pub(crate) fn resolve_mirror(base: &Path, text: &str) -> String {
+    if text == NO_MIRROR { text.to_owned() } else { location_from(base, text) }
+}
+
 fn resolve(path: &Path) -> PathBuf {
     ResolvedPath::resolve(path).map_or_else(|_| path.to_owned(), |resolved| resolved.target)
 }

@@ -25,8 +25,9 @@ pub(crate) use clients::Clients;
 pub(crate) use command_options::CommandOptions;
 pub(crate) use context::{Session, parse_platforms};
 pub(crate) use credentials::{AuthSession, CredentialsPaths};
-pub(crate) use mirror::MirrorAccess;
+pub(crate) use mirror::{MirrorAccess, resolve_mirror};
 pub(crate) use package_sources::{NetworkMode, PackageSources, SourceSelection};
 pub(crate) use roots::{
     RootModules, SearchMode, clients_by_tool, find_root_modules, reject_directories,
+    search_directories,
 };

@@ -5,12 +5,18 @@ use std::collections::btree_map::Entry;
 use std::path::{Path, PathBuf};
 
 use crate::address::Tool;
+use crate::cli::output::Abbreviations;
 use crate::cli::session::clients::Clients;
 use crate::cli::session::context::Session;
 use crate::cli::session::package_sources::SourceSelection;
-use crate::configuration::{DiscoveredRootModule, RootModulesError, ToolChoice, plugin_dirs};
+use crate::configuration::{
+    DirectoryRole, DiscoveredRootModule, DiscoveredRootModules, RootModulesError, ToolChoice,
+    plugin_dirs,
+};
 use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::project::{RootContext, discover_root_modules};
+use crate::fs::{self, RootedPath};
+use crate::project::{RootContext, discover_root_modules, warn_about_unknown_parts};
+use crate::report::pluralize;
 
 /// At least one root module, with the clients that serve each.
 pub(crate) struct RootModules {
@@ -36,6 +42,7 @@ impl RootModules {
                 name: String::new(),
                 dir: session.dir.clone(),
                 tool: session.tool_choice(),
+                is_assumed: false,
             }]
         };
         let tools = roots.iter().map(|root| root.tool.tool);
@@ -48,6 +55,18 @@ impl RootModules {
         let own =
             own.map(|root| session.with_dir(&root.dir).clients_for_tool(root.tool.tool, from));
         Ok(Self { per_root_clients: own.collect::<Result<_, _>>()?, clients, roots, is_recursive })
+    }
+
+    /// Creates the data directories of the root modules that have no other sign of being one. If
+    /// this run writes only some lock files, the next would take the rest for libraries (promise 10).
+    pub(crate) fn mark_unfinished(&self, session: &Session<'_>) -> UnfinishedMarks {
+        let assumed = self.roots.iter().filter(|root| root.is_assumed && self.roots.len() > 1);
+        let dirs = assumed.map(|root| session.root_module(root.dir.clone(), root.tool).data_dir);
+        let dirs: Vec<_> = dirs.collect();
+        for error in dirs.iter().filter_map(|dir| fs::create_dir_all(dir).err()) {
+            tracing::info!("{error}: {}", error.source);
+        }
+        UnfinishedMarks(dirs)
     }
 
     /// The root modules in groups that can share the packages of their sources.
@@ -85,7 +104,21 @@ impl RootModules {
             let name = self.is_recursive.then(|| root.name.clone());
             root_clients.attach_sources(name, session.root_module(root.dir.clone(), root.tool))
         });
-        sourced.collect()
+        let sourced: Vec<RootContext<'_>> = sourced.collect();
+        warn_about_unknown_parts(sourced.iter().map(|root| &root.module));
+        sourced
+    }
+}
+
+/// The data directories from [`RootModules::mark_unfinished`].
+pub(crate) struct UnfinishedMarks(Vec<RootedPath>);
+
+impl UnfinishedMarks {
+    /// Removes those that are still empty, after a run without failures.
+    pub(crate) fn remove(self) {
+        for error in self.0.iter().filter_map(|dir| dir.remove_empty_dir().err()) {
+            tracing::debug!("{error}: {}", error.source);
+        }
     }
 }
 
@@ -138,11 +171,29 @@ pub(crate) async fn find_root_modules(
     session: &Session<'_>,
     mode: SearchMode,
 ) -> Result<Vec<DiscoveredRootModule>, RootModulesError> {
+    let discovered = search_directories(session, mode).await?;
+    let directories = discovered.directories.iter();
+    let libraries = directories.filter(|it| it.role == DirectoryRole::Library).count();
+    if libraries > 0 {
+        let libraries = pluralize(libraries, "library module");
+        session
+            .printer
+            .note(&format!("note: skipped {libraries}; see `provender list --recursive`"));
+    }
+    Ok(discovered.roots)
+}
+
+/// Decides the role of each directory in `--chdir` and below, except the excluded ones.
+pub(crate) async fn search_directories(
+    session: &Session<'_>,
+    mode: SearchMode,
+) -> Result<DiscoveredRootModules, RootModulesError> {
     let discovered = discover_root_modules(
         &session.dir,
         session.default_tool,
         session.environment,
         &session.excluded,
+        &session.unit_environment,
     )
     .await?;
     for pattern in &discovered.unmatched {
@@ -156,5 +207,8 @@ pub(crate) async fn find_root_modules(
         let text = format!("skipping root modules: {skipped}");
         tracing::warn!("{text}");
     }
-    Ok(discovered.roots)
+    let mut tools = discovered.roots.iter().map(|root| root.tool.tool);
+    let common_tool = tools.next().filter(|first| tools.all(|tool| tool == *first));
+    Abbreviations::set_tool(common_tool.filter(|_| session.second_tool.is_none()));
+    Ok(discovered)
 }

@@ -78,6 +78,10 @@ pub enum ValueRestriction {
         /// The environment variable.
         variable: String,
     },
+    /// Terragrunt's `get_env` reads a variable that the user has not allowed (promise 5).
+    NotAllowed { variable: String },
+    /// The value may come from the `inputs` of a Terragrunt unit, which are not read.
+    UnitInputs,
     /// The value is in a linked file outside the repository (promise 5).
     ExternalFile { file: PathBuf },
     /// The value may come from a variables file that is not read.
@@ -99,6 +103,10 @@ impl fmt::Display for ValueRestriction {
                     variable.escape_debug()
                 )
             }
+            Self::NotAllowed { variable } => {
+                write!(f, "the environment variable `{}`", variable.escape_debug())
+            }
+            Self::UnitInputs => f.write_str("a variable that the unit's `inputs` may set"),
             Self::ExternalFile { file } => {
                 write!(
                     f,
@@ -128,6 +136,12 @@ impl EvalError {
         Self::Invalid(message.into())
     }
 
+    /// The error for a reference to `root` with the attributes in `path`.
+    pub(crate) fn not_static(root: &str, path: &[&str]) -> Self {
+        let name = path.first().map_or_else(|| root.to_owned(), |name| format!("{root}.{name}"));
+        Self::NotStatic { name }
+    }
+
     /// Adds the name of the function that reports the problem.
     pub(crate) fn in_function(self, function: &str) -> Self {
         if let Self::Invalid(message) = self {
@@ -155,6 +169,7 @@ impl EvalError {
             | Self::Sensitive { name: text }
             | Self::NotStatic { name: text }
             | Self::UnsupportedFunction { name: text }
+            | Self::Restricted(ValueRestriction::NotAllowed { variable: text })
             | Self::Cycle { name: text } => vec![text],
             Self::InvalidDefinition { name, message: text }
             | Self::FileDenied { path: name, reason: text } => {
@@ -197,6 +212,12 @@ impl EvalError {
             },
             Self::Restricted(ValueRestriction::Environment { .. }) => {
                 format!("allow it with `--tool {tool}` or `PROVENDER_TOOL={tool}`")
+            }
+            Self::Restricted(ValueRestriction::NotAllowed { variable }) => {
+                format!("allow it with `--allow-env {}`", variable.escape_debug())
+            }
+            Self::Restricted(ValueRestriction::UnitInputs) => {
+                "set it with `--var NAME=VALUE`".to_owned()
             }
             Self::Restricted(ValueRestriction::ExternalFile { .. }) => {
                 "use a literal source, set a variable with `--var`, or copy the file into the repository; in a copy without `.git`, run `git init` in its top directory".to_owned()

@@ -29,19 +29,31 @@ const MAX_DEPTH: usize = 200;
 /// The maximum nesting of lists and objects.
 const MAX_VALUE_DEPTH: usize = 100;
 
-/// Resolves references such as `var.region`.
+/// Resolves references such as `var.region`, and the functions that only one language has.
+///
+/// Both get the attributes that follow as a `path`, so that they can leave the rest of a value
+/// unevaluated.
 pub(crate) trait ReferenceResolver {
-    /// The value of `root.name` at this depth of the evaluation.
-    fn resolve(&self, root: &str, name: &str, depth: usize) -> EvalResult;
+    /// The value of the name `root` with the attributes in `path`, at this depth of the evaluation.
+    fn resolve(&self, root: &str, path: &[&str], depth: usize) -> EvalResult;
+
+    /// Whether [`Self::call`] takes the place of the built-in functions for this name.
+    fn defines_function(&self, _name: &str) -> bool {
+        false
+    }
+
+    /// The part of a function's result that `path` selects.
+    fn call(&self, name: &str, _arguments: &[Value], _path: &[&str], _depth: usize) -> EvalResult {
+        Err(EvalError::UnsupportedFunction { name: name.to_owned() })
+    }
 }
 
 /// For expressions that may only contain constants and functions.
 pub(crate) struct NoReferences;
 
 impl ReferenceResolver for NoReferences {
-    fn resolve(&self, root: &str, name: &str, _: usize) -> EvalResult {
-        let name = format!("{root}.{name}");
-        Err(EvalError::NotStatic { name })
+    fn resolve(&self, root: &str, path: &[&str], _: usize) -> EvalResult {
+        Err(EvalError::not_static(root, path))
     }
 }
 
@@ -85,9 +97,23 @@ impl<'e> Evaluator<'e> {
     }
 
     pub(crate) fn evaluate(&self, expression: &Expression, depth: usize) -> EvalResult {
+        self.evaluate_part(expression, &[], depth)
+    }
+
+    /// The value of `expression` with the attributes in `path` after it.
+    pub(crate) fn evaluate_part(
+        &self,
+        expression: &Expression,
+        path: &[&str],
+        depth: usize,
+    ) -> EvalResult {
         let bindings = Bindings { local: &ObjectMap::new(), outer: None };
-        Self { context: ContextUse::for_expression(expression), ..*self }
-            .eval(expression, &bindings, depth)
+        let evaluator = Self { context: ContextUse::for_expression(expression), ..*self };
+        match path {
+            [] => evaluator.eval(expression, &bindings, depth),
+            _ if depth > MAX_DEPTH => Err(EvalError::TooLarge),
+            _ => evaluator.eval_attributes(expression, path, &bindings, depth + 1),
+        }
     }
 
     fn eval(&self, expression: &Expression, bindings: &Bindings<'_>, depth: usize) -> EvalResult {
@@ -95,7 +121,7 @@ impl<'e> Evaluator<'e> {
             return Err(EvalError::TooLarge);
         }
         self.limit.charge(STEP_COST)?;
-        if let Expression::Name(text) | Expression::Attribute(_, text) = expression {
+        if let Expression::Name(text) = expression {
             self.limit.charge(text.len())?;
         }
         let depth = depth + 1;
@@ -123,9 +149,13 @@ impl<'e> Evaluator<'e> {
                 self.check_new_value(Value::object(members.collect::<Result<Vec<_>, EvalError>>()?))
             }
             Expression::For(it) => self.check_new_value(self.eval_for(it, bindings, depth)?),
-            Expression::Name(name) => bindings.get(name).cloned().ok_or_else(|| not_static(name)),
-            Expression::Attribute(operand, name) => {
-                self.eval_attribute(operand, name, bindings, depth)
+            Expression::Name(name) => match bindings.get(name) {
+                Some(value) => Ok(value.clone()),
+                None => self.references.resolve(name, &[], depth),
+            },
+            Expression::Attribute(..) => self.eval_attributes(expression, &[], bindings, depth),
+            Expression::Call(call) if self.references.defines_function(&call.name) => {
+                self.eval_attributes(expression, &[], bindings, depth)
             }
             Expression::Index(operand, key) => {
                 let operand = self.eval(operand, bindings, depth)?;
@@ -273,26 +303,32 @@ impl<'e> Evaluator<'e> {
         Ok(())
     }
 
-    fn eval_attribute(
+    /// Evaluates `expression` with its own attributes, followed by those in `rest`.
+    fn eval_attributes(
         &self,
-        operand: &Expression,
-        name: &str,
+        expression: &Expression,
+        rest: &[&str],
         bindings: &Bindings<'_>,
         depth: usize,
     ) -> EvalResult {
+        let (operand, mut path) = split_attributes(expression);
+        path.extend(rest);
+        let further_steps = path.len().saturating_sub(1) * STEP_COST;
+        self.limit.charge(further_steps + path.iter().map(|name| name.len()).sum::<usize>())?;
         if let Expression::Name(root) = operand
             && bindings.get(root).is_none()
         {
             self.context.check_allowed()?;
-            return self.references.resolve(root, name, depth);
+            return self.references.resolve(root, &path, depth);
         }
-        let operand = self.eval(operand, bindings, depth)?;
-        // `list.0` is a deprecated form of `list[0]`.
-        let is_number = name.bytes().all(|byte| byte.is_ascii_digit());
-        if operand.as_mapping().is_some() || is_number {
-            return index_value(&operand, &Value::from(name));
+        if let Expression::Call(call) = operand
+            && self.references.defines_function(&call.name)
+        {
+            let arguments = self.eval_arguments(call, bindings, depth)?;
+            let value = self.references.call(&call.name, &arguments, &path, depth)?;
+            return self.check_new_value(value);
         }
-        Err(no_such_element(name))
+        select(self.eval(operand, bindings, depth)?, &path)
     }
 
     fn eval_for(&self, it: &ForExpression, bindings: &Bindings<'_>, depth: usize) -> EvalResult {
@@ -426,17 +462,7 @@ impl<'e> Evaluator<'e> {
             }
             _ => {}
         }
-        let arguments = call.arguments.iter();
-        let arguments = arguments.map(|it| self.eval(it, bindings, depth));
-        let mut arguments = arguments.collect::<Result<Vec<_>, _>>()?;
-        if call.expands_last {
-            let Some(Value::Sequence(_, last)) = arguments.pop() else {
-                let message = "only a list can be expanded to arguments";
-                return Err(EvalError::invalid(message));
-            };
-            self.limit.charge(last.len() * size_of::<Value>())?;
-            arguments.extend_from_slice(&last);
-        }
+        let arguments = self.eval_arguments(call, bindings, depth)?;
         if let ("templatefile", [path, variables]) = (name, &arguments[..]) {
             let path = expect_string(path)?;
             self.limit.charge_path(&path)?;
@@ -452,6 +478,26 @@ impl<'e> Evaluator<'e> {
             return Err(EvalError::Unsupported(what));
         }
         Ok(value)
+    }
+
+    fn eval_arguments(
+        &self,
+        call: &FunctionCall,
+        bindings: &Bindings<'_>,
+        depth: usize,
+    ) -> Result<Vec<Value>, EvalError> {
+        let arguments = call.arguments.iter();
+        let arguments = arguments.map(|it| self.eval(it, bindings, depth));
+        let mut arguments = arguments.collect::<Result<Vec<_>, _>>()?;
+        if call.expands_last {
+            let Some(Value::Sequence(_, last)) = arguments.pop() else {
+                let message = "only a list can be expanded to arguments";
+                return Err(EvalError::invalid(message));
+            };
+            self.limit.charge(last.len() * size_of::<Value>())?;
+            arguments.extend_from_slice(&last);
+        }
+        Ok(arguments)
     }
 
     /// The first argument that the tool does not refuse.
@@ -546,6 +592,29 @@ fn key_value_pairs(value: &Value) -> Result<Vec<(Value, Value)>, EvalError> {
     }
 }
 
+/// Splits `operand.a.b` into the operand and the names.
+fn split_attributes(mut expression: &Expression) -> (&Expression, Vec<&str>) {
+    let mut path = Vec::new();
+    while let Expression::Attribute(operand, name) = expression {
+        path.push(&**name);
+        expression = operand;
+    }
+    path.reverse();
+    (expression, path)
+}
+
+/// The part of `value` that the attributes in `path` select.
+pub(crate) fn select(value: Value, path: &[&str]) -> EvalResult {
+    path.iter().try_fold(value, |operand, name| {
+        // `list.0` is a deprecated form of `list[0]`.
+        let is_number = name.bytes().all(|byte| byte.is_ascii_digit());
+        if operand.as_mapping().is_some() || is_number {
+            return index_value(&operand, &Value::from(*name));
+        }
+        Err(no_such_element(name))
+    })
+}
+
 fn index_value(operand: &Value, key: &Value) -> EvalResult {
     let element = match operand {
         Value::Sequence(SequenceKind::List | SequenceKind::Tuple, items) => {
@@ -589,7 +658,7 @@ fn apply_binary(operator: BinaryOperator, left: &Value, right: &Value) -> EvalRe
     Ok(result.into())
 }
 
-fn expect_string(value: &Value) -> Result<Arc<str>, EvalError> {
+pub(crate) fn expect_string(value: &Value) -> Result<Arc<str>, EvalError> {
     value.to_text().ok_or_else(|| type_mismatch(value, "a string"))
 }
 
@@ -605,9 +674,4 @@ fn no_such_element(name: &str) -> EvalError {
 /// Whether a value is a list or set without items.
 fn is_empty_and_typed(value: &Value) -> bool {
     value.as_sequence().is_some_and(|(kind, items)| kind != SequenceKind::Tuple && items.is_empty())
-}
-
-fn not_static(name: &str) -> EvalError {
-    let name = name.to_owned();
-    EvalError::NotStatic { name }
 }

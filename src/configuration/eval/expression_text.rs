@@ -62,7 +62,7 @@ impl ExpressionText {
         serde_json::from_str::<String>(text).is_ok_and(|it| it.contains("${") || it.contains("%{"))
     }
 
-    pub(super) fn parse(&self, limit: &CostLimit) -> Result<Expression, EvalError> {
+    pub(crate) fn parse(&self, limit: &CostLimit) -> Result<Expression, EvalError> {
         let charge = |text: &str| limit.charge(text.len().saturating_mul(PARSE_COST_FACTOR));
         let invalid = || EvalError::invalid("the expression is invalid; strings need quotes");
         match self {

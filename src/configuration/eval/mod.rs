@@ -23,12 +23,14 @@ mod types;
 mod value;
 mod variable;
 
+pub(crate) use cost_limit::CostLimit;
 pub(crate) use error::{EvalError, ValueRestriction};
+pub(crate) use evaluator::{Evaluator, ReferenceResolver, expect_string, select};
 pub(crate) use expression_text::{ExpressionText, JsonStringMode};
 pub(crate) use file_access::{FileAccess, is_state_file};
 pub(crate) use inputs::InputValue;
 pub use inputs::ModuleInputs;
 pub(crate) use parse_tfvars::parse_tfvars;
 pub(crate) use scope::EvalScope;
-pub(crate) use value::Value;
+pub(crate) use value::{EvalResult, Value};
 pub(crate) use variable::Variable;

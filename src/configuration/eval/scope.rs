@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use crate::address::Tool;
 use crate::configuration::eval::cost_limit::CostLimit;
 use crate::configuration::eval::error::EvalError;
-use crate::configuration::eval::evaluator::{Evaluator, ReferenceResolver};
+use crate::configuration::eval::evaluator::{Evaluator, ReferenceResolver, select};
 use crate::configuration::eval::expression_text::ExpressionText;
 use crate::configuration::eval::inputs::{InputValue, ModuleInputs};
 use crate::configuration::eval::value::{EvalResult, Value};
@@ -99,10 +99,9 @@ impl<'s> EvalScope<'s> {
         };
         variable.finalize_value(&value, &self.limit)
     }
-}
 
-impl ReferenceResolver for EvalScope<'_> {
-    fn resolve(&self, root: &str, name: &str, depth: usize) -> EvalResult {
+    /// The value of `root.name`.
+    fn resolve_name(&self, root: &str, name: &str, depth: usize) -> EvalResult {
         let inputs = self.inputs;
         match (root, name) {
             ("var" | "local", _) => {}
@@ -133,9 +132,15 @@ impl ReferenceResolver for EvalScope<'_> {
     }
 }
 
+impl ReferenceResolver for EvalScope<'_> {
+    fn resolve(&self, root: &str, path: &[&str], depth: usize) -> EvalResult {
+        let (name, rest) = path.split_first().ok_or_else(|| EvalError::not_static(root, path))?;
+        select(self.resolve_name(root, name, depth)?, rest)
+    }
+}
+
 fn undeclared(root: &str, name: &str) -> EvalError {
-    let name = format!("{root}.{name}");
-    EvalError::NotStatic { name }
+    EvalError::not_static(root, &[name])
 }
 
 #[cfg(test)]

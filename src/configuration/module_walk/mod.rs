@@ -30,6 +30,7 @@ mod reader;
 mod ready_module;
 #[cfg(test)]
 mod tests;
+mod unit;
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -55,6 +56,7 @@ use crate::version::{ModuleConstraints, ModuleVersion, VersionConstraints};
 use crate::configuration::module_walk::ancestor::Ancestor;
 use crate::configuration::module_walk::reader::{ModuleReader, ReadRequest, parallel_map};
 use crate::configuration::module_walk::ready_module::ReadyModule;
+use crate::configuration::module_walk::unit::WalkedUnit;
 
 /// The maximum number of modules in a tree.
 pub(crate) const MAX_MODULES: usize = 20_000;
@@ -108,6 +110,8 @@ pub struct ModuleWalk {
     workspace: Result<String, ValueRestriction>,
     /// The repository of the user's own modules.
     repository: Option<ReadRoot>,
+    /// The Terragrunt unit, if the root module is one.
+    unit: Option<Arc<WalkedUnit>>,
     reader: ModuleReader,
     ready: Vec<ReadyModule>,
     waiting: BTreeMap<CallKey, WaitingCall>,
@@ -144,13 +148,17 @@ impl ModuleWalk {
             ..Self::without_root(root.tool)
         };
         let read_root = walk.first_party_read_root(".");
+        let is_first_party = root.is_first_party;
+        let caller = Ancestor::root(read_root.clone().filter(|_| !is_first_party));
+        if let Some(unit) = root.read_unit()? {
+            walk.start_unit(WalkedUnit::new(unit, inputs, root.repository.clone(), &caller));
+            return Ok(walk);
+        }
         let parsed =
             ParsedModule::read(&root.dir, read_root.as_ref(), root.tool, ModuleKind::Root)?;
         let scan = parsed.scan(inputs)?;
         walk.call_count = parsed.call_count();
-        let is_first_party = root.is_first_party;
-        let package = read_root.filter(|_| !is_first_party);
-        walk.follow_calls(&CallKey::root(), &scan, &Arc::new(Ancestor::root(package)));
+        walk.follow_calls(&CallKey::root(), &scan, &Arc::new(caller));
         let root =
             TreeModule { source: None, version: None, dir: ".".to_owned(), scan, is_first_party };
         walk.modules.insert(CallKey::root(), root);
@@ -166,6 +174,7 @@ impl ModuleWalk {
             tool,
             workspace: ModuleInputs::for_root().workspace,
             repository: None,
+            unit: None,
             reader: ModuleReader::default(),
             ready: Vec::new(),
             waiting: BTreeMap::new(),
@@ -190,6 +199,7 @@ impl ModuleWalk {
     /// Reads every module whose directory is known, including the local modules that they call.
     /// Returns the calls whose directories are unknown, ordered by key. Blocks.
     pub fn advance(&mut self) -> Vec<UnresolvedCall> {
+        self.read_resolved_source();
         while !self.ready.is_empty() {
             let later = self.ready.split_off(self.ready.len().min(BATCH_SIZE));
             let next = std::mem::replace(&mut self.ready, later);
@@ -286,7 +296,8 @@ impl ModuleWalk {
     /// The registry hosts of the providers that the user's own modules require.
     pub fn first_party_hosts(&self) -> BTreeSet<&Hostname> {
         let first_party = self.declarations(|module| module.is_first_party);
-        first_party.flat_map(|it| it.requirements.keys()).map(ProviderAddr::hostname).collect()
+        let required = first_party.flat_map(|it| it.requirements.keys());
+        required.map(ProviderAddr::hostname).chain(self.unit_hosts()).collect()
     }
 
     /// The registry hosts of the providers that only third-party modules require.
@@ -424,6 +435,8 @@ impl ModuleWalk {
         let test_parent = Arc::new(parent.for_tests());
         for call in &scan.module_calls {
             let parent = if call.test_file.is_some() { &test_parent } else { parent };
+            let unit = caller.is_empty().then(|| self.unit_as_caller(call, parent)).flatten();
+            let parent = unit.as_ref().unwrap_or(parent);
             let location =
                 Location { snippet: call.snippet.clone(), ..Location::new(&call.file, call.line) };
             let followed = self
@@ -555,6 +568,13 @@ impl UnresolvedCall {
             is_first_party: true,
             is_user_named: true,
         }
+    }
+
+    /// Whether it belongs in the module lock. A unit's source in a git repository on this disk does
+    /// not, because its path differs between checkouts.
+    pub(crate) fn needs_lock_entry(&self) -> bool {
+        let is_on_disk = matches!(&self.source, ModuleSource::Remote(it) if it.is_local_path());
+        !(self.key.is_unit_source() && is_on_disk)
     }
 
     /// Identifies the called module together with its constraint, because a module may call another

@@ -1,24 +1,18 @@
 //! Decides which directories with configuration are root modules.
 //!
-//! Every directory is either a root module or read when one is installed, so that no configuration
-//! escapes a check. An installation only reads the tests of root modules. Modules that are only
-//! called by tests of other modules are left out, unless they call modules that are not local.
+//! Every directory is a root module, is read when one is installed, or is reported as a library, so
+//! that no configuration escapes a check unnoticed. An installation only reads the tests of root
+//! modules. Modules that are only called by tests of other modules are left out, unless they call
+//! modules that are not local.
 
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use crate::address::clean_path;
 use crate::configuration::root_modules::candidate::Candidate;
+use crate::configuration::root_modules::classification::{DirectoryRole, RootReason};
 use crate::configuration::scan::LocalCalls;
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum DirectoryRole {
-    Root,
-    /// Another directory calls it.
-    Called,
-    /// It is behind a link, and no directory calls it, or it is marked as a root module.
-    Unreachable,
-}
 
 /// Whose tests are followed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -27,6 +21,9 @@ enum TestScope {
     All,
 }
 
+/// Directories by number, each with the number of a directory that calls it.
+type Reached = BTreeMap<usize, usize>;
+
 /// The directories by number, and the directories that each one calls.
 pub(super) struct CallGraph<'c> {
     nodes: Vec<Node<'c>>,
@@ -34,58 +31,108 @@ pub(super) struct CallGraph<'c> {
 
 struct Node<'c> {
     candidate: &'c Candidate,
+    /// Includes the source of a unit.
     calls: Vec<usize>,
     test_calls: Vec<usize>,
+    /// The role that a unit or a stack gives it, whatever it contains.
+    assigned_role: Option<DirectoryRole>,
 }
 
 impl<'c> CallGraph<'c> {
     pub(super) fn new(candidates: &[&'c Candidate]) -> Self {
         let indices = candidates.iter().enumerate();
         let indices: BTreeMap<&Path, usize> = indices.map(|(n, it)| (&*it.real, n)).collect();
-        let node = |candidate: &&'c Candidate| {
-            let called = |sources: &BTreeSet<String>| {
+        let find = |dir: &PathBuf| indices.get(&*dir.canonicalize().ok()?).copied();
+        let node = |(index, candidate): (usize, &&'c Candidate)| {
+            let called = |sources: &BTreeSet<String>, unit_source: Option<&PathBuf>| {
                 // Like the tools, cleans the path lexically: `./link/../b` is `./b`, wherever the
                 // link leads.
-                let sources = sources.iter().map(|source| clean_path(source));
-                let dirs = sources.map(|source| candidate.root.dir.join(source));
-                let real = dirs.filter_map(|dir| dir.canonicalize().ok());
-                let others = real.filter(|dir| *dir != candidate.real);
-                others.filter_map(|dir| indices.get(&*dir).copied()).collect()
+                let dirs = sources.iter().map(|source| candidate.root.dir.join(clean_path(source)));
+                let dirs = dirs.chain(unit_source.cloned());
+                dirs.filter_map(|dir| find(&dir)).filter(|other| *other != index).collect()
             };
             Node {
                 candidate,
-                calls: called(&candidate.calls.configuration),
-                test_calls: called(&candidate.calls.tests),
+                calls: called(&candidate.calls.configuration, candidate.unit.source.as_ref()),
+                test_calls: called(&candidate.calls.tests, None),
+                assigned_role: None,
             }
         };
-        Self { nodes: candidates.iter().map(node).collect() }
+        let mut graph = Self { nodes: candidates.iter().enumerate().map(node).collect() };
+        for (index, candidate) in candidates.iter().enumerate().filter(|it| it.1.link.is_none()) {
+            let name = &candidate.root.name;
+            for source in candidate.unit.source.iter().filter_map(find) {
+                graph.assign(source, DirectoryRole::UnitSource(name.clone()));
+            }
+            for parent in candidate.unit.parents.iter().filter_map(find).filter(|it| *it != index) {
+                graph.assign(parent, DirectoryRole::Included(name.clone()));
+            }
+            if candidate.reason == RootReason::Stack {
+                for component in graph.nodes[index].calls.clone() {
+                    graph.assign(component, DirectoryRole::Component(name.clone()));
+                }
+            }
+        }
+        graph
     }
 
-    /// The role of each directory, in order.
-    pub(super) fn roles(&self) -> Vec<DirectoryRole> {
+    /// A unit stays one if it is also a source, or if it is included and has a lock file.
+    fn assign(&mut self, index: usize, role: DirectoryRole) {
+        let node = &mut self.nodes[index];
+        let applies = if matches!(role, DirectoryRole::Included(_)) {
+            !node.candidate.has_lock_file
+        } else {
+            node.candidate.reason != RootReason::Unit
+        };
+        if applies {
+            node.assigned_role.get_or_insert(role);
+        }
+    }
+
+    /// The role of each directory, in order. It is `None` for one behind a link that no root module
+    /// calls, or that is marked as a root module.
+    pub(super) fn roles(&self) -> Vec<Option<DirectoryRole>> {
+        let mut roots = self.possible_roots();
+        let reason = |index: &usize| self.nodes[*index].candidate.reason;
+        let reached_by_any = self.reachable(&roots, TestScope::All);
+        if roots.iter().any(|root| reason(root).is_marker()) {
+            roots.retain(|root| reason(root) != RootReason::Uncalled);
+        }
+        let reached = self.reachable(&roots, TestScope::All);
+        let role = |(index, node): (usize, &Node<'_>)| {
+            let Candidate { reason, link, .. } = node.candidate;
+            if roots.contains(&index) {
+                return Some(DirectoryRole::Root(*reason));
+            }
+            // Callers do not check the lock file of a root module.
+            let is_read = reached_by_any.contains_key(&index) && !reason.is_marker();
+            let caller = reached.get(&index).map(|it| self.nodes[*it].candidate.root.name.clone());
+            let role = caller.map_or(DirectoryRole::Library, DirectoryRole::Called);
+            node.assigned_role.clone().or((link.is_none() || is_read).then_some(role))
+        };
+        self.nodes.iter().enumerate().map(role).collect()
+    }
+
+    /// The root modules and the libraries that nothing calls.
+    fn possible_roots(&self) -> BTreeSet<usize> {
         let visible = self.nodes.iter().filter(|it| it.candidate.link.is_none());
         let called: BTreeSet<usize> = visible.flat_map(|it| self.called_from_outside(it)).collect();
         let mut roots = BTreeSet::new();
-        self.add_roots(&mut roots, TestScope::All, |index, it, _| {
-            it.has_root_marker || !called.contains(&index)
+        self.add_roots(&mut roots, TestScope::All, |index, node, _| {
+            node.assigned_role.is_none()
+                && (node.candidate.reason.is_marker() || !called.contains(&index))
         });
         // If directories call each other in a cycle, the first one becomes a root module.
-        self.add_roots(&mut roots, TestScope::All, |_, _, is_reached| !is_reached);
-        self.add_roots(&mut roots, TestScope::RootsOnly, |_, it, is_reached| {
-            let LocalCalls { non_local, .. } = it.calls;
-            non_local.in_tests || (non_local.in_configuration && !is_reached)
+        self.add_roots(&mut roots, TestScope::All, |_, node, is_reached| {
+            !is_reached
+                && (node.assigned_role.is_none() || node.candidate.reason == RootReason::Stack)
         });
-        let reached = self.reachable(&roots, TestScope::All);
-        let role = |index: usize| {
-            // Callers do not check the lock file of a root module.
-            let is_read = reached.contains(&index) && !self.nodes[index].candidate.has_root_marker;
-            match (roots.contains(&index), is_read) {
-                (true, _) => DirectoryRole::Root,
-                (false, true) => DirectoryRole::Called,
-                (false, false) => DirectoryRole::Unreachable,
-            }
-        };
-        (0..self.nodes.len()).map(role).collect()
+        self.add_roots(&mut roots, TestScope::RootsOnly, |_, node, is_reached| {
+            let LocalCalls { non_local, .. } = node.candidate.calls;
+            node.assigned_role.is_none()
+                && (non_local.in_tests || (non_local.in_configuration && !is_reached))
+        });
+        roots
     }
 
     /// The directories that `node` calls, without those that contain it. Examples and tests call
@@ -102,20 +149,20 @@ impl<'c> CallGraph<'c> {
         &self,
         roots: &mut BTreeSet<usize>,
         tests: TestScope,
-        is_root: impl Fn(usize, &Candidate, bool) -> bool,
+        is_root: impl Fn(usize, &Node<'_>, bool) -> bool,
     ) {
         let mut reached = self.reachable(roots, tests);
         for (index, node) in self.nodes.iter().enumerate() {
             let is_new = node.candidate.link.is_none() && !roots.contains(&index);
-            if is_new && is_root(index, node.candidate, reached.contains(&index)) {
+            if is_new && is_root(index, node, reached.contains_key(&index)) {
                 roots.insert(index);
                 self.mark_reachable(index, tests, &mut reached);
             }
         }
     }
 
-    fn reachable(&self, roots: &BTreeSet<usize>, tests: TestScope) -> BTreeSet<usize> {
-        let mut reached = BTreeSet::new();
+    fn reachable(&self, roots: &BTreeSet<usize>, tests: TestScope) -> Reached {
+        let mut reached = Reached::new();
         for root in roots {
             self.mark_reachable(*root, tests, &mut reached);
         }
@@ -123,14 +170,18 @@ impl<'c> CallGraph<'c> {
     }
 
     /// Adds all directories that are reachable from a root module.
-    fn mark_reachable(&self, root: usize, tests: TestScope, reached: &mut BTreeSet<usize>) {
+    fn mark_reachable(&self, root: usize, tests: TestScope, reached: &mut Reached) {
         let mut next = vec![root];
         while let Some(index) = next.pop() {
             let node = &self.nodes[index];
             let has_tests = index == root || tests == TestScope::All;
             let test_calls = node.test_calls.iter().filter(|_| has_tests);
-            let called = node.calls.iter().chain(test_calls).copied();
-            next.extend(called.filter(|called| reached.insert(*called)));
+            for called in node.calls.iter().chain(test_calls).copied() {
+                if let Entry::Vacant(entry) = reached.entry(called) {
+                    entry.insert(index);
+                    next.push(called);
+                }
+            }
         }
     }
 }

@@ -2,7 +2,9 @@
 
 use std::path::PathBuf;
 
+use crate::configuration::root_modules::classification::RootReason;
 use crate::configuration::scan::LocalCalls;
+use crate::configuration::terragrunt::{Unit, unit_file};
 use crate::configuration::tool_choice::ToolChoice;
 
 /// A root module that `find_root_modules` found.
@@ -14,6 +16,9 @@ pub(crate) struct DiscoveredRootModule {
     pub dir: PathBuf,
     /// The tool for which it is read.
     pub tool: ToolChoice,
+    /// Whether only a data directory can keep it from counting as a library, once others have lock
+    /// files.
+    pub is_assumed: bool,
 }
 
 /// A symlink to a directory.
@@ -24,12 +29,34 @@ pub(super) struct Link {
     pub(super) target: PathBuf,
 }
 
-/// A directory with configuration or a lock file.
+/// A directory with configuration, a lock file or a file of Terragrunt.
 pub(super) struct Candidate {
     pub(super) root: DiscoveredRootModule,
     pub(super) real: PathBuf,
-    /// Whether it has a lock file or a backend, so that it is a root module even if others call it.
-    pub(super) has_root_marker: bool,
+    /// The strongest reason to take it for a root module.
+    pub(super) reason: RootReason,
+    pub(super) has_lock_file: bool,
     pub(super) link: Option<Link>,
     pub(super) calls: LocalCalls,
+    pub(super) unit: UnitReferences,
+}
+
+/// The directories that a Terragrunt unit refers to. Empty for anything else.
+#[derive(Default)]
+pub(super) struct UnitReferences {
+    /// Its source, if that is on this machine.
+    pub(super) source: Option<PathBuf>,
+    /// The directories that look like units, but whose file it includes.
+    pub(super) parents: Vec<PathBuf>,
+}
+
+impl UnitReferences {
+    pub(super) fn new(unit: &Unit) -> Self {
+        let parent = |file: &PathBuf| {
+            let dir = file.parent()?;
+            (unit_file(dir)? == *file).then(|| dir.to_owned())
+        };
+        let parents = unit.includes.iter().filter_map(parent).collect();
+        Self { source: unit.source.local_dir(), parents }
+    }
 }

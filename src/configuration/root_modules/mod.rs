@@ -1,6 +1,8 @@
-//! Finds the root modules below a directory. These are the directories with a lock file, a
-//! `backend` or a `cloud` block, and those with configuration that is only called locally from
-//! below it, as examples do.
+//! Finds the root modules below a directory. These are Terragrunt units, Terraform Stacks, the
+//! directories with a lock file, a `backend` or a `cloud` block, and those with configuration that
+//! is only called locally from below it, as examples do. If there are any of the former, the latter
+//! need a `provider` block or a data directory, or else they are libraries. The sources of units
+//! and the components of stacks are not root modules.
 //!
 //! The tree may be untrusted. Attacks and their defences:
 //! - *A link that leads out of the tree or in a cycle*: root modules behind links are ignored, and
@@ -15,11 +17,13 @@
 
 mod call_graph;
 mod candidate;
+mod classification;
 mod error;
 #[cfg(test)]
 mod tests;
 
 pub(crate) use candidate::DiscoveredRootModule;
+pub(crate) use classification::{ClassifiedDirectory, DirectoryRole};
 pub(crate) use error::RootModulesError;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -28,21 +32,28 @@ use std::fs;
 use std::path::{Component, Path, PathBuf};
 
 use crate::address::{DirPattern, Tool};
+use crate::configuration::root_module::RootModule;
 use crate::configuration::root_modules::error::SkippedDirectory;
-use crate::configuration::scan::LocalCalls;
+use crate::configuration::scan::{LocalCalls, is_stack_file};
+use crate::configuration::terragrunt::{Unit, UnitEnvironment, unit_file};
 use crate::configuration::tool_choice::{ChosenBy, ToolChoice};
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs::DiskError;
 use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
+use crate::settings::{Environment, home_dir};
 
-use crate::configuration::root_modules::call_graph::{CallGraph, DirectoryRole};
-use crate::configuration::root_modules::candidate::{Candidate, Link};
+use crate::configuration::root_modules::call_graph::CallGraph;
+use crate::configuration::root_modules::candidate::{Candidate, Link, UnitReferences};
+use crate::configuration::root_modules::classification::RootReason;
 
 /// The maximum depth of directories.
 const MAX_DEPTH: usize = 128;
 
 /// The maximum number of directories.
 const MAX_DIRECTORIES: usize = 1 << 20;
+
+/// The only hidden directory that is searched. `terragrunt stack generate` writes units into it.
+pub(super) const GENERATED_UNITS_DIR: &str = ".terragrunt-stack";
 
 /// Where and how to search for root modules.
 #[derive(Debug, Clone)]
@@ -56,6 +67,9 @@ pub(crate) struct RootModuleSearch {
     pub data_dir: PathBuf,
     /// Directories that are not searched.
     pub excluded: Vec<DirPattern>,
+    pub environment: Environment,
+    /// The variables that the sources of Terragrunt units may use.
+    pub unit_environment: UnitEnvironment,
 }
 
 /// The result of the search, with at least one root module.
@@ -63,8 +77,11 @@ pub(crate) struct RootModuleSearch {
 pub(crate) struct DiscoveredRootModules {
     /// The root modules, ordered by path.
     pub roots: Vec<DiscoveredRootModule>,
-    /// The root modules that only a link leads to. [`Self::skipped`] names these links.
-    pub linked: Vec<DiscoveredRootModule>,
+    /// Directories that are not among `roots`, although the tools may use a lock file in them: the
+    /// root modules that only a link leads to, the sources of units and the components of stacks.
+    pub indirect: Vec<DiscoveredRootModule>,
+    /// The role of each directory, ordered by path.
+    pub directories: Vec<ClassifiedDirectory>,
     /// Directories that the tools would read, but that are neither root modules nor called by one.
     pub skipped: Vec<SkippedDirectory>,
     /// The patterns for excluded directories that match none.
@@ -211,8 +228,8 @@ impl<'s> Walk<'s> {
             let resolve = |name| resolve_symlink(&dir.join(name), queued.relative.join(name));
             self.links.extend(entries.links.iter().filter_map(resolve));
         }
-        if entries.has_lock_file || entries.has_config_files {
-            self.add_candidate(queued, dir, entries.has_lock_file);
+        if entries.has_lock_file || entries.has_config_files || entries.marker.is_some() {
+            self.add_candidate(queued, dir, &entries);
         }
     }
 
@@ -226,7 +243,7 @@ impl<'s> Walk<'s> {
         is_excluded
     }
 
-    fn add_candidate(&mut self, queued: QueuedDir, dir: PathBuf, has_lock_file: bool) {
+    fn add_candidate(&mut self, queued: QueuedDir, dir: PathBuf, entries: &DirEntries) {
         let tool = match self.search.tool.chosen_by {
             ChosenBy::User | ChosenBy::ProjectFile => self.search.tool.tool,
             // OpenTofu reads all files that Terraform reads.
@@ -234,22 +251,37 @@ impl<'s> Walk<'s> {
         };
         // Errors in a root module are reported when it is installed.
         let calls = LocalCalls::read(&dir, tool).unwrap_or_else(|_| Some(LocalCalls::default()));
-        if calls.is_none() && !has_lock_file {
+        if calls.is_none() && !entries.has_lock_file && entries.marker.is_none() {
             return;
         }
         let calls = calls.unwrap_or_default();
+        let data_dir = &self.search.data_dir;
+        let has_data_dir = data_dir.is_relative() && dir.join(data_dir).is_dir();
+        let reason = entries.root_reason(&calls, has_data_dir);
+        let unit = (reason == RootReason::Unit).then(|| self.read_unit(&dir)).flatten();
         let candidate = Candidate {
             root: DiscoveredRootModule {
                 name: display_name(&queued.relative),
                 dir,
                 tool: self.search.tool,
+                is_assumed: matches!(reason, RootReason::DataDir | RootReason::Uncalled),
             },
             real: queued.real,
-            has_root_marker: has_lock_file || calls.has_backend,
+            reason,
+            has_lock_file: entries.has_lock_file,
             link: queued.link,
             calls,
+            unit: unit.as_ref().map(UnitReferences::new).unwrap_or_default(),
         };
         self.candidates.insert(queued.relative, candidate);
+    }
+
+    /// The unit in `dir`, if it is valid. Its errors are reported when a command works on it.
+    fn read_unit(&self, dir: &Path) -> Option<Unit> {
+        let RootModuleSearch { top, tool, environment, unit_environment, .. } = self.search;
+        let root = RootModule::new(dir, environment, *tool);
+        let root = root.with_search_root(top, home_dir(environment).as_deref());
+        Unit::read(dir, &root.repository, tool.tool, unit_environment).ok()
     }
 
     /// The data directory of a root module in `dir`, if the search would visit it. A directory with
@@ -273,15 +305,20 @@ impl<'s> Walk<'s> {
     fn finish(self) -> DiscoveredRootModules {
         let candidates: Vec<&Candidate> = self.candidates.values().collect();
         let roles = CallGraph::new(&candidates).roles();
-        let (mut roots, mut linked, mut links) = (Vec::new(), Vec::new(), BTreeMap::new());
+        let (mut roots, mut indirect, mut links) = (Vec::new(), Vec::new(), BTreeMap::new());
+        let mut directories = Vec::new();
         for (candidate, role) in self.candidates.into_values().zip(roles) {
-            match (role, candidate.link) {
-                (DirectoryRole::Root, _) => roots.push(candidate.root),
-                (DirectoryRole::Unreachable, Some(link)) => {
-                    links.insert(link.relative, link.target);
-                    linked.push(candidate.root);
-                }
-                (DirectoryRole::Unreachable, None) | (DirectoryRole::Called, _) => {}
+            let Candidate { root, link, .. } = candidate;
+            let Some(role) = role else {
+                links.extend(link.map(|link| (link.relative, link.target)));
+                indirect.push(root);
+                continue;
+            };
+            directories.push(ClassifiedDirectory { name: root.name.clone(), role: role.clone() });
+            match role {
+                DirectoryRole::Root(_) => roots.push(root),
+                DirectoryRole::UnitSource(_) | DirectoryRole::Component(_) => indirect.push(root),
+                DirectoryRole::Included(_) | DirectoryRole::Called(_) | DirectoryRole::Library => {}
             }
         }
         let links = links
@@ -291,7 +328,8 @@ impl<'s> Walk<'s> {
         let skipped = self.skipped.into_iter().chain(links).collect();
         let patterns = self.search.excluded.iter().zip(self.matched);
         let unmatched = patterns.filter(|(_, has_matched)| !has_matched).map(|(it, _)| it.clone());
-        DiscoveredRootModules { roots, linked, skipped, unmatched: unmatched.collect() }
+        let unmatched = unmatched.collect();
+        DiscoveredRootModules { roots, indirect, directories, skipped, unmatched }
     }
 }
 
@@ -307,7 +345,7 @@ fn choose_tools(roots: &mut [DiscoveredRootModule]) {
     let common = known.next().copied();
     let common = common.filter(|first| known.all(|other| other == first));
     for (root, detected) in roots.iter_mut().zip(detected) {
-        root.tool = detected.or(common).unwrap_or(root.tool);
+        root.tool = detected.or(common).unwrap_or_else(|| root.tool.without_hints_in(&root.dir));
     }
 }
 
@@ -327,6 +365,22 @@ struct DirEntries {
     links: Vec<OsString>,
     has_lock_file: bool,
     has_config_files: bool,
+    /// Whether the names of its files make it a unit or a stack.
+    marker: Option<RootReason>,
+}
+
+impl DirEntries {
+    /// The strongest reason to take the directory for a root module.
+    fn root_reason(&self, calls: &LocalCalls, has_data_dir: bool) -> RootReason {
+        self.marker.unwrap_or(match calls.signs {
+            Some(signs) if signs.has_backend => RootReason::Backend,
+            _ if self.has_lock_file => RootReason::LockFile,
+            Some(signs) if signs.has_provider_block => RootReason::ProviderBlock,
+            Some(_) if has_data_dir => RootReason::DataDir,
+            Some(_) => RootReason::Uncalled,
+            None => RootReason::Invalid,
+        })
+    }
 }
 
 fn list_dir(dir: &Path) -> Result<DirEntries, DiskError> {
@@ -339,7 +393,7 @@ fn list_dir(dir: &Path) -> Result<DirEntries, DiskError> {
         if name == LOCK_FILE_NAME || name == MODULE_LOCK_NAME {
             entries.has_lock_file |= entry.path().is_file();
         }
-        if is_hidden(&name) {
+        if is_hidden(&name) && name != GENERATED_UNITS_DIR {
             continue;
         }
         if kind.is_dir() {
@@ -351,8 +405,10 @@ fn list_dir(dir: &Path) -> Result<DirEntries, DiskError> {
             let name = name.to_string_lossy();
             let suffixes = [".tf", ".tf.json", ".tofu", ".tofu.json"];
             entries.has_config_files |= suffixes.iter().any(|suffix| name.ends_with(suffix));
+            entries.marker = entries.marker.or(is_stack_file(&name).then_some(RootReason::Stack));
         }
     }
+    entries.marker = unit_file(dir).map(|_| RootReason::Unit).or(entries.marker);
     Ok(entries)
 }
 

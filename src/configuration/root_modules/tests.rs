@@ -30,7 +30,14 @@ impl Tree {
 
     fn search(&self, tool: ToolChoice, data_dir: &str) -> RootModuleSearch {
         let top = self.top.path().to_owned();
-        RootModuleSearch { top, tool, data_dir: data_dir.into(), excluded: Vec::new() }
+        RootModuleSearch {
+            top,
+            tool,
+            data_dir: data_dir.into(),
+            excluded: Vec::new(),
+            environment: Environment::default(),
+            unit_environment: UnitEnvironment::default(),
+        }
     }
 
     fn names(&self) -> Vec<String> {
@@ -59,6 +66,7 @@ fn uncalled_configuration_is_a_root_module() {
 fn lock_file_makes_a_root_module_in_any_case() {
     let tree = Tree::new(&[
         ("a/main.tf", &["../b"]),
+        ("a/.terraform.lock.hcl", &[]),
         ("b/main.tf", &[]),
         ("c/.terraform.lock.hcl", &[]),
         ("e/.terraform.lock.hcl/main.tf", &[]),
@@ -259,6 +267,9 @@ fn root_modules_without_tool_hints_use_the_common_tool() {
     let lock = "# This file is maintained automatically by \"terraform init\".\n";
     fs::create_dir(tree.top.path().join("c")).unwrap();
     fs::write(tree.top.path().join("c").join(LOCK_FILE_NAME), lock).unwrap();
+    for file in ["a/main.tf", "b/main.tofu"] {
+        fs::write(tree.top.path().join(file), "provider \"net\" {}\n").unwrap();
+    }
     let each = [(a, Tool::Terraform), (b, Tool::Tofu), (c, Tool::Terraform)];
     assert_eq!(tools(DEFAULT_CHOICE), each);
 }

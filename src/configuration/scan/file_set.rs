@@ -49,6 +49,8 @@ pub(super) struct FileSet {
     pub(super) overrides: Vec<ConfigFile>,
     /// Test files, which are only read for root modules.
     pub(super) tests: Vec<ConfigFile>,
+    /// The files of a Terraform Stack. In a called module, they only count if it has no others.
+    pub(super) stack: Vec<ConfigFile>,
 }
 
 impl FileSet {
@@ -56,7 +58,20 @@ impl FileSet {
     ///
     /// A missing `tests` directory is not an error.
     pub(super) fn list(directory: &Path, tool: Tool, kind: ModuleKind) -> io::Result<Self> {
-        let names = regular_files(directory)?;
+        Self::list_with(directory, tool, kind, Vec::new())
+    }
+
+    /// Like [`Self::list`], as if the directory also had the files `added`.
+    pub(super) fn list_with(
+        directory: &Path,
+        tool: Tool,
+        kind: ModuleKind,
+        added: Vec<NamedPath>,
+    ) -> io::Result<Self> {
+        let mut names = regular_files(directory)?;
+        names.extend(added.into_iter().filter(|(name, _)| !is_ignored(name)));
+        names.sort_by(|(_, a), (_, b)| a.as_os_str().cmp(b.as_os_str()));
+        names.dedup();
         let configuration = |predicate: &dyn Fn(&str) -> bool| {
             let files = names.iter().filter(|(name, _)| predicate(name));
             without_shadowed(files.cloned().collect())
@@ -68,8 +83,11 @@ impl FileSet {
             ModuleKind::Root => test_files(directory, &names, tool)?,
             ModuleKind::Child => Vec::new(),
         };
+        let primary = configuration(&|name| is_config_file(name) && !is_override(name));
+        let may_be_stack = kind == ModuleKind::Root || primary.is_empty();
         Ok(Self {
-            primary: configuration(&|name| is_config_file(name) && !is_override(name)),
+            primary,
+            stack: configuration(&|name| may_be_stack && is_stack_file(name)),
             overrides: configuration(&|name| is_config_file(name) && is_override(name)),
             tests,
         })
@@ -77,8 +95,19 @@ impl FileSet {
 
     /// Whether there is no configuration. Tests do not count.
     pub(super) fn is_empty(&self) -> bool {
-        self.primary.is_empty() && self.overrides.is_empty()
+        self.primary.is_empty() && self.overrides.is_empty() && self.stack.is_empty()
     }
+}
+
+/// Whether `directory` is a Terraform Stack.
+pub(crate) fn is_stack(directory: &Path) -> bool {
+    regular_files(directory).is_ok_and(|names| names.iter().any(|(name, _)| is_stack_file(name)))
+}
+
+/// Whether a file with this name declares the components of a Terraform Stack.
+pub(crate) fn is_stack_file(name: &str) -> bool {
+    let suffixes = [".tfcomponent.hcl", ".tfcomponent.json", ".tfstack.hcl", ".tfstack.json"];
+    strip_any_suffix(name, &suffixes).is_some()
 }
 
 fn configuration_suffixes(tool: Tool) -> &'static [&'static str] {
@@ -102,11 +131,11 @@ pub(super) fn strip_any_suffix<'n>(name: &'n str, suffixes: &[&str]) -> Option<&
 
 /// A name with invalid Unicode replaced, and the path that it stands for. The tools read files with
 /// any name.
-type NamedPath = (String, PathBuf);
+pub(super) type NamedPath = (String, PathBuf);
 
 /// Files and links whose names are not ignored, sorted by name. A broken link counts, because it
 /// may lead somewhere when the tools run.
-fn regular_files(directory: &Path) -> io::Result<Vec<NamedPath>> {
+pub(super) fn regular_files(directory: &Path) -> io::Result<Vec<NamedPath>> {
     let mut names = Vec::new();
     for entry in std::fs::read_dir(directory)? {
         let entry = entry?;

@@ -175,7 +175,9 @@ impl Reader<'_> {
         for (object, members) in
             self.objects(json, labels.last().map_or(schema.kind, |label| label))
         {
-            if labels.len() < schema.labels {
+            let is_body = schema.is_label_optional
+                && members.iter().any(|(name, _)| schema.body.includes(name));
+            if labels.len() < schema.labels && !is_body {
                 for (label, inner) in members {
                     if label.len() > MAX_LABEL_LEN {
                         let text = format!("a name has more than {MAX_LABEL_LEN} bytes");

@@ -19,8 +19,16 @@ pub(crate) struct LocalCalls {
     pub tests: BTreeSet<String>,
     /// Whether there are calls whose source is not local, or is unknown.
     pub non_local: NonLocalCalls,
-    /// Whether the configuration has a `backend` or `cloud` block, so that it is a root module.
+    /// What the configuration declares, or `None` if it is invalid.
+    pub signs: Option<RootSigns>,
+}
+
+/// The parts of a configuration that suggest a root module.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct RootSigns {
+    /// Whether it has a `backend` or `cloud` block.
     pub has_backend: bool,
+    pub has_provider_block: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -37,8 +45,12 @@ impl LocalCalls {
     pub(crate) fn read(directory: &Path, tool: Tool) -> Result<Option<Self>, ScanError> {
         match ParsedModule::read(directory, None, tool, ModuleKind::Root) {
             Ok(module) => {
-                let has_backend = module.has_backend();
-                let calls = || Self { has_backend, ..Self::from_sources(module.literal_sources()) };
+                let declarations = module.declarations();
+                let signs = Some(RootSigns {
+                    has_backend: declarations.state.is_some(),
+                    has_provider_block: declarations.has_provider_block,
+                });
+                let calls = || Self { signs, ..Self::from_sources(module.literal_sources()) };
                 Ok(module.has_files().then(calls))
             }
             Err(ScanError::Invalid { .. }) => Self::search_text(directory, tool),
@@ -77,10 +89,12 @@ impl LocalCalls {
             readable.flat_map(|file| local_sources(file.text())).collect()
         };
         let calls = Self {
-            configuration: sources(&mut files.primary.iter().chain(&files.overrides)),
+            configuration: sources(
+                &mut files.primary.iter().chain(&files.overrides).chain(&files.stack),
+            ),
             tests: sources(&mut files.tests.iter()),
             non_local: NonLocalCalls { in_configuration: true, in_tests: !files.tests.is_empty() },
-            has_backend: false,
+            signs: None,
         };
         Ok((!files.is_empty()).then_some(calls))
     }

@@ -70,7 +70,7 @@ impl Reader<'_> {
 
     fn block(&mut self, block: &hcl::Block<'_>, schema: &'static BlockSchema) -> Option<Block> {
         let got = block.labels.len();
-        if got != schema.labels {
+        if got != schema.labels && !(got == 0 && schema.is_label_optional) {
             let (kind, expected) = (schema.kind, schema.labels);
             let text =
                 format!("wrong number of labels for `{kind}`: expected {expected}, got {got}");

@@ -63,7 +63,7 @@ impl RequirementCollector<'_> {
     }
 
     /// Combines the constraints from all declarations.
-    fn add(
+    pub(super) fn add(
         &mut self,
         source: &ProviderSource,
         constraints: &VersionConstraints,

@@ -14,10 +14,12 @@ use crate::configuration::scan::declaration::DeclarationDecoder;
 use crate::configuration::scan::file_set::{ConfigFile, FileSet, ModuleKind, Syntax};
 use crate::configuration::scan::module::{Module, StateLocation};
 use crate::configuration::scan::module_call::{ModuleBlock, ModuleCall};
+use crate::configuration::scan::overlay::Overlay;
 use crate::configuration::scan::problem::{ConfigProblem, ConfigProblems, ScanError};
 use crate::configuration::scan::requirements::RequirementCollector;
 use crate::configuration::scan::schema::BodySchema;
 use crate::configuration::scan::source_file::SourceFile;
+use crate::configuration::scan::stack::Stack;
 use crate::configuration::scan::syntax::Content;
 use crate::configuration::scan::test_file::TestFile;
 use crate::configuration::scan::{json, native, schema};
@@ -50,6 +52,8 @@ pub struct Declarations {
     pub built_in: BTreeSet<String>,
     /// Where the state is, if there is a `backend` or `cloud` block.
     pub state: Option<StateLocation>,
+    /// Whether the configuration has a `provider` block.
+    pub has_provider_block: bool,
     /// The configuration files without test files. Empty for a root module without configuration.
     pub files: Vec<PathBuf>,
 }
@@ -89,9 +93,8 @@ impl ParsedModule {
         })
     }
 
-    /// Whether it has a `backend` or `cloud` block, which only count in root modules.
-    pub(super) fn has_backend(&self) -> bool {
-        self.declarations.state.is_some()
+    pub(super) fn declarations(&self) -> &Declarations {
+        &self.declarations
     }
 
     /// Whether it has configuration files, besides tests.
@@ -106,10 +109,28 @@ impl ParsedModule {
         tool: Tool,
         kind: ModuleKind,
     ) -> Result<Self, ScanError> {
+        Self::read_with_overlay(directory, read_root, tool, kind, None)
+    }
+
+    /// Like [`Self::read`], with the files of a Terragrunt unit on top of those in `directory`.
+    pub(crate) fn read_with_overlay(
+        directory: &Path,
+        read_root: Option<&ReadRoot>,
+        tool: Tool,
+        kind: ModuleKind,
+        overlay: Option<&Overlay<'_>>,
+    ) -> Result<Self, ScanError> {
         let unreadable = |source| ScanError::Directory { directory: directory.to_owned(), source };
-        let files = FileSet::list(directory, tool, kind).map_err(unreadable)?;
-        let scanner =
-            Scanner { directory, read_root, tool, bytes: 0, problems: ConfigProblems::default() };
+        let added = overlay.into_iter().flat_map(Overlay::names).collect();
+        let files = FileSet::list_with(directory, tool, kind, added).map_err(unreadable)?;
+        let scanner = Scanner {
+            directory,
+            read_root,
+            overlay,
+            tool,
+            bytes: 0,
+            problems: ConfigProblems::default(),
+        };
         with_large_stack(|| scanner.parse(&files)).map_err(unreadable)?
     }
 
@@ -145,6 +166,7 @@ impl ParsedModule {
 struct Scanner<'d> {
     directory: &'d Path,
     read_root: Option<&'d ReadRoot>,
+    overlay: Option<&'d Overlay<'d>>,
     tool: Tool,
     bytes: usize,
     problems: ConfigProblems,
@@ -154,6 +176,7 @@ impl Scanner<'_> {
     fn parse(mut self, files: &FileSet) -> Result<ParsedModule, ScanError> {
         let module = self.read_module(files);
         let tests = self.read_tests(&files.tests);
+        let stack = self.read_stack(&files.stack);
         let mut collector = RequirementCollector {
             tool: self.tool,
             module: &module,
@@ -166,9 +189,12 @@ impl Scanner<'_> {
         for provider in tests.iter().flat_map(|test| &test.providers) {
             collector.add_provider_block(provider);
         }
+        for provider in &stack.providers {
+            collector.add(&provider.source, &provider.constraints, &provider.location);
+        }
         let (requirements, built_in) = (collector.requirements, collector.built_in);
         let locations = collector.locations;
-        let config_files = files.primary.iter().chain(&files.overrides);
+        let config_files = files.primary.iter().chain(&files.overrides).chain(&files.stack);
         let in_tests = tests.into_iter().flat_map(|test| test.calls);
         let parsed = ParsedModule {
             directory: self.directory.to_owned(),
@@ -178,11 +204,12 @@ impl Scanner<'_> {
                 locations,
                 built_in,
                 state: module.state,
+                has_provider_block: !module.providers.is_empty(),
                 files: config_files.map(|file| self.directory.join(&file.path)).collect(),
             }),
             variables: module.variables,
             locals: module.locals,
-            calls: module.calls.into_values().chain(in_tests).collect(),
+            calls: module.calls.into_values().chain(stack.calls).chain(in_tests).collect(),
         };
         if !self.problems.is_empty() {
             // All problems are reported at once.
@@ -207,6 +234,15 @@ impl Scanner<'_> {
         module
     }
 
+    fn read_stack(&mut self, files: &[ConfigFile]) -> Stack {
+        let mut stack = Stack::default();
+        for file in files {
+            let content = self.read_file(file, &schema::STACK);
+            stack.add_file(&content, self.tool, &mut self.problems);
+        }
+        stack
+    }
+
     fn read_tests(&mut self, files: &[ConfigFile]) -> Vec<TestFile> {
         files
             .iter()
@@ -219,7 +255,9 @@ impl Scanner<'_> {
         if self.bytes > MAX_MODULE_BYTES {
             return Content::default();
         }
-        let source = match SourceFile::read(self.directory, file, self.read_root) {
+        let replaced = self.overlay.and_then(|overlay| overlay.read(file));
+        let read = || SourceFile::read(self.directory, file, self.read_root);
+        let source = match replaced.unwrap_or_else(read) {
             Ok(source) => source,
             Err(problem) => {
                 self.problems.push(*problem);

@@ -27,6 +27,8 @@ enum Names {
 pub(super) struct BlockSchema {
     pub(super) kind: &'static str,
     pub(super) labels: usize,
+    /// Whether it may also have no label.
+    pub(super) is_label_optional: bool,
     pub(super) body: BodySchema,
     /// How its strings are read in the JSON syntax.
     pub(super) json: JsonStringMode,
@@ -73,7 +75,7 @@ const fn deferred(eager: &'static [&'static str], deferred: Names) -> BodySchema
 }
 
 const fn block(kind: &'static str, labels: usize, body: BodySchema) -> BlockSchema {
-    BlockSchema { kind, labels, body, json: JsonStringMode::Literal }
+    BlockSchema { kind, labels, is_label_optional: false, body, json: JsonStringMode::Literal }
 }
 
 /// A block whose arguments are evaluated.
@@ -144,6 +146,31 @@ pub(super) static TOOL_HINTS: BodySchema = body(
         ),
         block("provider", 1, deferred(&[], Names::Only(&["for_each"]))),
         ignored("language", 0),
+    ],
+);
+
+/// A file of Terragrunt. Arguments outside of blocks are `inputs`, `generate` and a stack's values.
+pub(super) static TERRAGRUNT: BodySchema = BodySchema {
+    blocks: &[
+        evaluated("locals", 0, deferred(&[], Names::All)),
+        evaluated("terraform", 0, deferred(&[], Names::Only(&["source"]))),
+        evaluated("generate", 1, deferred(&[], Names::All)),
+        BlockSchema {
+            is_label_optional: true,
+            ..evaluated("include", 1, deferred(&[], Names::Only(&["path", "merge_strategy"])))
+        },
+    ],
+    ..deferred(&[], Names::All)
+};
+
+/// A file of a Terraform Stack.
+pub(super) static STACK: BodySchema = body(
+    &[],
+    &[
+        REQUIRED_PROVIDERS,
+        block("component", 1, body(&MODULE_ARGUMENTS, &[])),
+        block("stack", 1, body(&MODULE_ARGUMENTS, &[])),
+        block("removed", 0, body(&MODULE_ARGUMENTS, &[])),
     ],
 );
 

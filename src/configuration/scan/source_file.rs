@@ -63,6 +63,13 @@ impl SourceFile {
         Ok(Self { path: display_path, text, is_external, is_quotable })
     }
 
+    /// A file that Terragrunt would generate at `path`. Errors do not show its lines, which may
+    /// have values from the environment (promise 5).
+    pub(super) fn generated(path: &Path, text: &str) -> Self {
+        let text = SourceText::new(text);
+        Self { path: Arc::from(path), text, is_external: false, is_quotable: false }
+    }
+
     pub(super) fn text(&self) -> &str {
         self.text.as_str()
     }

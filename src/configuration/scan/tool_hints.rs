@@ -26,7 +26,8 @@ pub(crate) fn find_tool_hints(directory: &Path) -> Vec<(Tool, String)> {
         let hints = shared.iter().flat_map(|file| hints_in_file(directory, file));
         hints.collect::<Vec<_>>()
     });
-    tofu_only.chain(shared.unwrap_or_default()).collect()
+    let stack = files.stack.into_iter().map(|file| (Tool::Terraform, file.name));
+    tofu_only.chain(stack).chain(shared.unwrap_or_default()).collect()
 }
 
 fn hints_in_file(directory: &Path, file: &ConfigFile) -> Vec<(Tool, String)> {

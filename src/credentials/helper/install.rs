@@ -1,12 +1,10 @@
 //! `auth install-helper`: installs this program where the tools look for credentials helpers.
 
-use std::io;
 use std::path::{Path, PathBuf};
 
 use crate::credentials::token_storage::TokenStorage;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs;
-use crate::fs::DiskError;
 use crate::settings::HelperInstallDir;
 
 /// The file name under which the tools look for this helper, without the suffix for Windows.
@@ -36,11 +34,7 @@ pub(crate) fn install_helper(
         let error = format!("`{helper_path}` already exists and is not this program");
         return Err(ExitCode::Local.error(error).hint(format!("move `{helper_path}` away")));
     }
-    link_or_copy(program, &helper_path).map_err(|source| DiskError {
-        action: "install the helper as",
-        path: helper_path.clone(),
-        source,
-    })?;
+    fs::link_program(program, &helper_path)?;
     Ok(helper_path)
 }
 
@@ -53,19 +47,4 @@ fn is_this_program(helper_path: &Path, program: &Path) -> bool {
     }
     let digest = |path: &Path| fs::sha256_file(path).ok();
     digest(helper_path).is_some() && digest(helper_path) == digest(program)
-}
-
-#[cfg(unix)]
-fn link_or_copy(program: &Path, helper_path: &Path) -> io::Result<()> {
-    match std::fs::remove_file(helper_path) {
-        Ok(()) => {}
-        Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-        Err(error) => return Err(error),
-    }
-    std::os::unix::fs::symlink(program, helper_path)
-}
-
-#[cfg(not(unix))]
-fn link_or_copy(program: &Path, helper_path: &Path) -> io::Result<()> {
-    std::fs::copy(program, helper_path).map(drop)
 }

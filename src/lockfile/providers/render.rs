@@ -8,7 +8,16 @@ use crate::lockfile::providers::locks::{Locks, ProviderLock};
 impl Locks {
     /// The exact text that `tool` would write, with the other blocks as they were read.
     pub fn render(&self, tool: Tool) -> String {
-        let mut text = header(tool) + "\n# Manual edits may be lost in future updates.\n";
+        self.render_with_header(header(tool))
+    }
+
+    /// The text for a Terraform Stack, whose locks have no constraints.
+    pub(crate) fn render_for_stack(&self) -> String {
+        self.render_with_header(header_of_command("terraform stacks providers lock"))
+    }
+
+    fn render_with_header(&self, header: String) -> String {
+        let mut text = header + "\n# Manual edits may be lost in future updates.\n";
         text.push_str(&self.other_blocks.before);
         let providers = self.providers.iter();
         text.extend(providers.map(|(addr, lock)| Block { addr, lock }.to_string()));
@@ -18,7 +27,11 @@ impl Locks {
 
 /// The first line of the file.
 fn header(tool: Tool) -> String {
-    format!("# This file is maintained automatically by \"{} init\".", tool.name())
+    header_of_command(&format!("{} init", tool.name()))
+}
+
+fn header_of_command(command: &str) -> String {
+    format!("# This file is maintained automatically by \"{command}\".")
 }
 
 /// The tool that wrote `text` according to its first line, or `None` if it was neither.

@@ -46,7 +46,7 @@ pub(crate) fn requirements_from_root(
     failures: &mut Vec<Diagnostic>,
 ) -> Result<Vec<ProviderRequirement>, Diagnostic> {
     let mut required = root_requirements(root, Warnings::Show)?;
-    failures.extend(required.missing_module_error());
+    failures.extend(required.missing_module_error(root));
     failures.append(&mut required.failures);
     requirements_from_required(required, root, options)
 }

@@ -116,7 +116,7 @@ impl ProviderInstaller<'_> {
         locked_hashes.check(
             package.matches_any(locked_hashes.hashes().unwrap_or_default())?,
             &package.hashes(),
-            &staged,
+            staged.h1(),
         )?;
         let h1 = staged.h1().clone();
         let id = package.id();
@@ -156,7 +156,7 @@ impl ProviderInstaller<'_> {
         .await?;
         let h1 = package.h1().clone();
         let lock_match = package.matches_any(locked_hashes.hashes().unwrap_or_default());
-        locked_hashes.check(lock_match, std::slice::from_ref(&h1), &staged)?;
+        locked_hashes.check(lock_match, std::slice::from_ref(&h1), staged.h1())?;
         run_blocking(move || staged.install()).await?;
         Ok(InstalledProvider {
             verdict: Verdict::Unauthenticated,

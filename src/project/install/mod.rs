@@ -10,6 +10,7 @@ mod plugin_cache;
 mod request;
 mod root_install;
 mod roots;
+mod units;
 
 pub(crate) use directory::{InstallDirRequest, install_into_directory};
 pub use request::InstallRequest;

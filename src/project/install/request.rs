@@ -1,5 +1,7 @@
 //! The input of `install` for root modules.
 
+use std::path::PathBuf;
+
 use crate::address::Platform;
 use crate::project::roots::{DependencyScope, RootContext};
 use crate::provider::LockMode;
@@ -15,4 +17,6 @@ pub struct InstallRequest<'s> {
     /// How many packages are processed at once.
     pub jobs: usize,
     pub scope: DependencyScope,
+    /// Directory for the packages of Terragrunt units on their way to the cache.
+    pub temp_dir: PathBuf,
 }

@@ -1,6 +1,7 @@
 //! The installation of one root module: its state, its providers directory and its lock file.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 use std::sync::Arc;
 
 use crate::address::{PackageId, ProviderAddr, Tool};
@@ -13,6 +14,8 @@ use crate::module::InstalledModules;
 use crate::project::install::installer::{InstallJob, InstalledProvider, ProviderInstaller};
 use crate::project::install::plugin_cache::link_if_usable;
 use crate::project::install::request::InstallRequest;
+use crate::project::install::units::ProviderCacher;
+use crate::project::lock::HashedPackage;
 use crate::project::roots::{
     Completeness, DependencyScope, RootContext, RootOptions, RootRequirements, RootState,
     UpgradePolicy, hashes_after_install, hashes_after_link, required_changes,
@@ -32,6 +35,7 @@ pub(crate) struct RootInstall<'a> {
     pub(crate) state: RootState<'a>,
     lock_mode: LockMode,
     providers_dir: ProvidersDir,
+    temp_dir: &'a Path,
 }
 
 /// The result for a package, and its new lock.
@@ -41,7 +45,7 @@ impl<'a> RootInstall<'a> {
     /// Reads the requirements and locks of `root`. `modules` are those that were installed for it.
     pub(crate) fn prepare(
         root: &'a RootContext<'a>,
-        request: &InstallRequest<'_>,
+        request: &'a InstallRequest<'_>,
         modules: Option<InstalledModules>,
         hardlink_pool: HardlinkPool,
         reporter: &'a dyn Reporter,
@@ -72,11 +76,16 @@ impl<'a> RootInstall<'a> {
             ensure_lock_file_current(&state, &overridden)?;
         }
         remove_unused_locks(&state, &overridden);
-        Ok(Self { state, lock_mode: request.lock_mode, providers_dir })
+        Ok(Self { state, lock_mode: request.lock_mode, providers_dir, temp_dir: &request.temp_dir })
     }
 
     pub(crate) fn tool(&self) -> Tool {
         self.state.tool()
+    }
+
+    /// Whether its packages only go to the cache.
+    pub(crate) fn is_cache_only(&self) -> bool {
+        self.state.root.module.is_cache_only()
     }
 
     /// The package, if the files that the lock file requires are installed, or if the tools' plugin
@@ -86,6 +95,10 @@ impl<'a> RootInstall<'a> {
         id: &PackageId,
         fetcher: &ProviderFetcher<'_>,
     ) -> Result<Option<PackageResult>, PackageError> {
+        if self.is_cache_only() {
+            let cached = self.cacher(fetcher).lookup(id, self.locked_hashes(id)).await?;
+            return Ok(cached.map(|cached| self.cached_result(id.clone(), Action::Kept, cached)));
+        }
         if let Some(lock) = self.matching_lock(id, fetcher.cache).await
             && self.make_executable(id).await.is_ok()
         {
@@ -142,6 +155,11 @@ impl<'a> RootInstall<'a> {
         slot: &WorkerSlot,
     ) -> Result<PackageResult, PackageError> {
         let id = job.id.clone();
+        if self.is_cache_only() {
+            let cached =
+                self.cacher(fetcher).fetch(&id, job.meta, self.locked_hashes(&id), slot).await?;
+            return Ok(self.cached_result(id, Action::Installed, cached));
+        }
         let installer = self.installer(fetcher);
         let installed = installer.install(job, self.locked_hashes(&id), slot).await?;
         self.make_executable(&id).await?;
@@ -154,6 +172,9 @@ impl<'a> RootInstall<'a> {
         fetcher: &ProviderFetcher<'_>,
         id: &PackageId,
     ) -> Result<Option<PackageResult>, PackageError> {
+        if self.is_cache_only() {
+            return self.find_installed(id, fetcher).await;
+        }
         let installer = self.installer(fetcher);
         let installed = installer.install_from_cache(id, self.locked_hashes(id)).await?;
         Ok(installed.map(|installed| self.package_result(id.clone(), installed)))
@@ -169,6 +190,15 @@ impl<'a> RootInstall<'a> {
             providers_dir: &self.providers_dir,
             plugin_cache: self.state.root.plugin_cache,
         }
+    }
+
+    fn cacher<'i>(&'i self, fetcher: &'i ProviderFetcher<'i>) -> ProviderCacher<'i> {
+        ProviderCacher::new(self.state.root.source, fetcher, self.temp_dir)
+    }
+
+    fn cached_result(&self, id: PackageId, action: Action, cached: HashedPackage) -> PackageResult {
+        let lock = self.state.new_lock(&id, vec![cached.h1]);
+        (PackageOutcome::new(id, action, Some(cached.verdict), cached.size), lock)
     }
 
     fn locked_hashes(&self, id: &PackageId) -> LockedHashes<'_> {
@@ -205,13 +235,13 @@ impl<'a> RootInstall<'a> {
 
     /// Writes the lock file if all packages are installed and a selection changed.
     pub(crate) async fn finish_if_complete(&self) {
-        let Some(new) = self.state.take_locks() else {
+        let Some(new) = self.state.take_locks().filter(|_| !self.is_cache_only()) else {
             return;
         };
         let is_read_only = self.lock_mode == LockMode::Locked
             || self.state.options.scope == DependencyScope::Modules;
         let is_outdated = !is_read_only && self.state.locks_on_disk.is_outdated_by(&new);
-        let text = is_outdated.then(|| new.render(self.tool()));
+        let text = is_outdated.then(|| self.state.render(&new));
         let (providers_dir, path) =
             (self.providers_dir.clone(), self.state.required.lock_path.clone());
         let write = move || {

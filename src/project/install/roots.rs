@@ -14,10 +14,11 @@ use crate::configuration::RootModule;
 use crate::diagnostic::Diagnostic;
 use crate::fs;
 use crate::fs::{RootedPath, run_blocking};
-use crate::module::ModuleInstaller;
+use crate::module::{ModuleInstaller, ScratchDir};
 use crate::project::install::packages::{InstallResolution, install_packages};
 use crate::project::install::request::InstallRequest;
 use crate::project::install::root_install::RootInstall;
+use crate::project::install::units::cache_modules;
 use crate::project::roots::{
     DependencyScope, RootContext, select_all_versions, warn_about_lost_platforms,
 };
@@ -65,12 +66,18 @@ async fn prepare_roots<'a>(
 ) -> Vec<Result<RootInstall<'a>, Diagnostic>> {
     let mut installs = Vec::new();
     let mut installers = Vec::new();
+    let scratch = ScratchDir::new(&request.temp_dir);
     let mut data_dir_owners: BTreeMap<&RootedPath, &RootModule> = BTreeMap::new();
     let mut hardlink_pools: BTreeMap<&Path, HardlinkPool> = BTreeMap::new();
-    for root in &request.roots {
+    for (index, root) in request.roots.iter().enumerate() {
+        fetcher.reporter.on_root_start(index, request.roots.len());
         let root_module = &root.module;
         let modules = match request.scope {
             DependencyScope::Providers => Ok(None),
+            DependencyScope::All | DependencyScope::Modules if root_module.is_cache_only() => {
+                let installer = installer_for(root, &mut installers, fetcher, request.jobs);
+                cache_modules(installer, root_module, request.lock_mode, &scratch).await.map(Some)
+            }
             DependencyScope::All | DependencyScope::Modules => {
                 let installer = installer_for(root, &mut installers, fetcher, request.jobs);
                 let data_dir_owner = data_dir_owners.get(&root_module.data_dir).copied();

@@ -270,6 +270,7 @@ impl RootModuleLocker<'_, '_> {
             && self.tree.walk.failures.iter().all(is_unevaluated);
         if is_complete {
             self.keep_unevaluated();
+            self.keep_unread();
             self.remove_uncalled();
         }
         self.tree.outcomes.sort_by(|a, b| a.key.cmp(&b.key));
@@ -307,7 +308,7 @@ impl RootModuleLocker<'_, '_> {
             let version =
                 version.as_ref().map_or_else(String::new, |version| format!(" {version}"));
             let text = format!("{verb} module `{key}` from `{source}`{version}{reason}");
-            self.locker.reporter.note(&text);
+            self.locker.reporter.note_in_root(&text, None);
         }
     }
 
@@ -348,9 +349,24 @@ impl RootModuleLocker<'_, '_> {
             failures.map(|it| (it.key.clone(), it.location.clone())).collect();
         for (key, location) in unevaluated {
             if self.keep_entries(&key) {
-                self.locker.reporter.note(&format!(
+                let text = format!(
                     "the locks of module `{key}` and of the modules that it calls are kept ({location})"
-                ));
+                );
+                let for_all = "the locks of modules whose source cannot be computed are kept";
+                self.locker.reporter.note_in_root(&text, Some(for_all));
+            }
+        }
+    }
+
+    /// Keeps all other entries if an unknown part of a unit may have their calls.
+    fn keep_unread(&mut self) {
+        if !self.tree.walk.has_unknown_parts() || self.locker.is_strict {
+            return;
+        }
+        for (key, locked) in &self.old.calls {
+            if !self.new.calls.contains_key(key) {
+                self.tree.outcomes.push(module_outcome(key, locked, Action::Kept));
+                self.new.calls.insert(key.clone(), locked.clone());
             }
         }
     }
@@ -406,6 +422,9 @@ impl RootModuleLocker<'_, '_> {
 
     /// Adds the lock entry of a call, and records its outcome.
     fn record_lock(&mut self, call: UnresolvedCall, locked: LockedModule) {
+        if !call.needs_lock_entry() {
+            return;
+        }
         let is_kept = self.old.calls.get(&call.key) == Some(&locked);
         let action = match (is_kept, self.locker.write_mode) {
             (true, _) => Action::Kept,

@@ -50,7 +50,8 @@ pub(crate) async fn lock_roots(
     remove_stale_temps(request.temp_dir.clone()).await;
     let locker = ModuleLocker::new(request, fetcher);
     let mut states = Vec::new();
-    for root in &request.roots {
+    for (index, root) in request.roots.iter().enumerate() {
+        fetcher.reporter.on_root_start(index, request.roots.len());
         let modules = locker.lock(root).await;
         let open = |modules| open_root(root, request, modules, fetcher.reporter);
         states.push(modules.and_then(open));
@@ -99,7 +100,7 @@ fn open_root<'r>(
             requirements_from_walk(walk, completeness, &root.module, Warnings::Show)?
         }
     };
-    if let Some(error) = required.missing_module_error() {
+    if let Some(error) = required.missing_module_error(&root.module) {
         return Err(error);
     }
     if !request.only_providers.is_empty() {
@@ -109,7 +110,13 @@ fn open_root<'r>(
     }
     let versions = request.provider_versions();
     let options = RootOptions { verb: LOCK_VERB, scope: request.scope, versions, reporter };
-    RootState::open(root, options, required, results)
+    let mut state = RootState::open(root, options, required, results)?;
+    if root.module.is_unit() && !state.required.is_complete && request.only_providers.is_empty() {
+        // An unread part may reject the version that would be selected, and `init` would then fail.
+        let locked = &state.old_locks.providers;
+        state.required.requirements.retain(|addr, _| locked.contains_key(addr));
+    }
+    Ok(state)
 }
 
 /// Removes leftovers of killed runs.
@@ -352,7 +359,7 @@ async fn write_lock_file(state: &RootState<'_>, write_mode: WriteMode) {
     if new.providers.is_empty() && !path.exists() && may_be_absent {
         return;
     }
-    let (file, text) = (path.clone(), new.render(state.tool()));
+    let (file, text) = (path.clone(), state.render(&new));
     match run_blocking(move || write_if_changed(&file, &text, write_mode)).await {
         Ok(WriteOutcome::Unchanged) => {}
         Ok(WriteOutcome::Written) => {

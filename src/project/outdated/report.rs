@@ -106,7 +106,9 @@ impl<'s> VersionQueries<'s> {
     /// Adds the queries for `root`. Returns the module calls that cannot be followed.
     fn add(&mut self, root: &RootContext<'s>) -> Result<Vec<Diagnostic>, Diagnostic> {
         let (all, called) = requirements_and_calls(&root.module)?;
-        self.not_installed += all.not_installed.len();
+        if !root.module.is_cache_only() {
+            self.not_installed += all.not_installed.len();
+        }
         root.module_resolver.register_third_party_hosts(&all.third_party_hosts);
         for module in &called {
             root.module_resolver.register_call_host(&module.call);

@@ -1,9 +1,9 @@
 //! Reads the lock file of a root module, and writes or compares it.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use crate::address::Tool;
-use crate::configuration::RootModule;
+use crate::configuration::{RootModule, UnitSource};
 use crate::diagnostic::Diagnostic;
 use crate::fs;
 use crate::fs::{DiskError, ReadRoot, RootedPath};
@@ -22,7 +22,19 @@ pub(crate) fn read_locks_with(
     root: &RootModule,
     constraint_policy: NonCanonicalConstraints,
 ) -> Result<Locks, Diagnostic> {
-    Ok(read(&root.dir.join(LOCK_FILE_NAME), Some(&root.repository), root.tool, constraint_policy)?)
+    Ok(read(&lock_file_to_read(root), Some(&root.repository), root.tool, constraint_policy)?)
+}
+
+/// A unit without a lock file starts from that of its local source, which Terragrunt copies along.
+fn lock_file_to_read(root: &RootModule) -> PathBuf {
+    let own = root.dir.join(LOCK_FILE_NAME);
+    if !own.exists()
+        && let Ok(Some(unit)) = root.read_unit()
+        && let UnitSource::Local { package, subdir } = unit.source
+    {
+        return package.join(subdir).join(LOCK_FILE_NAME);
+    }
+    own
 }
 
 /// Reads the lock file at `path`. A missing file means no locks. If a symlink leads out of

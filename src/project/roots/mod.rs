@@ -3,6 +3,7 @@
 //! `search` finds root modules, `requirements` reads their required providers, and
 //! `version_queries` selects versions. `root_state` tracks one root module during `install` or
 //! `lock`. `lock_hashes` decides which hashes to lock, and `lock_file` reads and writes the file.
+//! `units` falls back to the lock file where a Terragrunt unit cannot be read.
 
 mod lock_file;
 mod lock_hashes;
@@ -11,6 +12,7 @@ mod requirements;
 mod root_context;
 mod root_state;
 mod search;
+mod units;
 mod version_queries;
 
 pub(crate) use lock_file::{
@@ -29,4 +31,5 @@ pub(crate) use root_state::{
     LOCK_VERB, RootOptions, RootState, select_all_versions, warn_about_lost_platforms,
 };
 pub(crate) use search::discover_root_modules;
+pub(crate) use units::warn_about_unknown_parts;
 pub(crate) use version_queries::UpgradePolicy;

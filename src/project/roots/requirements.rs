@@ -15,10 +15,11 @@ use crate::configuration::{
     ModuleCallError, ModuleCallErrorKind, ModuleWalk, RootModule, StateLocation, UnresolvedCall,
     read_state_providers, state_files,
 };
-use crate::diagnostic::{Diagnostic, Location, ResultExt};
+use crate::diagnostic::{Diagnostic, ExitCode, Location, ResultExt, hint, with_causes};
 use crate::lockfile::LOCK_FILE_NAME;
 use crate::module::{ModulesDir, start_walk};
 use crate::project::roots::lock_file::{adopt_terraform_locks, read_locks};
+use crate::project::roots::units::require_locked_providers;
 use crate::report::Warnings;
 use crate::version::{ModuleVersion, VersionConstraints};
 
@@ -46,9 +47,14 @@ pub(crate) struct RootRequirements {
 impl RootRequirements {
     /// The error for commands that need the providers of all modules, as the tools' `providers`
     /// commands do.
-    pub(crate) fn missing_module_error(&self) -> Option<Diagnostic> {
+    pub(crate) fn missing_module_error(&self, root: &RootModule) -> Option<Diagnostic> {
         let UnresolvedCall { key, location, .. } = self.not_installed.first()?;
-        let problem = ModuleCallErrorKind::not_installed();
+        let problem = if root.is_cache_only() {
+            let message = "it may require providers, and there is no lock file that lists them";
+            ExitCode::Local.error(message).hint(hint!("run ", ["lock"], " first")).into()
+        } else {
+            ModuleCallErrorKind::not_installed()
+        };
         let failure = ModuleCallError { key: key.to_string(), location: location.clone(), problem };
         Some(Diagnostic::from(failure))
     }
@@ -59,8 +65,8 @@ pub(crate) fn root_requirements(
     root: &RootModule,
     warnings: Warnings,
 ) -> Result<RootRequirements, Diagnostic> {
-    let InstalledTree { walk, not_installed, .. } = InstalledTree::walk(root)?;
-    let required = requirements_with_state(walk, completeness(&not_installed), root, warnings)?;
+    let InstalledTree { walk, completeness, not_installed, .. } = InstalledTree::walk(root)?;
+    let required = requirements_with_state(walk, completeness, root, warnings)?;
     Ok(RootRequirements { not_installed, ..required })
 }
 
@@ -74,9 +80,8 @@ pub(crate) fn configuration_requirements(
 /// Whether the configuration of `root` requires any provider, which means that it needs a lock
 /// file.
 pub(crate) fn requires_providers(root: &RootModule) -> Result<bool, Diagnostic> {
-    let InstalledTree { walk, not_installed, .. } = InstalledTree::walk(root)?;
-    let required =
-        requirements_from_walk(walk, completeness(&not_installed), root, Warnings::Hide)?;
+    let InstalledTree { walk, completeness, .. } = InstalledTree::walk(root)?;
+    let required = requirements_from_walk(walk, completeness, root, Warnings::Hide)?;
     Ok(!required.requirements.is_empty())
 }
 
@@ -89,9 +94,8 @@ pub(crate) fn trusted_hosts(root: &RootModule) -> Result<BTreeSet<Hostname>, Dia
 pub(crate) fn requirements_and_calls(
     root: &RootModule,
 ) -> Result<(RootRequirements, Vec<CalledModule>), Diagnostic> {
-    let InstalledTree { walk, not_installed, calls } = InstalledTree::walk(root)?;
-    let required =
-        requirements_from_walk(walk, completeness(&not_installed), root, Warnings::Show)?;
+    let InstalledTree { walk, completeness, not_installed, calls } = InstalledTree::walk(root)?;
+    let required = requirements_from_walk(walk, completeness, root, Warnings::Show)?;
     Ok((RootRequirements { not_installed, ..required }, calls))
 }
 
@@ -105,6 +109,7 @@ pub(crate) struct CalledModule {
 /// The installed modules of a root module.
 struct InstalledTree {
     walk: ModuleWalk,
+    completeness: Completeness,
     not_installed: Vec<UnresolvedCall>,
     calls: Vec<CalledModule>,
 }
@@ -133,12 +138,17 @@ impl InstalledTree {
             let package = modules_dir.own_package(&call.key, &record.dir);
             Some((package, record.dir.clone(), record.version.clone()))
         });
-        Ok(Self { walk, not_installed, calls })
+        let completeness = if not_installed.is_empty() {
+            Completeness::Complete
+        } else {
+            Completeness::ModulesMissing
+        };
+        if root.is_cache_only() && root.dir.join(LOCK_FILE_NAME).exists() {
+            // Modules are never installed there, so the lock file stands in for them.
+            not_installed.clear();
+        }
+        Ok(Self { walk, completeness, not_installed, calls })
     }
-}
-
-fn completeness(not_installed: &[UnresolvedCall]) -> Completeness {
-    if not_installed.is_empty() { Completeness::Complete } else { Completeness::ModulesMissing }
 }
 
 /// Whether all modules of a tree are installed.
@@ -160,6 +170,8 @@ pub(crate) fn requirements_with_state(
     let root_scan = walk.modules.get("").map(|root| &root.scan);
     let state_location = root_scan.and_then(|scan| scan.declarations.state.clone());
     let mut required = requirements_from_walk(walk, completeness, root, warnings)?;
+    // A unit's `remote_state` is not read.
+    let state_location = if root.is_unit() { Some(StateLocation::Remote) } else { state_location };
     if state_location == Some(StateLocation::Unknown) {
         warnings.log("the path of the local backend is not a plain string, so the providers in its state are unknown");
     }
@@ -202,7 +214,7 @@ pub(crate) fn requirements_from_walk(
         state_only: BTreeSet::new(),
         third_party_hosts: walk.third_party_hosts(),
         lock_path: root.dir.join(LOCK_FILE_NAME),
-        is_complete: completeness == Completeness::Complete,
+        is_complete: completeness == Completeness::Complete && !walk.has_unknown_parts(),
         failures: Vec::new(),
         not_installed: Vec::new(),
     };
@@ -221,7 +233,14 @@ pub(crate) fn requirements_from_walk(
             return Err(error);
         }
         required.is_complete = false;
-        required.failures.push(error);
+        if root.is_unit() {
+            warnings.log(&format!("using the unit's lock file: {}", with_causes(&error)));
+        } else {
+            required.failures.push(error);
+        }
+    }
+    if root.is_cache_only() && !required.is_complete {
+        require_locked_providers(&mut required, root)?;
     }
     Ok(required)
 }

@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::address::{PackageId, ProviderAddr, Tool};
+use crate::configuration::RootKind;
 use crate::diagnostic::{Diagnostic, RootOption, Scope, hint};
 use crate::hash::{HashScheme, PackageHash};
 use crate::lockfile::{LOCK_FILE_NAME, Locks, NonCanonicalConstraints, ProviderLock};
@@ -152,7 +153,13 @@ impl<'r> RootState<'r> {
                 addr,
                 constraints,
                 locations: &self.required.locations,
-                locked: locked_version(addr, constraints, locked, &self.root.source.policy().rules),
+                locked: locked_version(
+                    addr,
+                    constraints,
+                    locked,
+                    &self.root.source.policy().rules,
+                    self.tool(),
+                ),
                 previous,
             }
         })
@@ -175,8 +182,18 @@ impl<'r> RootState<'r> {
             Some(existing) => Some(&existing.constraints),
             None => self.required.requirements.get(&id.addr),
         };
+        let constraints = constraints.filter(|_| self.root.module.kind != RootKind::Stack);
         let constraints = constraints.cloned().unwrap_or_default();
         Arc::new(ProviderLock { version: id.version.clone(), constraints, hashes })
+    }
+
+    /// The text of its lock file with these locks.
+    pub(crate) fn render(&self, locks: &Locks) -> String {
+        if self.root.module.kind == RootKind::Stack {
+            locks.render_for_stack()
+        } else {
+            locks.render(self.tool())
+        }
     }
 
     /// Drops the old locks that `is_kept` does not match.
@@ -188,6 +205,9 @@ impl<'r> RootState<'r> {
     /// packages or none.
     pub(crate) fn add_pending_package(&self) -> bool {
         let mut results = self.results.borrow_mut();
+        if results.pending == 0 && !results.has_failed {
+            self.options.reporter.on_root_pending();
+        }
         results.pending += usize::from(!results.has_failed);
         !results.has_failed
     }
@@ -209,6 +229,9 @@ impl<'r> RootState<'r> {
         }
         results.summary.packages.push(outcome);
         results.pending -= 1;
+        if results.pending == 0 {
+            self.options.reporter.on_root_finish();
+        }
     }
 
     /// Records that an expected package failed. The lock file does not change then.

@@ -4,8 +4,8 @@ use std::path::Path;
 
 use crate::address::DirPattern;
 use crate::configuration::{
-    DiscoveredRootModules, RootModuleSearch, RootModulesError, ToolChoice, data_dir,
-    find_root_modules,
+    DiscoveredRootModules, RootModuleSearch, RootModulesError, ToolChoice, UnitEnvironment,
+    data_dir, find_root_modules,
 };
 use crate::fs::run_blocking;
 use crate::settings::Environment;
@@ -17,12 +17,15 @@ pub(crate) async fn discover_root_modules(
     tool: ToolChoice,
     environment: &Environment,
     excluded: &[DirPattern],
+    unit_environment: &UnitEnvironment,
 ) -> Result<DiscoveredRootModules, RootModulesError> {
     let search = RootModuleSearch {
         top: search_dir.to_owned(),
         tool,
         data_dir: data_dir(environment),
         excluded: excluded.to_vec(),
+        environment: environment.clone(),
+        unit_environment: unit_environment.clone(),
     };
     run_blocking(move || find_root_modules(&search)).await
 }

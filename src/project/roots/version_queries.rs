@@ -48,6 +48,7 @@ pub(crate) fn locked_version(
     constraints: &VersionConstraints,
     locked: Option<&Version>,
     rules: &ReleaseRules,
+    tool: Tool,
 ) -> Result<Option<Version>, Diagnostic> {
     match locked {
         None => Ok(None),
@@ -64,6 +65,7 @@ pub(crate) fn locked_version(
             let error = ExitCode::Difference.error(format!(
                 "the lock file selects `{addr}` {locked}, but the configuration requires {required}"
             ));
+            let addr = addr.for_display(tool);
             let upgrade = hint!("run ", ["lock", "--upgrade", addr], " to select another version");
             Err(error.hint(upgrade.or("change the constraint")))
         }

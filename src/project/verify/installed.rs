@@ -58,6 +58,7 @@ pub(crate) async fn verify_installed(
     let (mut findings, mut failures) = (Vec::new(), Vec::new());
     let (mut checks, mut modules) = (Vec::new(), Vec::new());
     for (root_index, root) in request.roots.iter().enumerate() {
+        fetcher.reporter.on_root_start(root_index, request.roots.len());
         let name = root.name.as_deref();
         let verified = verify_modules(&root.module, name, request.jobs).await;
         findings.extend(verified.findings);
@@ -153,14 +154,17 @@ fn plan_checks(
     let location = LockFileLocation::for_root(root.name.clone(), &root.module);
     let required = RequiredProviders::for_root(root);
     let has_module_lock = || root.module.dir.join(MODULE_LOCK_NAME).exists();
-    if !location.path.exists()
-        && required.providers.is_empty()
-        && (!required.is_incomplete || has_module_lock())
-    {
+    let needs_nothing =
+        required.providers.is_empty() && (!required.is_incomplete || has_module_lock());
+    // `install` neither writes the lock file of a unit or a stack nor installs its packages.
+    let is_cache_only = root.module.is_cache_only();
+    if !location.path.exists() && (needs_nothing || is_cache_only) {
         return Ok(CheckPlan::default());
     }
     let lock = ParsedLockFile::read(&location)?;
-    let providers_dir = ProvidersDir::new(root.module.data_dir.join("providers"));
+    let copy = root.module.working_copy();
+    let data_dir = &copy.as_ref().unwrap_or(&root.module).data_dir;
+    let providers_dir = ProvidersDir::new(data_dir.join("providers"));
     let (mut checks, mut findings) = (Vec::new(), find_unexpected_dirs(&providers_dir)?);
     let packages = lock.packages(platforms).into_iter();
     for (id, locked) in packages.filter(|(id, _)| !root.dev_overrides.contains_key(&id.addr)) {
@@ -169,7 +173,9 @@ fn plan_checks(
             let (providers_dir, lock, root) =
                 (providers_dir.clone(), locked.clone(), root.name.clone());
             checks.push(DirCheck { id, providers_dir, dir, lock, root_index, root });
-        } else if required.is_incomplete || required.providers.contains(&id.addr) {
+        } else if !is_cache_only
+            && (required.is_incomplete || required.providers.contains(&id.addr))
+        {
             findings.push(missing_finding(&id, &dir));
         }
     }

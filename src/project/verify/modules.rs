@@ -50,21 +50,22 @@ pub(crate) async fn verify_modules(
     jobs: usize,
 ) -> ModuleVerification {
     let mut verified = ModuleVerification::default();
-    match read_module_lock(root) {
-        Ok(None) => match verify_local_calls(root) {
+    match (read_module_lock(root), root.working_copy()) {
+        (Ok(_), None) => {}
+        (Ok(None), Some(installed)) => match verify_local_calls(&installed) {
             Ok(local) => verified = local,
             Err(error) => verified.failures.push(error),
         },
-        Ok(Some(lock)) => {
-            if let Err(error) = verified.compare(root, &lock, jobs).await {
+        (Ok(Some(lock)), Some(installed)) => {
+            if let Err(error) = verified.compare(&installed, &lock, jobs).await {
                 verified.failures.push(error);
             }
         }
-        Err(LockFileError::Invalid { path, source, .. }) => {
+        (Err(LockFileError::Invalid { path, source, .. }), _) => {
             let problems = source.problems.iter();
             verified.findings.extend(problems.map(|problem| parse_finding(problem, &path)));
         }
-        Err(LockFileError::Other(error)) => verified.failures.push(error),
+        (Err(LockFileError::Other(error)), _) => verified.failures.push(error),
     }
     verified.label(name)
 }

@@ -74,6 +74,11 @@ impl Fixture {
         self.cx.write(&path, module(requirements));
     }
 
+    /// Gives the module in a directory a backend, so that `--recursive` never takes it for a library.
+    pub(super) fn backend_in(&self, dir: &str) {
+        self.cx.write(&format!("{dir}/backend.tf"), "terraform {\n  backend \"local\" {}\n}\n");
+    }
+
     /// Runs `install` for the root module in a directory, with further arguments.
     pub(super) fn install_in<const N: usize>(&self, dir: &str, arguments: [&str; N]) -> Outcome {
         self.cx.run(install_arguments(dir, arguments))

@@ -14,6 +14,8 @@ mod private_server_fixture;
 
 mod cache;
 mod cli;
+#[cfg(unix)]
+mod exec;
 mod inspect;
 mod install;
 mod lock;
@@ -23,4 +25,6 @@ mod security;
 #[cfg(unix)]
 mod serve;
 mod sources;
+#[cfg(unix)]
+mod terragrunt;
 mod verify;

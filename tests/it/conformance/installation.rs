@@ -125,6 +125,7 @@ pub(super) async fn install_root(
         lock_mode: LockMode::Keep,
         jobs: 1,
         scope: kinds,
+        temp_dir: std::env::temp_dir(),
     };
     install_roots(fetcher, &request).await.remove(0)
 }

@@ -9,7 +9,8 @@ use clap::{Arg, Command};
 use super::command;
 
 /// Options of other programs that the pages show.
-const FOREIGN: [&str; 14] = [
+const FOREIGN: [&str; 15] = [
+    "--provider-cache",
     "--add",
     "--global",
     "--args",

@@ -12,6 +12,8 @@ mod root_pair;
 #[cfg(unix)]
 mod air_gap;
 mod configurations;
+#[cfg(unix)]
+mod exec;
 mod init_after_install;
 mod init_after_recursive_install;
 mod init_beside_the_cache;
@@ -37,6 +39,8 @@ mod real_lock_files;
 mod same_command_line;
 #[cfg(unix)]
 mod served_mirror;
+#[cfg(unix)]
+mod terragrunt;
 #[cfg(unix)]
 mod unusual_packages;
 mod unusual_releases;

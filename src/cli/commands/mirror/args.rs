@@ -163,6 +163,7 @@ impl MirrorArgs {
         match &self.command {
             None => CommandOptions {
                 variables: &self.variables.variables,
+                allowed_env: &self.variables.allowed_env,
                 is_recursive: self.targets.recursive
                     || (self.targets.is_empty() && self.mirror_to_copy().is_none()),
                 excluded: &self.exclude.exclude,

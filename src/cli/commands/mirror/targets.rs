@@ -15,6 +15,7 @@ use crate::mirror::modules::ModuleMirrorRequirement;
 use crate::mirror::providers::{
     LockedHosts, requirements_from_lock_file, requirements_from_requests,
 };
+use crate::project::warn_about_unknown_parts;
 use crate::provider::{ProviderRequirement, VersionLimit};
 use crate::settings::ProjectFile;
 use crate::version::LatestVersions;
@@ -203,6 +204,7 @@ impl ToolGroup<'_> {
             }
             targets.roots.push(session.root_module(dir.clone(), *tool));
         }
+        warn_about_unknown_parts(&targets.roots);
         let hosts = match session.second_tool {
             Some(_) => LockedHosts::ToolDefault,
             None => LockedHosts::AsLocked,

@@ -139,7 +139,11 @@ impl Fixer<'_> {
         let cache = self.session.writable_cache();
         for platform in platforms {
             let roots = modules.iter().filter_map(|(name, module)| {
-                Some(tool_clients.get(&module.tool)?.attach_sources(name.clone(), module.clone()))
+                Some(
+                    tool_clients
+                        .get(&module.tool)?
+                        .attach_sources(name.clone(), module.working_copy()?),
+                )
             });
             let request = InstallRequest {
                 roots: roots.collect(),
@@ -147,6 +151,7 @@ impl Fixer<'_> {
                 lock_mode,
                 jobs: self.session.jobs,
                 scope,
+                temp_dir: temp_dir(self.session.environment),
             };
             let Some(clients) = tool_clients.values().next() else {
                 continue;

@@ -3,11 +3,12 @@
 use crate::cli::commands::verify::args::VerifyArgs;
 use crate::cli::commands::verify::fix::Fixer;
 use crate::cli::commands::verify::target::VerifyTarget;
+use crate::cli::output::Verbosity;
 use crate::cli::print_summary::report_verification;
 use crate::cli::session::{Session, parse_platforms};
 use crate::diagnostic::{Diagnostic, ExitCode, hint};
 use crate::mirror::verify::Repairs;
-use crate::report::{FixState, VerifyReport};
+use crate::report::{FindingKind, FixState, VerifyReport};
 
 impl VerifyArgs {
     pub(crate) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
@@ -36,7 +37,25 @@ impl VerifyArgs {
         }
         verification.is_recursive = self.recursive;
         drop(reporter);
+        let printer = &session.printer;
+        let is_brief = !printer.is_json() && printer.verbosity() < Verbosity::Verbose;
+        let has_missing = verification.remaining().any(|it| it.kind == FindingKind::Missing);
+        if is_brief && has_missing && target.has_nothing_installed() {
+            verification.findings.retain(|it| it.kind != FindingKind::Missing);
+            verification.summary.failures.push(self.nothing_installed_error());
+            if verification.findings.is_empty() {
+                printer.errors(verification.summary.errors());
+                return Ok(verification.exit_code());
+            }
+        }
         Ok(report_verification(session, "verify", &verification))
+    }
+
+    /// Stands for a finding about every locked package.
+    fn nothing_installed_error(&self) -> Diagnostic {
+        let option = if self.recursive { " --recursive" } else { "" };
+        let message = format!("nothing is installed; run `provender install{option}` first");
+        FindingKind::Missing.exit_code().error(message)
     }
 
     async fn repair(

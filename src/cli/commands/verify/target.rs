@@ -36,6 +36,14 @@ impl VerifyTarget {
         }
     }
 
+    /// Whether it is root modules without any installed provider or module, as in a fresh clone.
+    pub(super) fn has_nothing_installed(&self) -> bool {
+        let is_empty = |(_, root): &NamedRoot| {
+            ["providers", "modules"].iter().all(|dir| !root.data_dir.join(dir).unchecked().exists())
+        };
+        matches!(self, Self::Installed(roots) if roots.iter().all(is_empty))
+    }
+
     /// Whether `--fix` can change anything: mirrors and registries on other servers cannot be
     /// repaired from here.
     pub(super) fn is_repairable(&self) -> bool {
@@ -143,8 +151,8 @@ impl VerifyArgs {
     }
 
     /// The root modules with a lock file that are missing from `discovered`, because the project
-    /// file excludes them or they are behind a symlink. A pull request could hide a lock file like
-    /// this (promise 3).
+    /// file excludes them, they are behind a symlink, or they are the source of a unit or a
+    /// component. A pull request could hide a lock file like this (promise 3).
     async fn find_hidden_roots(
         &self,
         session: &Session<'_>,
@@ -160,12 +168,13 @@ impl VerifyArgs {
             session.default_tool,
             session.environment,
             excluded,
+            &session.unit_environment,
         )
         .await?;
         let is_inside =
             |dir: &Path| real_path(dir).is_ok_and(|dir| session.checkout.contains(&dir));
-        let linked = all.linked.into_iter().filter(|root| is_inside(&root.dir));
-        let hidden = all.roots.into_iter().chain(linked).filter(|root| {
+        let indirect = all.indirect.into_iter().filter(|root| is_inside(&root.dir));
+        let hidden = all.roots.into_iter().chain(indirect).filter(|root| {
             [LOCK_FILE_NAME, MODULE_LOCK_NAME].iter().any(|lock| root.dir.join(lock).exists())
                 && discovered.iter().all(|(name, _)| name.as_ref() != Some(&root.name))
         });

@@ -11,6 +11,7 @@ use crate::cli::output::json::cache::{CacheReport, JsonCache};
 use crate::cli::output::json::findings::JsonFindings;
 use crate::cli::output::json::outdated::OutdatedJsonRow;
 use crate::cli::output::text::{CredentialsRow, ExplanationReport, JsonExplanation};
+use crate::configuration::ClassifiedDirectory;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::mirror::Status;
 use crate::mirror::list::{ListedEntry, Listing};
@@ -32,6 +33,8 @@ pub struct JsonReport {
     versions: Option<Vec<VersionRow>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     listed: Option<Vec<ListedRow>>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    directories: Vec<DirectoryRow>,
     #[serde(skip_serializing_if = "Option::is_none")]
     mirrored: Option<Vec<MirroredRow>>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -89,7 +92,7 @@ struct PolicyRow {
 
 /// An element of `listed`: the locked and installed versions of a provider or module.
 #[derive(Debug, Serialize)]
-pub struct ListedRow {
+pub(crate) struct ListedRow {
     /// `provider` or `module`.
     pub kind: &'static str,
     pub address: String,
@@ -100,6 +103,14 @@ pub struct ListedRow {
     pub root: Option<String>,
     pub locked: Option<String>,
     pub installed: Vec<String>,
+}
+
+/// An element of `directories`: what the search for root modules has taken a directory for.
+#[derive(Debug, Serialize)]
+struct DirectoryRow {
+    directory: String,
+    role: &'static str,
+    reason: String,
 }
 
 /// An element of `packages`: what happened to a provider package or a module.
@@ -234,8 +245,14 @@ impl JsonReport {
         Self { versions: Some(versions), ..Self::empty(command) }
     }
 
-    pub fn from_listed(rows: Vec<ListedRow>) -> Self {
-        Self { listed: Some(rows), ..Self::empty("list") }
+    pub(crate) fn from_listed(rows: Vec<ListedRow>, directories: &[ClassifiedDirectory]) -> Self {
+        let row = |ClassifiedDirectory { name, role }: &ClassifiedDirectory| DirectoryRow {
+            directory: name.clone(),
+            role: role.name(),
+            reason: role.to_string(),
+        };
+        let directories = directories.iter().map(row).collect();
+        Self { listed: Some(rows), directories, ..Self::empty("list") }
     }
 
     pub(crate) fn from_mirror(command: &'static str, listing: &Listing) -> Self {
@@ -294,6 +311,7 @@ impl JsonReport {
             roots: None,
             versions: None,
             listed: None,
+            directories: Vec::new(),
             mirrored: None,
             policy: Vec::new(),
             outdated: None,

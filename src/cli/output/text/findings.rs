@@ -1,51 +1,85 @@
 //! The output of `verify`: a table of problems with details, and a summary line.
 //!
 //! Hashes and paths are too long for columns, so they get lines of their own. If the terminal is
-//! too narrow for the table, each problem starts with a wrapped line instead of a row.
+//! too narrow for the table, each problem starts with a wrapped line instead of a row. A problem
+//! that several root modules or module calls have is shown once.
 
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use crate::cli::output::abbreviation::root_module_dir;
+use crate::cli::output::error_report::ErrorReport;
 use crate::cli::output::lines::Lines;
 use crate::cli::output::table::Table;
-use crate::cli::output::{format_bytes, pluralize};
+use crate::cli::output::text::summary::{module_count, package_ids};
+use crate::cli::output::wrap::message_lines;
+use crate::cli::output::{format_bytes, format_list, pluralize};
 use crate::report::{Action, Finding, Summary, VerifiedAgainst, VerifyReport};
-use crate::secret::redact;
 use crate::signature::Verdict;
 
-const INDENT: usize = 4;
+const INDENT: &str = "    ";
 
-/// Lists all problems. Empty if there are none. `width` is the width of the terminal, if stdout is
-/// one.
-pub(crate) fn finding_lines(findings: &[Finding], width: Option<usize>) -> Lines {
+/// Findings that differ only in their root module and their module call. Never empty.
+struct FindingGroup<'f>(Vec<&'f Finding>);
+
+/// All problems, and the summary line. `width` is the width of the terminal, if stdout is one.
+pub(crate) fn verification_lines(verification: &VerifyReport, width: Option<usize>) -> Lines {
+    let mut lines = finding_lines(&verification.findings, width);
+    lines.extend(message_lines("", &verification_line(verification), width));
+    lines
+}
+
+/// Lists all problems. Empty if there are none.
+fn finding_lines(findings: &[Finding], width: Option<usize>) -> Lines {
     let mut lines = Lines::default();
     if findings.is_empty() {
         return lines;
     }
-    let has_roots = findings.iter().any(|finding| finding.lock_name.is_some());
     let mut header = vec!["problem", "address", "version", "platform"];
-    if has_roots {
-        header.push("root module");
-    }
+    header.extend(findings.iter().any(|it| it.lock_name.is_some()).then_some("root module"));
     let mut table = Table::new(&header);
-    for finding in findings {
-        table.add_row(cells(finding, has_roots));
+    let groups = group_findings(findings);
+    for group in &groups {
+        table.add_row(group.cells());
     }
-    let table: Vec<String> = table.render().into_iter().collect();
+    let table: Vec<String> = table.render_within(None).into_iter().collect();
     let fits = |line: &String| width.is_none_or(|width| line.chars().count() <= width);
     let mut rows = table.iter().all(fits).then(|| table.into_iter());
     lines.extend(rows.as_mut().and_then(Iterator::next));
-    for finding in findings {
+    for group in &groups {
         match rows.as_mut().and_then(Iterator::next) {
             Some(row) => lines.push(row),
-            None => lines.extend(stacked_lines(finding, width)),
+            None => lines.extend(group.stacked_lines(width)),
         }
-        lines.extend(detail_lines(finding, width));
+        lines.extend(group.detail_lines(width));
     }
     lines
 }
 
+/// Groups equal findings, in order of first appearance.
+fn group_findings(findings: &[Finding]) -> Vec<FindingGroup<'_>> {
+    let mut groups: Vec<FindingGroup<'_>> = Vec::new();
+    let mut indices = BTreeMap::new();
+    for finding in findings {
+        let Finding { actual, expected, explanation, subject, .. } = finding;
+        // The path of a module follows from its call.
+        let is_shared_call = finding.lock_name.is_some() && subject.module_key().is_some();
+        let place = (!is_shared_call).then(|| (subject.module_key(), path_in_root(finding)));
+        let key =
+            (kind_label(finding), subject_cells(finding), place, actual, expected, explanation);
+        let index = *indices.entry(key).or_insert(groups.len());
+        match groups.get_mut(index) {
+            Some(group) => group.0.push(finding),
+            None => groups.push(FindingGroup(vec![finding])),
+        }
+    }
+    groups
+}
+
 /// The summary line: how much was verified, and how many problems were found.
-pub(crate) fn verification_line(verification: &VerifyReport) -> String {
+fn verification_line(verification: &VerifyReport) -> String {
     let summary = &verification.summary;
-    let verified = summary.count(Action::Verified);
+    let verified = package_ids(&[summary], Action::Verified).len();
     let size = match summary.bytes(Action::Verified) {
         (0, _) | (_, false) => None,
         (size, true) => Some(format_bytes(size)),
@@ -60,7 +94,7 @@ pub(crate) fn verification_line(verification: &VerifyReport) -> String {
         details => format!(" ({})", details.join(", ")),
     };
     let mut parts = vec![format!("verified {}{details}", pluralize(verified, "package"))];
-    let modules = summary.count_modules(Action::Verified);
+    let modules = module_count(&[summary], Action::Verified);
     if modules > 0 {
         parts.push(pluralize(modules, "module"));
     }
@@ -72,7 +106,7 @@ pub(crate) fn verification_line(verification: &VerifyReport) -> String {
     if remaining > 0 {
         parts.push(pluralize(remaining, "problem"));
     }
-    let failures = summary.errors().count();
+    let failures = ErrorReport::deduplicate(summary.errors()).len();
     if failures > 0 {
         parts.push(pluralize(failures, "failure"));
     }
@@ -105,15 +139,6 @@ fn verdict_counts(summary: &Summary) -> Vec<String> {
 const VERDICTS: [&str; 4] =
     ["signed", "signed by an expired key", "checksum only", "unauthenticated"];
 
-fn cells(finding: &Finding, has_roots: bool) -> Vec<String> {
-    let mut cells = vec![kind_label(finding)];
-    cells.extend(subject_cells(finding));
-    if has_roots {
-        cells.push(finding.lock_name.clone().unwrap_or_default());
-    }
-    cells
-}
-
 fn kind_label(finding: &Finding) -> String {
     let fixed = if finding.fixed { " (fixed)" } else { "" };
     format!("{}{fixed}", finding.kind.name())
@@ -125,60 +150,60 @@ fn subject_cells(finding: &Finding) -> [String; 3] {
         .map(Option::unwrap_or_default)
 }
 
-/// The cells of a row as wrapped text.
-fn stacked_lines(finding: &Finding, width: Option<usize>) -> Vec<String> {
-    let root = finding.lock_name.as_ref().map(|root| format!("in {root}"));
-    let words: Vec<String> =
-        subject_cells(finding).into_iter().chain(root).filter(|word| !word.is_empty()).collect();
-    if words.is_empty() {
-        return vec![kind_label(finding)];
-    }
-    wrap(&format!("{}: {}", kind_label(finding), words.join(" ")), 0, width)
+/// The path of a finding, relative to its root module if the finding names one.
+fn path_in_root(finding: &Finding) -> Option<&Path> {
+    let path = finding.path.as_deref()?;
+    let root = finding.lock_name.as_deref().and_then(root_module_dir);
+    Some(root.and_then(|root| path.strip_prefix(root).ok()).unwrap_or(path))
 }
 
-fn detail_lines(finding: &Finding, width: Option<usize>) -> Vec<String> {
-    let path = finding.path.as_ref().map(|path| path.display().to_string());
-    let key = finding.subject.module_key();
-    let details = [
-        ("module: ", key),
-        ("path: ", path.as_ref()),
-        ("got: ", finding.actual.as_ref()),
-        ("expected: ", finding.expected.as_ref()),
-        ("", finding.explanation.as_ref()),
-    ];
-    let present = details.into_iter().filter_map(|(name, value)| Some(format!("{name}{}", value?)));
-    present.flat_map(|detail| wrap(&redact(&detail), INDENT, width)).collect()
-}
-
-/// Wraps text at spaces. The first line is indented by `indent`, the others by two more. A word
-/// longer than a line is not split, so that it can be copied.
-fn wrap(text: &str, indent: usize, width: Option<usize>) -> Vec<String> {
-    let mut lines = Vec::new();
-    let mut line = " ".repeat(indent);
-    let (mut length, mut is_empty) = (indent, true);
-    for word in text.split(' ') {
-        let word_length = word.chars().count();
-        if !is_empty && width.is_some_and(|width| length + 1 + word_length > width) {
-            lines.push(line.trim_end().to_owned());
-            line = " ".repeat(indent + 2);
-            (length, is_empty) = (indent + 2, true);
-        }
-        if !is_empty {
-            line.push(' ');
-            length += 1;
-        }
-        line.push_str(word);
-        length += word_length;
-        is_empty = false;
+impl FindingGroup<'_> {
+    /// The distinct values as a list; `None` if there are none.
+    fn list(&self, value: impl Fn(&Finding) -> Option<String>) -> Option<String> {
+        let values: BTreeSet<String> = self.0.iter().copied().filter_map(value).collect();
+        (!values.is_empty()).then(|| format_list(&Vec::from_iter(values)))
     }
-    lines.push(line.trim_end().to_owned());
-    lines
+
+    fn roots(&self) -> Option<String> {
+        self.list(|finding| finding.lock_name.clone())
+    }
+
+    fn cells(&self) -> Vec<String> {
+        let mut cells = vec![kind_label(self.0[0])];
+        cells.extend(subject_cells(self.0[0]));
+        cells.extend(self.roots());
+        cells
+    }
+
+    /// The cells of the row as wrapped text.
+    fn stacked_lines(&self, width: Option<usize>) -> Vec<String> {
+        let (kind, roots) = (kind_label(self.0[0]), self.roots().map(|it| format!("in {it}")));
+        let words = subject_cells(self.0[0]).into_iter().chain(roots);
+        let words: Vec<String> = words.filter(|word| !word.is_empty()).collect();
+        if words.is_empty() {
+            return vec![kind];
+        }
+        message_lines(&format!("{kind}: "), &words.join(" "), width)
+    }
+
+    fn detail_lines(&self, width: Option<usize>) -> Vec<String> {
+        let first = self.0[0];
+        let details = [
+            ("module: ", self.list(|it| it.subject.module_key().cloned())),
+            ("path: ", self.list(|it| Some(path_in_root(it)?.display().to_string()))),
+            ("got: ", first.actual.clone()),
+            ("expected: ", first.expected.clone()),
+            ("", first.explanation.clone()),
+        ];
+        let lines = |(name, value): (&str, Option<String>)| {
+            Some(message_lines(&format!("{INDENT}{name}"), &value?, width))
+        };
+        details.into_iter().filter_map(lines).flatten().collect()
+    }
 }
 
 #[cfg(test)]
 mod tests {
-    use std::path::Path;
-
     use super::*;
     use crate::address::PackageId;
     use crate::report::FindingKind;

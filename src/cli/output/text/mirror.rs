@@ -5,7 +5,8 @@ use jiff::tz::Offset;
 use crate::cli::output::lines::Lines;
 use crate::cli::output::progress::describe_verdict;
 use crate::cli::output::table::Table;
-use crate::cli::output::{format_bytes, format_list};
+use crate::cli::output::wrap::message_lines;
+use crate::cli::output::{format_bytes, format_list, stdout_width};
 use crate::mirror::Status;
 use crate::mirror::list::ListedEntry;
 
@@ -21,7 +22,8 @@ pub(crate) fn mirror_lines(entries: &[ListedEntry]) -> Lines {
         table.add_row([&content_cells(entry)[..], &signature, &request_cells(entry)].concat());
     }
     let mut lines = table.render();
-    lines.extend(unlisted.into_iter().map(status_sentence).collect::<Lines>());
+    let sentences = unlisted.into_iter().map(status_sentence);
+    lines.extend(sentences.flat_map(|it| message_lines("", &it, stdout_width())));
     lines
 }
 
@@ -38,7 +40,7 @@ pub(crate) fn prune_lines(entries: &[ListedEntry]) -> Lines {
 
 fn content_cells(entry: &ListedEntry) -> [String; 4] {
     let platforms: Vec<_> = entry.platforms.iter().map(ToString::to_string).collect();
-    let platforms = (!platforms.is_empty()).then(|| platforms.join(", "));
+    let platforms = (!platforms.is_empty()).then(|| format_list(&platforms));
     let version = or_dash(entry.version.as_ref());
     [entry.name.clone(), version, or_dash(platforms), format_bytes(entry.size)]
 }

@@ -1,19 +1,23 @@
-//! The text that commands print: `summary` for `install`, `lock` and `mirror`, `findings` for
-//! `verify`, `credentials` for `login`, `logout` and `auth`, and a file each for `cache`, `explain`
-//! and `outdated`.
+//! The text that commands print: `summary` and `changes` for `install`, `lock` and `mirror`,
+//! `findings` for `verify`, `credentials` for `login`, `logout` and `auth`, and a file each for
+//! `cache`, `explain`, `list` and `outdated`.
 
 mod cache;
+mod changes;
 mod credentials;
 mod explain;
 mod findings;
+mod list;
 mod mirror;
 mod outdated;
 mod summary;
 
 pub(crate) use cache::{cache_finding_line, cache_lines, cache_totals, cached_module_lines};
+pub(crate) use changes::changes_table;
 pub(crate) use credentials::{CredentialsRow, login_lines, logout_lines, status_lines};
 pub(crate) use explain::{ExplanationReport, HostReport, JsonExplanation, explanation_lines};
-pub(crate) use findings::{finding_lines, verification_line};
+pub(crate) use findings::verification_lines;
+pub(crate) use list::{directory_lines, package_lines};
 pub(crate) use mirror::{mirror_lines, prune_lines};
 pub(crate) use outdated::OutdatedTable;
 pub(crate) use summary::{SummaryFormat, plan_lines};

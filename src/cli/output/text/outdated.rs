@@ -3,10 +3,12 @@
 
 use std::collections::BTreeSet;
 
+use crate::cli::output::abbreviation::is_verbose;
 use crate::cli::output::lines::Lines;
 use crate::cli::output::outdated_entry::{DisplayVersion, OutdatedEntry};
-use crate::cli::output::pluralize;
 use crate::cli::output::table::Table;
+use crate::cli::output::wrap::message_lines;
+use crate::cli::output::{format_list, format_roots, pluralize, stdout_width};
 
 /// The entries with the same address and versions.
 struct Row<'l> {
@@ -17,16 +19,15 @@ struct Row<'l> {
 }
 
 /// Which rows to show, and how.
-pub(crate) struct OutdatedTable<'t> {
+pub(crate) struct OutdatedTable {
     /// Whether to show what is up to date, too.
     pub(crate) shows_all: bool,
-    /// Whether the run may have several root modules, which are then counted.
+    /// Whether the run may have several root modules, which are then counted. With `-v`, they and
+    /// their module calls are named.
     pub(crate) is_recursive: bool,
-    /// The registry host that is left out.
-    pub(crate) default_host: &'t str,
 }
 
-impl OutdatedTable<'_> {
+impl OutdatedTable {
     /// The table and the summary line of `entries`.
     pub(crate) fn render(&self, entries: &[OutdatedEntry]) -> Lines {
         let mut entries: Vec<&OutdatedEntry> = entries.iter().collect();
@@ -36,26 +37,24 @@ impl OutdatedTable<'_> {
         let is_visible = |row: &&Row<'_>| self.shows_all || row.is_outdated || row.has_new_major;
         let visible: Vec<&Row<'_>> = rows.iter().filter(is_visible).collect();
         let mut text = if visible.is_empty() { Lines::default() } else { self.table(&visible) };
-        text.push(summary_line(&rows));
+        text.extend(message_lines("", &summary_line(&rows), stdout_width()));
         text
     }
 
     fn table(&self, rows: &[&Row<'_>]) -> Lines {
-        let has_modules = rows.iter().any(|row| row.is_module());
+        let has_modules =
+            rows.iter().any(|row| row.is_module()) && (!self.is_recursive || is_verbose());
         let mut headers = vec!["address", "current", "allowed", "newest"];
         headers.extend(has_modules.then_some("module"));
         headers.extend(self.is_recursive.then_some("roots"));
         let mut table = Table::new(&headers);
         for row in rows {
-            let [address, versions @ ..] = &row.cells;
-            let short = address.strip_prefix(self.default_host).and_then(|it| it.strip_prefix('/'));
-            let mut cells = vec![short.unwrap_or(address).to_owned()];
-            cells.extend_from_slice(versions);
+            let mut cells = row.cells.to_vec();
             if has_modules {
                 cells.push(row.call_names());
             }
             if self.is_recursive {
-                cells.push(row.root_count().to_string());
+                cells.push(row.roots());
             }
             table.add_row(cells);
         }
@@ -74,16 +73,17 @@ impl<'l> Row<'l> {
         self.entries.iter().any(|entry| entry.key.is_some())
     }
 
-    fn root_count(&self) -> usize {
-        // They are sorted by root module.
-        self.entries.chunk_by(|a, b| a.root == b.root).count()
+    /// The number of root modules, or with `-v`, their names.
+    fn roots(&self) -> String {
+        let roots: BTreeSet<String> =
+            self.entries.iter().filter_map(|it| it.root.clone()).collect();
+        if is_verbose() { format_roots(&Vec::from_iter(roots)) } else { roots.len().to_string() }
     }
 
     /// The names of module calls.
     fn call_names(&self) -> String {
-        let keys: BTreeSet<&str> =
-            self.entries.iter().filter_map(|entry| entry.key.as_deref()).collect();
-        keys.into_iter().collect::<Vec<_>>().join(", ")
+        let keys: BTreeSet<String> = self.entries.iter().filter_map(|it| it.key.clone()).collect();
+        format_list(&Vec::from_iter(keys))
     }
 }
 

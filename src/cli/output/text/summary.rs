@@ -8,7 +8,8 @@ use crate::cli::output::error_report::ErrorReport;
 use crate::cli::output::lines::Lines;
 use crate::cli::output::printer::Verbosity;
 use crate::cli::output::table::Table;
-use crate::cli::output::{format_bytes, format_list, pluralize};
+use crate::cli::output::text::changes::ModulePackage;
+use crate::cli::output::{format_bytes, format_list, format_roots, pluralize};
 use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
 use crate::project::{RootOutcome, RootsSummary};
 use crate::report::{Action, Summary};
@@ -34,9 +35,6 @@ const ACTIONS: [(Action, &str); 9] = [
     (Action::Removed, "removed"),
     (Action::WouldRemove, "would remove"),
 ];
-
-/// The length of a list of root modules that fits into the summary, which has 80 columns.
-const MAX_ROOT_LIST_LEN: usize = 30;
 
 impl SummaryFormat {
     /// The summary of a run, e.g. `mirrored 3 packages (12.0 MiB) and 1 module, 2 failures`.
@@ -92,12 +90,10 @@ impl SummaryFormat {
             roots.iter().filter(|(_, it)| has_any(it, action)).filter_map(|(root, _)| *root);
         let names: Vec<String> = names.map(|root| format!("`{root}`")).collect();
         let preposition = if action == Action::Installed { "into" } else { "in" };
-        match (self, names.join(", ")) {
-            (_, list) if list.is_empty() => list,
-            (Self::Providers { .. }, list) if list.len() <= MAX_ROOT_LIST_LEN => {
-                format!(" {preposition} {list}")
-            }
-            _ => format!(" {preposition} {}", pluralize(names.len(), "root module")),
+        match self {
+            _ if names.is_empty() => String::new(),
+            Self::Providers { .. } => format!(" {preposition} {}", format_roots(&names)),
+            Self::Packages => format!(" {preposition} {}", pluralize(names.len(), "root module")),
         }
     }
 
@@ -105,11 +101,7 @@ impl SummaryFormat {
     /// once.
     fn parts(self, summaries: &[&Summary]) -> Vec<String> {
         let part = |(action, verb): &(Action, &str)| {
-            let modules = summaries.iter().flat_map(|it| &it.modules);
-            let modules = modules.filter(|outcome| outcome.action == *action);
-            let modules: BTreeSet<_> =
-                modules.map(|outcome| (&outcome.key, &outcome.source, &outcome.version)).collect();
-            let modules = Some(modules.len()).filter(|count| *count > 0);
+            let modules = Some(module_count(summaries, *action)).filter(|count| *count > 0);
             let modules = modules.map(|count| pluralize(count, "module"));
             let counts: Vec<String> =
                 self.package_count(summaries, *action).into_iter().chain(modules).collect();
@@ -126,9 +118,7 @@ impl SummaryFormat {
 
     /// Counts the packages with this action, if there are any.
     fn package_count(self, summaries: &[&Summary], action: Action) -> Option<String> {
-        let packages = summaries.iter().flat_map(|it| &it.packages);
-        let packages = packages.filter(|outcome| outcome.action == action);
-        let ids: BTreeSet<&PackageId> = packages.map(|outcome| &outcome.id).collect();
+        let ids = package_ids(summaries, action);
         if ids.is_empty() {
             return None;
         }
@@ -140,6 +130,37 @@ impl SummaryFormat {
             Self::Packages => pluralize(ids.len(), "package") + &size_suffix(summaries, action),
         })
     }
+}
+
+/// The distinct items with `action`. What has changed in one root module does not count as kept,
+/// so that the counts add up to the number of packages.
+fn with_action<T: Ord>(items: impl Iterator<Item = (T, Action)>, action: Action) -> BTreeSet<T> {
+    let (matching, others): (Vec<_>, Vec<_>) = items.partition(|(_, it)| *it == action);
+    let mut matching: BTreeSet<T> = matching.into_iter().map(|(item, _)| item).collect();
+    for (item, other) in others {
+        if action == Action::Kept && other != Action::Failed {
+            matching.remove(&item);
+        }
+    }
+    matching
+}
+
+/// The distinct provider packages with this action.
+pub(super) fn package_ids<'s>(
+    summaries: &[&'s Summary],
+    action: Action,
+) -> BTreeSet<&'s PackageId> {
+    let packages = summaries.iter().flat_map(|it| &it.packages);
+    with_action(packages.map(|it| (&it.id, it.action)), action)
+}
+
+/// Counts the module calls with this action, or for several root modules, their packages.
+pub(super) fn module_count(summaries: &[&Summary], action: Action) -> usize {
+    let modules = summaries.iter().flat_map(|it| &it.modules).map(|it| {
+        let call = it.root.is_none().then_some((&it.key, &it.source));
+        ((call, ModulePackage::new(it)), it.action)
+    });
+    with_action(modules, action).len()
 }
 
 /// One line for the versions of each address that were denied, held back or allowed for one reason.
@@ -163,7 +184,7 @@ fn has_any(summary: &Summary, action: Action) -> bool {
     summary.count(action) + summary.count_modules(action) > 0
 }
 
-/// One line for each kind of lock file, with the names of the root modules.
+/// One line for each kind of lock file, with its root modules.
 fn written_lines(summaries: &[(Option<&str>, &Summary)]) -> Vec<String> {
     let line = |file| {
         let written =
@@ -172,7 +193,7 @@ fn written_lines(summaries: &[(Option<&str>, &Summary)]) -> Vec<String> {
         let names = roots.iter().flatten().map(|root| format!("`{root}`"));
         let names: Vec<String> = names.collect();
         let suffix =
-            if names.is_empty() { String::new() } else { format!(" in {}", format_list(&names)) };
+            if names.is_empty() { String::new() } else { format!(" in {}", format_roots(&names)) };
         (!roots.is_empty()).then(|| format!("wrote `{file}`{suffix}"))
     };
     [LOCK_FILE_NAME, MODULE_LOCK_NAME].into_iter().filter_map(line).collect()
@@ -219,8 +240,9 @@ fn plan_verb(action: Action) -> &'static str {
 /// The total size of the packages with this action. Packages used by several root modules count
 /// once.
 fn size_suffix(summaries: &[&Summary], action: Action) -> String {
+    let ids = package_ids(summaries, action);
     let outcomes = summaries.iter().flat_map(|summary| &summary.packages);
-    let outcomes = outcomes.filter(|outcome| outcome.action == action);
+    let outcomes = outcomes.filter(|it| it.action == action && ids.contains(&it.id));
     let mut sizes: BTreeMap<&PackageId, Option<u64>> = BTreeMap::new();
     for outcome in outcomes {
         let size = sizes.entry(&outcome.id).or_default();

@@ -1,7 +1,9 @@
 //! What all commands share: arguments, settings, output and errors.
 
 mod errors;
+mod help;
 mod hints;
+mod many_roots;
 mod other_tools;
 mod output;
 #[cfg(unix)]

@@ -38,7 +38,7 @@ fn providers_commands_need_installed_modules() {
     --- stdout
     1 failure
     --- stderr
-    error: cannot use module `far` ([TEMP]/place/main.tf:1)
+    error: cannot use module `far` (main.tf:1)
       caused by: it is not installed, and it may require providers
         |
       1 | module "far" {

@@ -42,7 +42,7 @@ fn a_typo_is_reported_with_its_line_and_nothing_changes() {
     code: 2
     --- stdout
     --- stderr
-    error: cannot use the project file `[TEMP]/place/provender.hcl`
+    error: cannot use the project file `provender.hcl`
       caused by: it has 2 problems
       line 2, column 1: unknown block `dney`; did you mean `deny`?
         |
@@ -70,7 +70,7 @@ fn mirror_warns_of_rules_that_match_nothing() {
     let outcome = fixture.mirror([NET]).expect_code(0);
     let warnings: Vec<&str> =
         outcome.stderr.lines().filter(|line| line.contains("matches no")).collect();
-    let warning = |rest: &str| format!("warning: [TEMP]/place/provender.hcl:{rest}");
+    let warning = |rest: &str| format!("warning: provender.hcl:{rest}");
     assert_eq!(
         warnings,
         [
@@ -208,7 +208,8 @@ fn mirror_without_a_project_file_needs_arguments() {
     ");
 }
 
-const DENIED: &str = "`registry.example.test/acme/net` 2.1.0 is denied: deletes buckets ([TEMP]/place/provender.hcl)";
+const DENIED: &str =
+    "`registry.example.test/acme/net` 2.1.0 is denied: deletes buckets (provender.hcl)";
 
 fn deny() -> String {
     format!("deny \"{NET}@2.1.0\" {{ reason = \"deletes buckets\" }}\n")
@@ -253,7 +254,7 @@ fn a_locked_version_that_is_denied_is_an_error_until_it_is_allowed_again() {
     --- stdout
     1 failure
     --- stderr
-    error: `registry.example.test/acme/net` 2.1.0 is denied: deletes buckets ([TEMP]/place/provender.hcl)
+    error: `registry.example.test/acme/net` 2.1.0 is denied: deletes buckets (provender.hcl)
 
     hint: run `provender lock --upgrade` to select another version if the lock file has this one
     hint: to use it anyway, add `allow "registry.example.test/acme/net@2.1.0" {}` to the end of the project file

@@ -96,13 +96,13 @@ fn missing_directory() {
     code: 1
     --- stdout
     --- stderr
-    error: `[TEMP]/place/nowhere` is not a directory
+    error: `nowhere` is not a directory
     ");
     assert_snapshot!(Fixture::standard().mirror(["--root", "nowhere"]), @"
     code: 1
     --- stdout
     --- stderr
-    error: `[TEMP]/place/nowhere` is not a directory
+    error: `nowhere` is not a directory
     ");
 }
 

@@ -18,9 +18,13 @@ fn root_module_shows_what_is_locked_and_installed() {
     assert_snapshot!(fixture.run(["list", "--recursive"]), @"
     code: 0
     --- stdout
-    address                         locked  installed  module  root
-    registry.example.test/acme/net  1.0.0   1.0.0              a
-    registry.example.test/acme/net  1.1.0   -                  b
+    address                         locked  installed  in
+    registry.example.test/acme/net  1.0.0   1.0.0      a
+    registry.example.test/acme/net  1.1.0   -          b
+
+    directory  role  reason
+    a          root  has a lock file
+    b          root  has a lock file
     --- stderr
     ");
     let document = fixture.run(["list", "--json", "-C", "a"]).expect_code(0).json();
@@ -33,6 +37,69 @@ fn root_module_shows_what_is_locked_and_installed() {
     --- stderr
     ");
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
+}
+
+#[test]
+fn recursive_shows_what_each_directory_is_taken_for() {
+    let fixture = Fixture::standard();
+    let backend = "terraform {\n  backend \"s3\" {}\n}\n";
+    let call = |kind, source| format!("{kind} \"x\" {{\n  source = \"{source}\"\n}}\n");
+    let unit = "include {\n  path = find_in_parent_folders()\n}\n\
+                terraform {\n  source = \"../../modules//app\"\n}\n";
+    for (file, text) in [
+        (".git/HEAD", ""),
+        ("broken/main.tf", "x {"),
+        ("example/main.tf", "provider \"net\" {}\n"),
+        ("live/terragrunt.hcl", ""),
+        ("live/.terragrunt-stack/db/main.tf", ""),
+        ("live/app/terragrunt.hcl", unit),
+        ("live/app/.terragrunt-cache/a/b/terragrunt.hcl", unit),
+        ("live/.terragrunt-stack/db/terragrunt.hcl.json", "{}"),
+        ("modules/app/main.tf", &call("module", "../net")),
+        ("modules/app/backend.tf", backend),
+        ("modules/app/.terraform.lock.hcl", ""),
+        ("modules/net/main.tf", ""),
+        ("modules/unused/main.tf", &call("module", "./inner")),
+        ("modules/unused/inner/main.tf", ""),
+        ("plain/main.tf", backend),
+        ("stack/a.tfcomponent.hcl", &call("component", "./app")),
+        ("stack/b.tfstack.json", r#"{"stack": {"inner": {"source": "./inner"}}}"#),
+        ("stack/app/main.tf", ""),
+        ("stack/inner/a.tfstack.hcl", ""),
+    ] {
+        fixture.cx.write(file, text);
+    }
+    assert_snapshot!(fixture.run(["list", "--recursive"]), @"
+    code: 0
+    --- stdout
+    nothing is locked or installed
+
+    directory                  role       reason
+    broken                     root       cannot be read, so it may be one
+    example                    root       has a `provider` block
+    live                       included   included by `live/app`
+    live/.terragrunt-stack/db  unit       has a Terragrunt file
+    live/app                   unit       has a Terragrunt file
+    modules/app                source     source of `live/app`
+    modules/net                module     called by `modules/app`
+    modules/unused             library    unused; no backend or lock file
+    modules/unused/inner       library    unused; no backend or lock file
+    plain                      root       has a `backend` or `cloud` block
+    stack                      stack      has component files
+    stack/app                  component  component of `stack`
+    stack/inner                component  component of `stack`
+    --- stderr
+    ");
+    let arguments = ["lock", "--recursive", "--exclude", "broken,example"];
+    let outcome = fixture.run(arguments).expect_code(0);
+    assert!(outcome.stderr.contains("skipped 2 library modules;"), "{outcome}");
+    assert_eq!(fixture.names("modules/unused"), ["inner/main.tf", "main.tf"]);
+    fixture.run(["lock", "-C", "modules/unused"]).expect_code(0);
+    // Terragrunt uses the lock file of a source if the unit has none (promise 3).
+    fixture.cx.write("modules/app/.terraform.lock.hcl", "x {");
+    let outcome =
+        fixture.run(["verify", "--registry", "--recursive", "--exclude", "broken,example"]);
+    assert!(outcome.to_string().contains("modules/app"), "{outcome}");
 }
 
 #[test]

@@ -75,6 +75,7 @@ fn root_modules_are_distinguished_and_a_provider_is_requested_once() {
         locked(&fixture, dir, version);
     }
     fixture.root_in("c", [("acme/gone", "")]);
+    fixture.backend_in("c");
     let outcome = fixture.run(["outdated", "--recursive", "--json"]).expect_code(12);
     let document = outcome.json();
     let row = |root: &str, constraints: &str, locked: &str, allowed: &str| {

@@ -73,7 +73,7 @@ fn modules_are_listed_with_providers_and_installed_calls_are_followed() {
     registry.example.test/acme/far/any//sub  -        2.0.0    2.0.0                          new
     1 of 3 modules can be upgraded within their constraints; 1 has a new major version
     --- stderr
-    warning: left out the requirements of 2 modules not installed yet; run `provender install --modules-only` first
+    warning: left out the requirements of 2 module calls not installed yet; run `provender install --modules-only` first
     ");
     assert_eq!(fixture.cx.read(".terraform/modules/modules.json"), manifest);
     assert_eq!((requests(&fixture, "far"), requests(&fixture, "deep")), (1, 1));

@@ -171,7 +171,7 @@ fn unreadable_lock_file_is_reported_with_its_line() {
     code: 1
     --- stdout
     --- stderr
-    error: cannot use the lock file `[TEMP]/place/.terraform.lock.hcl`
+    error: cannot use the lock file `.terraform.lock.hcl`
       caused by: line 1, column 14: syntax error: this bracket is not closed
         |
       1 | provider "x" {

@@ -47,9 +47,7 @@ fn root_module_that_is_only_behind_a_link_causes_a_warning() {
         fixture.cx.write(&format!("{hidden}/main.tf"), far());
         let target = hidden.split('/').next().unwrap();
         symlink(target, fixture.cx.work_dir().join(link)).unwrap();
-        let reason = format!(
-            "the link `{link}` to configuration in `[TEMP]/place/{target}` is not followed"
-        );
+        let reason = format!("the link `{link}` to configuration in `{target}` is not followed");
         let outcome = fixture.install(["--locked", "--recursive"]).expect_code(0);
         assert!(outcome.stderr.contains(&reason), "{outcome}");
     }

@@ -86,11 +86,11 @@ fn one_module_that_cannot_be_fetched_stops_nothing_else() {
     --- stderr
     installed module `far` from `registry.example.test/acme/far/any` 1.0.0
     installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-    error: cannot install module `mercurial` ([TEMP]/place/main.tf:4)
+    error: cannot install module `mercurial` (main.tf:4)
       caused by: `hg` sources are not supported yet
 
     hint: convert the repository to git, or install this module with `terraform` or `tofu`
-    error: cannot install module `option` ([TEMP]/place/main.tf:7)
+    error: cannot install module `option` (main.tf:7)
       caused by: refused the git source: its ref starts with `-`
     ");
     assert!(fixture.lock_file().unwrap().contains("acme/net"));
@@ -106,7 +106,7 @@ fn either_kind_can_be_installed_alone() {
     --- stdout
     installed 1 provider in [TIME]
     --- stderr
-    warning: module `far` from `registry.example.test/acme/far/any` is not installed, so providers that only it requires are left out ([TEMP]/place/main.tf:1)
+    warning: module `far` from `registry.example.test/acme/far/any` is not installed, so providers that only it requires are left out (main.tf:1)
     installed `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
     assert!(!fixture.cx.work_dir().join(MANIFEST).exists());
@@ -218,7 +218,7 @@ fn broken_manifest_is_an_error_with_a_hint() {
     code: 1
     --- stdout
     --- stderr
-    error: cannot parse the module manifest `[TEMP]/place/.terraform/modules/modules.json`
+    error: cannot parse the module manifest `.terraform/modules/modules.json`
       caused by: module `a` is listed twice
 
     hint: delete the file; it is recreated from the configuration

@@ -90,8 +90,8 @@ fn syntax_error_is_shown_with_its_location() {
     code: 1
     --- stdout
     --- stderr
-    error: the configuration in `[TEMP]/place` is invalid
-      [TEMP]/place/main.tf:2:19: syntax error: expected a value
+    error: the configuration in `.` is invalid
+      main.tf:2:19: syntax error: expected a value
         |
       2 |   source = "./a" +
         |                   ^

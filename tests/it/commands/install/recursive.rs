@@ -57,8 +57,9 @@ fn every_root_module_gets_its_packages_and_its_lock_file() {
     --- stdout
     installed 2 providers into `a`, `b/c` in [TIME]
     --- stderr
-    installed `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-    installed `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
+    action     address                         versions  roots
+    installed  registry.example.test/acme/dns  1.0.0     1
+    installed  registry.example.test/acme/net  1.1.0     2
     ");
     let header = lock_header("terraform");
     let expected = header.clone() + &fixture.lock_block("acme/net", "1.1.0", "~> 1.0");
@@ -165,10 +166,11 @@ fn what_is_missing_in_one_comes_from_the_cache() {
     assert_snapshot!(recursive(&fixture, ["--offline", "-j1"]), @"
     code: 0
     --- stdout
-    installed 2 providers into `b/c` in [TIME], kept 1 provider
+    installed 2 providers into `b/c` in [TIME]
     --- stderr
-    installed `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
-    installed `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
+    action     address                         versions  roots
+    installed  registry.example.test/acme/dns  1.0.0     1
+    installed  registry.example.test/acme/net  1.1.0     1
     ");
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
@@ -184,16 +186,17 @@ fn failing_root_module_does_not_stop_the_others() {
     --- stdout
     installed 1 provider into `a` in [TIME], 3 failures
     --- stderr
-    installed `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
+    action     address                         versions  roots
+    installed  registry.example.test/acme/net  1.1.0     1
     error: cannot install the root module `b/c`
-      caused by: cannot use the provider that is required in `[TEMP]/place/b/c/main.tf:7`
+      caused by: cannot use the provider that is required in `b/c/main.tf:7`
       caused by: cannot find the versions of `registry.example.test/acme/none`
       caused by: the registry of `registry.example.test` has no provider `registry.example.test/acme/none` (404 from `https://localhost:[PORT]/v1/providers/acme/none/versions`)
 
     hint: check the address; a private registry may hide `registry.example.test/acme/none` from requests without a token
     error: cannot install the root module `d`
-      caused by: the configuration in `[TEMP]/place/d` is invalid
-      [TEMP]/place/d/main.tf:1:3: syntax error: this bracket is not closed
+      caused by: the configuration in `d` is invalid
+      d/main.tf:1:3: syntax error: this bracket is not closed
         |
       1 | x {
         |   ^
@@ -227,8 +230,8 @@ hint: a proxy or artifact store may have changed the package; if the error persi
 --- stdout
 installed 1 provider into `a`, `c` in [TIME], 1 failure
 --- stderr
-failed `registry.example.test/acme/net` 1.1.0 for `linux_amd64`
-installed `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+action     address                         versions  roots
+installed  registry.example.test/acme/dns  1.0.0     2
 error: cannot install the root modules `a`, `b`
 {reason}"
         );
@@ -247,7 +250,7 @@ fn typo_in_several_root_modules_is_reported_once_with_all_locations() {
     }
     let outcome = recursive(&fixture, []).expect_code(12);
     let expected = "error: cannot install the root modules `a`, `b`
-  caused by: cannot use the provider that is required in `[TEMP]/place/a/main.tf:3, [TEMP]/place/b/main.tf:3`
+  caused by: cannot use the provider that is required in `a/main.tf:3, b/main.tf:3`
   caused by: cannot find the versions of `registry.example.test/acme/nett`
 ";
     assert!(outcome.stderr.starts_with(expected), "{outcome}");
@@ -257,6 +260,7 @@ fn typo_in_several_root_modules_is_reported_once_with_all_locations() {
 #[test]
 fn failure_of_one_root_module_does_not_affect_the_next() {
     let fixture = two_roots();
+    fixture.backend_in("b/c");
     let other = fixture.registry.zh("acme/net", "2.0.0", LINUX);
     let locked = format!(
         "{}\nprovider \"{HOST}/acme/net\" {{\n  version = \"1.1.0\"\n  hashes = [\n    \"{other}\",\n  ]\n}}\n",
@@ -272,6 +276,7 @@ fn failure_of_one_root_module_does_not_affect_the_next() {
 #[test]
 fn locked_applies_to_each_root_module() {
     let fixture = two_roots();
+    fixture.backend_in("b/c");
     fixture.install_in("a", []).expect_code(0);
     fixture.uninstall_in("a");
     let outcome = recursive(&fixture, ["--locked"]);
@@ -280,7 +285,8 @@ fn locked_applies_to_each_root_module() {
     --- stdout
     installed 1 provider into `a` in [TIME], 1 failure
     --- stderr
-    installed `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
+    action     address                         versions  roots
+    installed  registry.example.test/acme/net  1.1.0     1
     error: cannot install the root module `b/c`
       caused by: the lock file `.terraform.lock.hcl` does not match the configuration: `registry.example.test/acme/dns` is not locked; `registry.example.test/acme/net` is not locked
 
@@ -340,7 +346,9 @@ fn directory_of_chdir_is_a_root_module_too() {
 #[test]
 fn each_root_module_has_the_tool_that_it_is_written_for() {
     let fixture = two_roots();
-    fixture.cx.write("t/main.tofu", module([("acme/net", "1.1.0")]));
+    let backend = "terraform {\n  backend \"local\" {}\n}\n";
+    fixture.cx.write("t/main.tofu", module([("acme/net", "1.1.0")]) + backend);
+    fixture.backend_in("b/c");
     let lock_file = lock_header("terraform");
     fixture.cx.write("a/.terraform.lock.hcl", lock_file);
     let outcome = recursive(&fixture, ["--no-cache"]).expect_code(0);
@@ -354,7 +362,7 @@ fn each_root_module_has_the_tool_that_it_is_written_for() {
     // Each tool has its own rules for what a registry says, but bytes are bytes.
     assert_eq!(fixture.downloads("acme/net", "1.1.0"), 1, "{outcome}");
     let tofu = recursive(&fixture, ["--tool", "terraform"]).expect_code(1);
-    assert!(tofu.stderr.contains("`[TEMP]/place/t` contains no configuration"), "{tofu}");
+    assert!(tofu.stderr.contains("`t` contains no configuration"), "{tofu}");
 }
 
 #[test]
@@ -406,7 +414,7 @@ fn tree_without_root_modules_is_reported() {
     code: 1
     --- stdout
     --- stderr
-    error: there is no root module in or below `[TEMP]/place`
+    error: there is no root module in or below `.`
 
     hint: choose a directory that contains `*.tf` files or a lock file, at any depth, with `--chdir DIR`
     ");
@@ -431,7 +439,7 @@ fn unreadable_directory_is_reported_and_the_rest_installed() {
     --- stdout
     installed 1 provider into `a` in [TIME]
     --- stderr
-    warning: skipping root modules: cannot read the directory `[TEMP]/place/b/c`: Permission denied (os error 13)
+    warning: skipping root modules: cannot read the directory `b/c`: Permission denied (os error 13)
     installed `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
 }

@@ -43,7 +43,7 @@ fn entries_stay_while_a_module_is_not_read() {
     --- stdout
     kept 2 providers in [TIME]
     --- stderr
-    warning: module `far` from `registry.terraform.io/acme/far/any` is not installed, so providers that only it requires are left out ([TEMP]/place/main.tf:8)
+    warning: module `far` from `acme/far/any` is not installed, so providers that only it requires are left out (main.tf:8)
     ");
     assert_eq!(locked(&fixture), ["acme/dns", "acme/net"]);
 }
@@ -167,7 +167,7 @@ fn directory_without_configuration_is_refused() {
     code: 1
     --- stdout
     --- stderr
-    error: `[TEMP]/place` contains no configuration files
+    error: `.` contains no configuration files
 
     hint: use `--recursive` for all root modules in `--chdir DIR` and below, or name a single one; `provender install ADDRESS --dir DIR` and `provender mirror ADDRESS` need none
     ");
@@ -181,8 +181,8 @@ fn configuration_that_does_not_parse_is_reported_with_its_line() {
     code: 1
     --- stdout
     --- stderr
-    error: the configuration in `[TEMP]/place` is invalid
-      [TEMP]/place/main.tf:2:22: syntax error: this bracket is not closed
+    error: the configuration in `.` is invalid
+      main.tf:2:22: syntax error: this bracket is not closed
         |
       2 |   required_providers {
         |                      ^
@@ -198,12 +198,12 @@ fn each_problem_of_a_configuration_shows_its_line() {
     code: 1
     --- stdout
     --- stderr
-    error: the configuration in `[TEMP]/place` is invalid
-      [TEMP]/place/main.tf:3:3: the module call `net` has a `version`, but its source is not a registry address
+    error: the configuration in `.` is invalid
+      main.tf:3:3: the module call `net` has a `version`, but its source is not a registry address
         |
       3 |   version = "1.0"
         |   ^^^^^^^
-      [TEMP]/place/main.tf:6:1: the module call `dns` has no `source`
+      main.tf:6:1: the module call `dns` has no `source`
         |
       6 | module "dns" {}
         | ^^^^^^

@@ -67,7 +67,7 @@ fn the_modules_files_go_directly_into_the_directory() {
     --- stdout
     installed 1 module
     --- stderr
-    installed module `registry.example.test/acme/far/any` 2.0.0 into `[TEMP]/place/new/far`
+    installed module `registry.example.test/acme/far/any` 2.0.0 into `new/far`
     ");
     let work = fixture.fixture.cx.work_dir();
     let new = work.join("new");
@@ -95,7 +95,7 @@ fn a_directory_with_anything_in_it_stays_as_it_is() {
     code: 1
     --- stdout
     --- stderr
-    error: `[TEMP]/place/full` exists and is not an empty directory
+    error: `full` exists and is not an empty directory
 
     hint: choose another directory with `--dir DIR`, or empty this one
     ");

@@ -75,7 +75,7 @@ fn a_source_without_a_value_stops_nothing_else() {
     --- stdout
     kept 1 provider in [TIME], 1 failure
     --- stderr
-    error: cannot use module `m` ([TEMP]/place/main.tf:5)
+    error: cannot use module `m` (main.tf:5)
       caused by: its source or version cannot be computed
       caused by: the variable `v` has no value
         |

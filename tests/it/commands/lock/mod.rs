@@ -4,3 +4,4 @@ mod line_endings;
 mod module_tree;
 pub(super) mod modules;
 mod providers;
+mod stacks;

@@ -125,6 +125,7 @@ fn root_modules_with_different_locks_get_each_its_own_package() {
     fixture.root("b", [("x", &branch)]);
     lock_in(&fixture, "b", &[]).expect_code(0);
     fixture.root("c", [("x", &branch)]);
+    fixture.fixture.backend_in("c");
     let all = ["--recursive", "--modules-only"];
     let locked = [&["lock"][..], &all].concat();
     fixture.fixture.cx.run(locked.iter()).expect_code(0);

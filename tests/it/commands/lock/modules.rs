@@ -139,7 +139,7 @@ fn archive_changed_under_the_same_version_is_refused_with_both_hashes() {
         let usual = ["--no-cache", "install", "--platform", LINUX];
         let outcome = fixture.cx.run(usual.iter().chain(arguments)).expect_code(10);
         for told in [
-            "cannot install module `far` ([TEMP]/place/main.tf:1)",
+            "cannot install module `far` (main.tf:1)",
             "`registry.example.test/acme/far/any` 1.0.0 has changed since it was locked",
             &format!("but `{old}` is locked; it is archive `sha256:"),
             &format!("but archive `{digest}` is locked"),
@@ -459,7 +459,7 @@ fn a_module_lock_that_cannot_be_understood_is_reported_by_line_and_column() {
     code: 1
     --- stdout
     --- stderr
-    error: cannot use the module lock `[TEMP]/place/.provender.lock.hcl`
+    error: cannot use the module lock `.provender.lock.hcl`
       caused by: line 2, column 3: unknown argument `signed_by`
         |
       2 |   signed_by = ***

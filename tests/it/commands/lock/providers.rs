@@ -108,6 +108,17 @@ fn check_writes_nothing_and_reports_what_would_change() {
 }
 
 #[test]
+fn root_module_that_failed_is_not_taken_for_a_library_afterwards() {
+    let fixture = Fixture::standard();
+    fixture.root_in("a", [("acme/net", "1.0.0")]);
+    fixture.root_in("b", [("acme/net", "9.0.0")]);
+    fixture.run(["lock", "--recursive"]).expect_code(12);
+    fixture.root_in("b", [("acme/net", "1.0.0")]);
+    fixture.run(["lock", "--recursive"]).expect_code(0);
+    assert_eq!(fixture.names("b"), [".terraform.lock.hcl", "main.tf"]);
+}
+
+#[test]
 fn a_platform_that_many_root_modules_lack_is_reported_once() {
     let net = ProviderSpec::new("acme/net").version("1.0.0");
     let fixture = Fixture::with_providers([net, ProviderSpec::new("acme/dns").version("2.0.0")]);
@@ -120,8 +131,9 @@ fn a_platform_that_many_root_modules_lack_is_reported_once() {
     --- stdout
     would lock 2 packages (2.7 KiB) in 3 root modules, kept 2 packages (2.7 KiB), 1 failure
     --- stderr
-    would lock `registry.example.test/acme/dns` 2.0.0 for `darwin_arm64` (signed, 1.3 KiB)
-    would lock `registry.example.test/acme/net` 1.0.0 for `darwin_arm64` (signed, 1.3 KiB)
+    action      address                         versions  roots
+    would lock  registry.example.test/acme/dns  2.0.0     2
+    would lock  registry.example.test/acme/net  1.0.0     2
     error: cannot lock the root modules `a`, `b`, `c`
       caused by: the lock file `.terraform.lock.hcl` would change: hashes for `darwin_arm64` are missing
 
@@ -282,10 +294,8 @@ fn every_root_module_is_locked_and_each_archive_is_fetched_once() {
         fixture.root_in(&format!("r{number}"), [("acme/net", constraint)]);
     }
     let outcome = lock(&fixture, ["--recursive", "--no-cache"]).expect_code(0);
-    let summary =
-        "locked 6 packages (8.3 KiB) in 200 root modules\nwrote `.terraform.lock.hcl` in `r0`, ";
-    assert!(outcome.stdout.starts_with(summary), "{outcome}");
-    assert!(outcome.stdout.ends_with(" and 190 more\n"), "{outcome}");
+    let summary = "locked 6 packages (8.3 KiB) in 200 root modules\nwrote `.terraform.lock.hcl` in 200 root modules\n";
+    assert_eq!(outcome.stdout, summary);
     assert_eq!(archives(&fixture), 6, "three versions for two platforms");
     let lock_file = |dir: &str| {
         fs::read_to_string(fixture.cx.work_dir().join(dir).join(".terraform.lock.hcl")).unwrap()
@@ -302,6 +312,7 @@ fn every_root_module_is_locked_and_each_archive_is_fetched_once() {
     }
     let good = lock(&fixture, ["--recursive", "--check"]).expect_code(0);
     assert_eq!(good.to_string(), "code: 0\n--- stdout\nlock files are up to date\n--- stderr\n");
+    fixture.backend_in("r7");
     fs::remove_file(fixture.cx.work_dir().join("r7/.terraform.lock.hcl")).unwrap();
     let differing = lock(&fixture, ["--recursive", "--check", "--json"]).expect_code(11);
     let document = differing.json();

@@ -289,7 +289,7 @@ fn damaged_package_is_not_exported() {
     code: 10
     --- stdout
     --- stderr
-    error: `[TEMP]/place/near/registry.example.test/acme/net/terraform-provider-net_1.1.0_linux_amd64.zip` differs from its catalog
+    error: `near/registry.example.test/acme/net/terraform-provider-net_1.1.0_linux_amd64.zip` differs from its catalog
 
     hint: after finding the cause, run `provender verify --mirror MIRROR --fix`
     ");
@@ -414,7 +414,7 @@ fn other_file_is_not_a_receipt() {
     code: 1
     --- stdout
     --- stderr
-    error: cannot use `[TEMP]/place/receipt.json` as a receipt
+    error: cannot use `receipt.json` as a receipt
       caused by: not valid JSON
       caused by: missing field `format` at line 1 column 2
 

@@ -168,7 +168,7 @@ fn packages_with_checksums_alone_are_mirrored_unless_a_signature_is_required() {
     1 failure
     --- stderr
     failed `acme/net` 1.0.0 for `linux_amd64`
-    error: cannot mirror `registry.opentofu.org/acme/net` 1.0.0 for `linux_amd64`
+    error: cannot mirror `acme/net` 1.0.0 for `linux_amd64`
       caused by: the package is not signed, and `--require-signature` is set
 
     hint: leave out `--require-signature` if checksums are enough

@@ -222,7 +222,7 @@ fn directory_that_cannot_be_written_is_reported() {
     code: 1
     --- stdout
     --- stderr
-    error: cannot read the directory `[TEMP]/place/mirror`
+    error: cannot read the directory `mirror`
       caused by: Not a directory (os error 20)
 
     hint: a file exists where a directory is needed; move the file, or choose another directory

@@ -214,7 +214,7 @@ fn mirror_is_not_emptied_by_a_project_file() {
     --- stdout
     1 failure
     --- stderr
-    error: the project file denies every version in `[TEMP]/place/mirror`
+    error: the project file denies every version in `mirror`
 
     hint: the mirror stays as it is; correct the `deny` blocks, or delete the mirror
     ");

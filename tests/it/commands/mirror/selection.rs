@@ -203,7 +203,7 @@ fn lock_file_that_is_not_there_is_an_error() {
     code: 1
     --- stdout
     --- stderr
-    error: the lock file `[TEMP]/place/infra` does not exist
+    error: the lock file `infra` does not exist
 
     hint: pass the path of the file itself, e.g. `infra/.terraform.lock.hcl`
     ");

@@ -735,7 +735,7 @@ fn a_lock_file_that_is_a_link_to_a_secret_is_not_quoted() {
         for command in ["install", "lock", "verify", "outdated", "list"] {
             let outcome = fixture.cx.run([command]);
             assert!(!outcome.to_string().contains("hunter2"), "{outcome}");
-            assert!(outcome.stderr.contains("outside `[TEMP]/place`"), "{command}: {outcome}");
+            assert!(outcome.stderr.contains("outside `.`"), "{command}: {outcome}");
         }
     }
 }
@@ -867,20 +867,20 @@ fn the_line_below_an_error_shows_no_secret() {
     code: 1
     --- stdout
     --- stderr
-    error: the configuration in `[TEMP]/place` is invalid
-      [TEMP]/place/a.tf:2:22: syntax error: a quoted string must end on the same line; expected `"`
+    error: the configuration in `.` is invalid
+      a.tf:2:22: syntax error: a quoted string must end on the same line; expected `"`
         |
       2 |   password = "***
         |                  ^
-      [TEMP]/place/b.tf:1:69: syntax error: expected the end of the expression
+      b.tf:1:69: syntax error: expected the end of the expression
         |
       1 | module "b" { source = "git::https://***@h.test/a?key=***", }
         |                                                          ^
-      [TEMP]/place/c.tf:1:9: syntax error: expected `=`, a label or `{`
+      c.tf:1:9: syntax error: expected `=`, a label or `{`
         |
       1 | *** # ***
         |     ^^^^^
-      [TEMP]/place/d.tf.json:1:32: syntax error: expected `,` or `}` at line 1 column 32
+      d.tf.json:1:32: syntax error: expected `,` or `}` at line 1 column 32
         |
       1 | {"locals": {"token": "***" ***}}
         |                            ^^^

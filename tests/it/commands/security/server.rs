@@ -37,7 +37,7 @@ fn hostile_paths_and_methods_are_refused() {
         (format!("GET /{NET}/1.0.0.json"), 404),
         (format!("GET /{NET}/"), 404),
         (format!("GET /catalogs/providers/{NET}.json"), 404),
-        (format!("GET {}", fixture.registry.url("/.well-known/terraform.json")), 404),
+        (format!("GET {}", fixture.registry.url("/v1/providers/acme/net/versions")), 404),
         (format!("PUT /{NET}/index.json"), 405),
         (format!("DELETE /{}", archive_path("2.0.0")), 405),
         (format!("CONNECT {}", fixture.registry.host()), 405),

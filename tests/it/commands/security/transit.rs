@@ -83,7 +83,7 @@ fn changed_or_cut_export_changes_nothing() {
     code: 10
     --- stdout
     --- stderr
-    error: `[TEMP]/place/update.tar` has the digest sha256:[DIGEST], not sha256:[DIGEST]
+    error: `update.tar` has the digest sha256:[DIGEST], not sha256:[DIGEST]
 
     hint: the file was damaged or changed, or the digest is that of another export
     ");

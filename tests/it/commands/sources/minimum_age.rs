@@ -226,7 +226,7 @@ fn latest_known_date_counts_and_other_registries_are_not_queried() {
     fixture.cx.config(&fixture.registry.host_block("registry.terraform.io"));
     let mirror = |fixture: &Fixture| fixture.mirror(["acme/net", "--tool", "terraform"]);
     let outcome = redact_times(&mirror(&fixture)).expect_code(0);
-    assert!(outcome.stdout.contains("`registry.terraform.io/acme/net` 2.0.0 is held back until"));
+    assert!(outcome.stdout.contains("`acme/net` 2.0.0 is held back until"));
     // A mirror behind a web server has no dates.
     for page in [Reply::status(403), Reply::body("<h1>Index of /</h1>")] {
         fixture.registry.route(&published, page);
@@ -234,7 +234,7 @@ fn latest_known_date_counts_and_other_registries_are_not_queried() {
     }
     fixture.registry.route(&published, Reply::status(500));
     let outcome = mirror(&fixture).expect_code(13);
-    assert!(outcome.stderr.contains("cannot find out when `registry.terraform.io/acme/net` 2.0.0"));
+    assert!(outcome.stderr.contains("cannot find out when `acme/net` 2.0.0"));
     assert!(outcome.stderr.contains("pass `--min-age 0d`"), "{outcome}");
     // OpenTofu's registry lists when it found each version.
     let versions = json!([{ "version": "1.1.0" }, { "version": "2.0.0", "discovered": now }]);
@@ -242,7 +242,7 @@ fn latest_known_date_counts_and_other_registries_are_not_queried() {
     fixture.registry.route(&paths::versions("acme/net"), versions);
     fixture.cx.config(&fixture.registry.host_block("registry.opentofu.org"));
     let outcome = fixture.mirror(["acme/net", "--tool", "tofu"]).expect_code(0);
-    assert!(outcome.stdout.contains("`registry.opentofu.org/acme/net` 2.0.0 is held back until"));
+    assert!(outcome.stdout.contains("`acme/net` 2.0.0 is held back until"));
 }
 
 /// A platform that no machine has on which the tests run.

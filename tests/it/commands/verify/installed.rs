@@ -371,7 +371,7 @@ fn problems_show_actual_and_expected_values() {
     --- stdout
     problem  address                         version  platform
     missing  registry.example.test/acme/dns  2.0.0    linux_amd64
-        path: [TEMP]/place/.terraform/providers/registry.example.test/acme/dns/2.0.0/linux_amd64
+        path: .terraform/providers/registry.example.test/acme/dns/2.0.0/linux_amd64
         the lock file selects it, but it is not installed
     verified 1 package, 1 problem
     --- stderr
@@ -389,6 +389,7 @@ fn every_lock_file_below_is_verified() {
         fixture.install_in(root, []).expect_code(0);
     }
     fixture.root_in("without-providers", []);
+    fixture.backend_in("without-providers");
     let verify = |more: &[&str]| verify(&fixture, &[&["--recursive"], more].concat());
     let outcome = verify(&["--json"]).expect_code(0);
     let roots = |outcome: &crate::support::Outcome| -> Vec<(String, String)> {
@@ -405,7 +406,7 @@ fn every_lock_file_below_is_verified() {
     --- stdout
     problem  address                         version  platform     root module
     missing  registry.example.test/acme/net  1.0.0    linux_amd64  b/c
-        path: [TEMP]/place/b/c/.terraform/providers/registry.example.test/acme/net/1.0.0/linux_amd64
+        path: .terraform/providers/registry.example.test/acme/net/1.0.0/linux_amd64
         the lock file selects it, but it is not installed
     verified 1 package, 1 problem
     --- stderr
@@ -416,9 +417,10 @@ fn every_lock_file_below_is_verified() {
     assert_eq!(problems(&verify(&["--fix", "--json"])), ["missing 1.0.0 linux_amd64 fixed"]);
     verify(&[]).expect_code(0);
     fixture.root_in("unlocked", [("acme/net", "")]);
+    fixture.backend_in("unlocked");
     for more in [&[][..], &["--registry"]] {
         let outcome = verify(more).expect_code(1);
-        let told = "the lock file `[TEMP]/place/unlocked/.terraform.lock.hcl` does not exist";
+        let told = "the lock file `unlocked/.terraform.lock.hcl` does not exist";
         assert!(outcome.stderr.contains(told), "{outcome}");
     }
 }
@@ -431,7 +433,7 @@ fn lock_file_has_to_be_there() {
     --- stdout
     verified 0 packages, 1 failure
     --- stderr
-    error: the lock file `[TEMP]/place/.terraform.lock.hcl` does not exist
+    error: the lock file `.terraform.lock.hcl` does not exist
 
     hint: create it with `provender lock` or `provender install`, or use `--chdir DIR` to choose the root module's directory
     ");

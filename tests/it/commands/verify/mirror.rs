@@ -165,14 +165,14 @@ fn directory_without_mirror_files_is_not_a_mirror() {
     fixture.cx.write("other/notes.txt", "");
     for dir in ["empty", "other"] {
         let outcome = fixture.cx.run(["verify", "--mirror", dir, "--fix"]);
-        let words = format!("place/{dir}` is not a mirror");
+        let words = format!("`{dir}` is not a mirror");
         assert!(outcome.stderr.contains(&words), "{outcome}");
         assert_eq!((outcome.code, outcome.stdout.as_str()), (1, ""), "{outcome}");
     }
     for part in ["", "/acme", "/acme/net"] {
         let dir = format!("mirror/{HOST}{part}");
         let outcome = fixture.cx.run(["verify", "--mirror", &dir]).expect_code(1);
-        let words = "hint: it seems to be part of the mirror `[TEMP]/place/mirror`";
+        let words = "hint: it seems to be part of the mirror `mirror`";
         assert!(outcome.stderr.contains(words), "{outcome}");
     }
 }

@@ -263,7 +263,7 @@ fn a_tree_of_the_changed_archive_is_refused_with_both_hashes() {
 problem   address                             version  platform
 mismatch  registry.example.test/acme/far/any  1.0.0    
     module: far
-    path: [TEMP]/place/.terraform/modules/far
+    path: .terraform/modules/far
     got: {got}
     expected: {expected}
 verified 1 package, 1 problem
@@ -295,7 +295,7 @@ fn root_modules_without_providers_and_trees_are_verified() {
     fixture.cx.write("b/main.tf", far() + &module([("acme/net", "")]));
     lock(&fixture, &["--recursive", "--modules-only"]).expect_code(0);
     let outcome = verify(&fixture, &["--chdir", "a"]).expect_code(11);
-    assert!(outcome.stdout.contains("missing"), "{outcome}");
+    assert!(outcome.stderr.contains("nothing is installed"), "{outcome}");
     fixture.install(["--recursive"]).expect_code(0);
     assert_snapshot!(verify(&fixture, &["--chdir", "a"]), @"
     code: 0
@@ -306,7 +306,7 @@ fn root_modules_without_providers_and_trees_are_verified() {
     assert_snapshot!(verify(&fixture, &["--recursive"]), @"
     code: 0
     --- stdout
-    verified 1 package, 2 modules, no problems
+    verified 1 package, 1 module, no problems
     --- stderr
     ");
     fs::remove_file(fixture.cx.work_dir().join("a").join(LOCK)).unwrap();

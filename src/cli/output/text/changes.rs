@@ -1,0 +1,136 @@
+//! What `install` and `lock` have changed in several root modules: one row for each provider or
+//! module package, however many root modules and calls use it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::address::split_subdir;
+use crate::cli::output::format_list;
+use crate::cli::output::progress::{action_verb, describe_verdict};
+use crate::cli::output::table::Table;
+use crate::project::RootsSummary;
+use crate::report::{Action, ModuleOutcome, PackageOutcome};
+use crate::signature::Verdict;
+use crate::version::ModuleVersion;
+
+/// The length of a full and of an abbreviated commit id.
+const COMMIT_LEN: usize = 40;
+const SHORT_COMMIT_LEN: usize = 7;
+
+/// The package that a module call uses, without the directory in it.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct ModulePackage {
+    address: String,
+    /// The version in a registry, or the `ref` in git; otherwise empty.
+    version: String,
+}
+
+impl ModulePackage {
+    pub(super) fn new(outcome: &ModuleOutcome) -> Self {
+        let address = split_subdir(&outcome.source).package;
+        match address.split_once("?ref=").filter(|(_, name)| !name.contains('&')) {
+            Some((url, name)) => Self { address: short_git_url(url), version: name.to_owned() },
+            None => Self { address, version: outcome.version.clone().unwrap_or_default() },
+        }
+    }
+
+    fn short_version(&self) -> String {
+        let version = self.version.as_str();
+        let is_commit =
+            version.len() == COMMIT_LEN && version.bytes().all(|c| c.is_ascii_hexdigit());
+        if is_commit { &version[..SHORT_COMMIT_LEN] } else { version }.to_owned()
+    }
+}
+
+/// A repository on GitHub in the short form that the tools accept, too.
+fn short_git_url(url: &str) -> String {
+    match url.strip_prefix("git::https://github.com/") {
+        Some(path) => format!("github.com/{}", path.strip_suffix(".git").unwrap_or(path)),
+        None => url.to_owned(),
+    }
+}
+
+/// What a row is about. Providers sort before modules.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct RowKey {
+    action: Action,
+    is_module: bool,
+    address: String,
+    /// Unless it is a valid signature, which needs no attention.
+    verdict: Option<String>,
+}
+
+#[derive(Default)]
+struct Row<'t> {
+    /// The text of each version, after what it is sorted by.
+    versions: BTreeSet<(Option<ModuleVersion>, String)>,
+    platforms: BTreeSet<String>,
+    roots: BTreeSet<&'t str>,
+}
+
+#[derive(Default)]
+struct Changes<'t>(BTreeMap<RowKey, Row<'t>>);
+
+/// The table of changes; `None` if there are none.
+pub(crate) fn changes_table(tree: &RootsSummary) -> Option<Table> {
+    let is_change = |action| !matches!(action, Action::Kept | Action::Verified | Action::Failed);
+    let mut changes = Changes::default();
+    for root in &tree.roots {
+        for outcome in root.summary.packages.iter().filter(|it| is_change(it.action)) {
+            changes.add_provider(outcome, &root.name);
+        }
+        for outcome in root.summary.modules.iter().filter(|it| is_change(it.action)) {
+            changes.add_module(outcome, &root.name);
+        }
+    }
+    (!changes.0.is_empty()).then(|| changes.into_table())
+}
+
+impl<'t> Changes<'t> {
+    fn add_provider(&mut self, outcome: &PackageOutcome, root: &'t str) {
+        let PackageOutcome { id, action, previous, verdict, .. } = outcome;
+        let is_notable = |it: &&Verdict| !matches!(it, Verdict::Signed { expired: false, .. });
+        let verdict = verdict.as_ref().filter(is_notable).map(describe_verdict);
+        let key =
+            RowKey { action: *action, is_module: false, address: id.addr.to_string(), verdict };
+        let version = id.version.to_string();
+        let text = previous.as_ref().map_or_else(String::new, |it| format!("{it} -> ")) + &version;
+        let row = self.0.entry(key).or_default();
+        row.versions.insert((version.parse().ok(), text));
+        row.platforms.insert(id.platform.to_string());
+        row.roots.insert(root);
+    }
+
+    fn add_module(&mut self, outcome: &ModuleOutcome, root: &'t str) {
+        let package = ModulePackage::new(outcome);
+        let version = package.short_version();
+        let key = RowKey {
+            action: outcome.action,
+            is_module: true,
+            address: package.address,
+            verdict: None,
+        };
+        let row = self.0.entry(key).or_default();
+        row.versions.insert((version.parse().ok(), version));
+        row.roots.insert(root);
+    }
+
+    fn into_table(self) -> Table {
+        let platforms: BTreeSet<_> = self.0.values().flat_map(|row| &row.platforms).collect();
+        let has_platforms = platforms.len() > 1;
+        let has_verdicts = self.0.keys().any(|key| key.verdict.is_some());
+        let mut header = vec!["action", "address", "versions", "roots"];
+        header.extend(has_platforms.then_some("platforms"));
+        header.extend(has_verdicts.then_some("verified as"));
+        let mut table = Table::new(&header);
+        for (key, row) in self.0 {
+            // Newest first, because only three are shown.
+            let versions: Vec<_> = row.versions.into_iter().rev().map(|(_, text)| text).collect();
+            let (verb, roots) = (action_verb(key.action).to_owned(), row.roots.len().to_string());
+            let mut cells = vec![verb, key.address, format_list(&versions), roots];
+            cells.extend(has_platforms.then(|| format_list(&Vec::from_iter(row.platforms))));
+            cells.extend(key.verdict);
+            table.add_row(cells);
+        }
+        table
+    }
+}

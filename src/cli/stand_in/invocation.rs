@@ -1,0 +1,75 @@
+//! The options of `provender exec`, which reach its stand-ins in an environment variable.
+
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+
+use clap::Parser as _;
+use serde::Deserialize;
+use serde_json::json;
+
+use crate::cli::args::{FromArgs, GlobalArgs};
+use crate::cli::definition::{Cli, Command};
+use crate::cli::session::resolve_mirror;
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::settings::{Environment, environment};
+
+/// How `provender exec` was called.
+#[derive(Debug, Deserialize)]
+pub(in crate::cli) struct Invocation {
+    /// The base of the relative paths in `args`. `None` if a stand-in runs without `exec`.
+    dir: Option<PathBuf>,
+    /// The command line up to the command to run.
+    args: Vec<String>,
+}
+
+impl Invocation {
+    pub(in crate::cli) fn new(dir: &Path, args: &[OsString]) -> Self {
+        let args = args.iter().map(|arg| arg.to_string_lossy().into_owned());
+        Self { dir: Some(dir.to_owned()), args: args.collect() }
+    }
+
+    /// The value of [`environment::PROVENDER_EXEC`].
+    pub(in crate::cli) fn encode(&self) -> String {
+        json!({ "dir": self.dir().map(Path::to_string_lossy), "args": self.args }).to_string()
+    }
+
+    pub(super) fn from_environment(environment: &Environment) -> Result<Self, Diagnostic> {
+        match environment.non_empty(environment::PROVENDER_EXEC) {
+            Some(text) => serde_json::from_str(text).map_err(|_| invalid_variable()),
+            None => Ok(Self { dir: None, args: ["provender", "exec"].map(str::to_owned).into() }),
+        }
+    }
+
+    pub(super) fn dir(&self) -> Option<&Path> {
+        self.dir.as_deref()
+    }
+
+    /// The options, with absolute paths in the global ones.
+    pub(super) fn parse(&self) -> Result<Cli, Diagnostic> {
+        let args = self.args.iter().map(String::as_str).chain(["COMMAND"]);
+        let mut cli = Cli::try_parse_from(args).map_err(|_| invalid_variable())?;
+        let GlobalArgs { config, cache_dir, client_cert, client_key, ca_file, .. } =
+            &mut cli.global;
+        for path in
+            [config, cache_dir, client_cert, client_key].into_iter().flatten().chain(ca_file)
+        {
+            *path = self.base().join(&*path);
+        }
+        Ok(cli)
+    }
+
+    /// `--from`, with an absolute path.
+    pub(super) fn mirror(&self, cli: &Cli) -> FromArgs {
+        let given = if let Command::Exec(args) = &cli.command { &args.from.from } else { &None };
+        FromArgs { from: given.as_deref().map(|mirror| resolve_mirror(self.base(), mirror)) }
+    }
+
+    fn base(&self) -> &Path {
+        self.dir().unwrap_or(Path::new(""))
+    }
+}
+
+fn invalid_variable() -> Diagnostic {
+    let message = format!("the environment variable `{}` is invalid", environment::PROVENDER_EXEC);
+    ExitCode::Usage.error(message).hint("unset it; only `provender exec` sets it")
+}

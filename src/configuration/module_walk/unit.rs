@@ -1,0 +1,188 @@
+//! The root module of a Terragrunt unit: its source, with the unit's files on top.
+//!
+//! A remote source is an unresolved call with the key [`CallKey::unit_source`], so commands fetch,
+//! lock and mirror it like any module. It then becomes the root module, and its calls have the keys
+//! that the tool gives them.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::Arc;
+
+use crate::address::{CallKey, Hostname, ModuleSource, clean_path};
+use crate::configuration::eval::{ModuleInputs, ValueRestriction};
+use crate::configuration::module_call_error::ModuleCallErrorKind;
+use crate::configuration::module_walk::ancestor::Ancestor;
+use crate::configuration::module_walk::ready_module::ReadyModule;
+use crate::configuration::module_walk::{ModuleWalk, UnresolvedCall, WaitingCall};
+use crate::configuration::scan::{ModuleCall, ModuleKind, Overlay, ParsedModule, ScanError};
+use crate::configuration::terragrunt::{Unit, UnitSource};
+use crate::diagnostic::Diagnostic;
+use crate::fs;
+use crate::fs::ReadRoot;
+
+/// The unit that a walk starts from.
+#[derive(Debug)]
+pub(super) struct WalkedUnit {
+    unit: Unit,
+    inputs: ModuleInputs,
+    read_root: ReadRoot,
+    /// The unit's own directory as a caller.
+    caller: Arc<Ancestor>,
+}
+
+impl WalkedUnit {
+    pub(super) fn new(
+        unit: Unit,
+        inputs: &ModuleInputs,
+        read_root: ReadRoot,
+        caller: &Ancestor,
+    ) -> Self {
+        let mut inputs = inputs.clone();
+        // Terragrunt's `inputs` may replace the default of any variable.
+        inputs.unknown_reason.get_or_insert(ValueRestriction::UnitInputs);
+        // The source may be the unit's directory itself, which is not a cycle.
+        Self { unit, inputs, read_root, caller: Arc::new(caller.for_tests()) }
+    }
+}
+
+impl ModuleWalk {
+    /// Whether it starts from a unit with parts that cannot be computed. The root module may then
+    /// have more calls and requirements than the walk finds.
+    pub(crate) fn has_unknown_parts(&self) -> bool {
+        self.unit.as_ref().is_some_and(|it| !it.unit.unknown.is_empty())
+    }
+
+    /// Reads a local source, or queues a remote one.
+    pub(super) fn start_unit(&mut self, walked: WalkedUnit) {
+        let walked = Arc::new(walked);
+        self.unit = Some(Arc::clone(&walked));
+        let key = CallKey::unit_source();
+        // No module call can have the same key.
+        self.keys_by_dir.insert(key.to_string(), key.clone());
+        let started = match &walked.unit.source {
+            UnitSource::None => self.read_local_source(&walked, "."),
+            UnitSource::Local { package, subdir } => {
+                let dir = clean_path(&fs::to_slash_string(&package.join(subdir)));
+                self.read_local_source(&walked, &dir)
+            }
+            UnitSource::Package { source, version } => {
+                self.queue_source(&walked, source, version.as_deref())
+            }
+            // The unit's own files may only make sense together with the source.
+            UnitSource::Unknown => Ok(()),
+        };
+        if let Err(problem) = started {
+            self.record_failure(&key, &walked.unit.source_location, problem);
+        }
+    }
+
+    fn queue_source(
+        &mut self,
+        walked: &WalkedUnit,
+        source: &ModuleSource,
+        version: Option<&str>,
+    ) -> Result<(), ModuleCallErrorKind> {
+        let parent = Arc::clone(&walked.caller);
+        let call = UnresolvedCall {
+            key: CallKey::unit_source(),
+            source: source.clone(),
+            constraints: version.map(str::parse).transpose().map_err(Diagnostic::from)?,
+            location: walked.unit.source_location.clone(),
+            is_first_party: parent.is_first_party,
+            is_user_named: parent.is_user_named(source),
+        };
+        let waiting = WaitingCall { call, arguments: BTreeMap::new(), parent };
+        self.waiting.insert(CallKey::unit_source(), waiting);
+        Ok(())
+    }
+
+    fn read_local_source(
+        &mut self,
+        walked: &WalkedUnit,
+        dir: &str,
+    ) -> Result<(), ModuleCallErrorKind> {
+        let parent = Arc::clone(&walked.caller);
+        let ready = ReadyModule {
+            key: CallKey::unit_source(),
+            source: None,
+            version: None,
+            package: parent.package.clone(),
+            dir: self.local_dir(&parent, dir)?,
+            is_external: self.is_linked_outside(&parent, dir),
+            call_id: None,
+            location: walked.unit.source_location.clone(),
+            arguments: BTreeMap::new(),
+            parent,
+        };
+        self.read_source(walked, ready)
+    }
+
+    /// Reads the unit's remote source, if its directory has become known.
+    pub(super) fn read_resolved_source(&mut self) {
+        let Some(walked) = self.unit.clone() else { return };
+        let Some(ready) = self.ready.pop_if(|it| it.key.is_unit_source()) else { return };
+        if let Err(problem) = self.read_source(&walked, ready) {
+            self.record_failure(&CallKey::unit_source(), &walked.unit.source_location, problem);
+        }
+    }
+
+    /// Reads the source and the unit's files as the root module, and queues its calls.
+    fn read_source(
+        &mut self,
+        walked: &WalkedUnit,
+        ready: ReadyModule,
+    ) -> Result<(), ModuleCallErrorKind> {
+        let source = Arc::new(ready.to_ancestor()?);
+        let (dir, read_root) = (self.root_dir.join(&ready.dir), self.read_root(&ready, &source));
+        let overlay = Overlay::new(&self.root_dir, &walked.read_root, &walked.unit.generated, &dir)
+            .map_err(|source| ScanError::Directory { directory: self.root_dir.clone(), source })?;
+        let parsed = ParsedModule::read_with_overlay(
+            &dir,
+            read_root.as_ref(),
+            self.tool,
+            ModuleKind::Root,
+            Some(&overlay),
+        )?;
+        let inputs = ModuleInputs {
+            variables: walked.inputs.variables.clone(),
+            unknown_reason: walked.inputs.unknown_reason.clone(),
+            ..self.module_inputs(&ready, &source)
+        };
+        let scan = parsed.scan(&inputs)?;
+        self.call_count = parsed.call_count();
+        self.add_module(ReadyModule { key: CallKey::root(), source: None, ..ready }, &source, scan);
+        Ok(())
+    }
+
+    /// The unit's directory as the caller of a call in the root module, if the call belongs to the
+    /// unit and not to its `source`: a local module that only the unit has, or another module that
+    /// the unit's files call.
+    pub(super) fn unit_as_caller(
+        &self,
+        call: &ModuleCall,
+        source: &Ancestor,
+    ) -> Option<Arc<Ancestor>> {
+        let walked = self.unit.as_ref()?;
+        let is_own = match call.local_path().map(clean_path) {
+            Some(path) => {
+                !path.starts_with("..")
+                    && self.root_dir.join(&path).is_dir()
+                    && !self.root_dir.join(&source.dir).join(&path).is_dir()
+            }
+            None => self.is_unit_file(&call.file),
+        };
+        is_own.then(|| Arc::clone(&walked.caller))
+    }
+
+    /// The registry hosts of the providers that the unit's own and generated files require.
+    pub(super) fn unit_hosts(&self) -> impl Iterator<Item = &Hostname> {
+        let is_first_party = self.unit.as_ref().is_some_and(|it| it.caller.is_first_party);
+        let root = self.modules.get("").filter(|_| is_first_party);
+        let required = root.into_iter().flat_map(|root| &root.scan.declarations.locations);
+        required.filter(|(_, at)| self.is_unit_file(&at.file)).map(|(addr, _)| addr.hostname())
+    }
+
+    fn is_unit_file(&self, file: &Path) -> bool {
+        file.parent() == Some(self.root_dir.as_path())
+    }
+}

@@ -1,0 +1,86 @@
+//! What the search takes each directory for, and why.
+
+use std::fmt;
+
+/// A directory with configuration, a lock file or a file of Terragrunt.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct ClassifiedDirectory {
+    /// The path from the top, separated by `/` on every system. `.` is the top itself.
+    pub name: String,
+    pub role: DirectoryRole,
+}
+
+/// The role of a directory, with the name of the first directory that gives it this role. `Display`
+/// prints the reason.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum DirectoryRole {
+    Root(RootReason),
+    /// A Terragrunt unit names it as its source.
+    UnitSource(String),
+    /// A Terraform Stack has it as a component, or embeds it.
+    Component(String),
+    /// A unit includes its `terragrunt.hcl`.
+    Included(String),
+    /// It is read as part of a root module.
+    Called(String),
+    /// No root module uses it, and unlike these, it has no sign of being one.
+    Library,
+}
+
+/// Why a directory is a root module, from the strongest reason to the weakest.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum RootReason {
+    Unit,
+    Stack,
+    Backend,
+    LockFile,
+    ProviderBlock,
+    /// Its configuration cannot be read, so it may have any of the other reasons.
+    Invalid,
+    /// `init` has run in it, or `install` or `lock` has begun to.
+    DataDir,
+    Uncalled,
+}
+
+impl RootReason {
+    /// Whether it makes a root module even of a directory that others call.
+    pub(super) fn is_marker(self) -> bool {
+        self <= Self::LockFile
+    }
+}
+
+impl DirectoryRole {
+    /// Its name in reports.
+    pub(crate) fn name(&self) -> &'static str {
+        match self {
+            Self::Root(RootReason::Unit) => "unit",
+            Self::Root(RootReason::Stack) => "stack",
+            Self::Root(_) => "root",
+            Self::UnitSource(_) => "source",
+            Self::Component(_) => "component",
+            Self::Included(_) => "included",
+            Self::Called(_) => "module",
+            Self::Library => "library",
+        }
+    }
+}
+
+impl fmt::Display for DirectoryRole {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Root(RootReason::Unit) => f.write_str("has a Terragrunt file"),
+            Self::Root(RootReason::Stack) => f.write_str("has component files"),
+            Self::Root(RootReason::Backend) => f.write_str("has a `backend` or `cloud` block"),
+            Self::Root(RootReason::LockFile) => f.write_str("has a lock file"),
+            Self::Root(RootReason::ProviderBlock) => f.write_str("has a `provider` block"),
+            Self::Root(RootReason::Invalid) => f.write_str("cannot be read, so it may be one"),
+            Self::Root(RootReason::DataDir) => f.write_str("has a data directory"),
+            Self::Root(RootReason::Uncalled) => f.write_str("not called from outside"),
+            Self::UnitSource(unit) => write!(f, "source of `{unit}`"),
+            Self::Component(stack) => write!(f, "component of `{stack}`"),
+            Self::Included(unit) => write!(f, "included by `{unit}`"),
+            Self::Called(caller) => write!(f, "called by `{caller}`"),
+            Self::Library => f.write_str("unused; no backend or lock file"),
+        }
+    }
+}

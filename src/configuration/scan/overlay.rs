@@ -1,0 +1,61 @@
+//! The files that Terragrunt puts on top of a unit's source before it runs the tool.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use crate::configuration::scan::file_set::{ConfigFile, NamedPath, regular_files};
+use crate::configuration::scan::problem::ConfigProblem;
+use crate::configuration::scan::source_file::SourceFile;
+use crate::configuration::terragrunt::{GeneratedFile, IfExists};
+use crate::fs::ReadRoot;
+
+/// A unit's own files and its generated files. They replace the source's files of the same name.
+#[derive(Debug)]
+pub(crate) struct Overlay<'o> {
+    unit_dir: &'o Path,
+    read_root: &'o ReadRoot,
+    files: BTreeMap<PathBuf, OverlayFile<'o>>,
+}
+
+#[derive(Debug)]
+enum OverlayFile<'o> {
+    Own,
+    Generated(&'o str),
+}
+
+impl<'o> Overlay<'o> {
+    /// Lists the files of the unit in `unit_dir`, whose source is in `source_dir`.
+    pub(crate) fn new(
+        unit_dir: &'o Path,
+        read_root: &'o ReadRoot,
+        generated: &'o [GeneratedFile],
+        source_dir: &Path,
+    ) -> io::Result<Self> {
+        let own = regular_files(unit_dir)?.into_iter();
+        let mut files: BTreeMap<_, _> = own.map(|(_, path)| (path, OverlayFile::Own)).collect();
+        for file in generated.iter().filter(|file| !file.path.contains('/')) {
+            let path = PathBuf::from(&file.path);
+            let exists = files.contains_key(&path) || source_dir.join(&path).exists();
+            if file.if_exists == IfExists::Overwrite || !exists {
+                files.insert(path, OverlayFile::Generated(&file.contents));
+            }
+        }
+        Ok(Self { unit_dir, read_root, files })
+    }
+
+    pub(super) fn names(&self) -> impl Iterator<Item = NamedPath> {
+        self.files.keys().map(|path| (path.to_string_lossy().into_owned(), path.clone()))
+    }
+
+    /// Reads a file, or returns `None` if it belongs to the source. Messages show a generated file
+    /// in the unit's directory.
+    pub(super) fn read(&self, file: &ConfigFile) -> Option<Result<SourceFile, Box<ConfigProblem>>> {
+        Some(match self.files.get(&file.path)? {
+            OverlayFile::Own => SourceFile::read(self.unit_dir, file, Some(self.read_root)),
+            OverlayFile::Generated(text) => {
+                Ok(SourceFile::generated(&self.unit_dir.join(&file.path), text))
+            }
+        })
+    }
+}

@@ -1,0 +1,76 @@
+//! Reads a file in Terragrunt's language. All expressions are kept as text.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use crate::configuration::eval::ExpressionText;
+use crate::configuration::scan::file_set::{ConfigFile, Syntax};
+use crate::configuration::scan::problem::{ConfigProblems, ScanError};
+use crate::configuration::scan::source_file::SourceFile;
+use crate::configuration::scan::syntax::{Attribute, Block, Content};
+use crate::configuration::scan::{json, native, schema};
+use crate::fs::ReadRoot;
+
+/// The arguments of a block, by name.
+pub(crate) type Expressions = BTreeMap<String, ExpressionText>;
+
+/// The parts of a Terragrunt file that can decide a package.
+#[derive(Debug)]
+pub(crate) struct TerragruntFile {
+    pub(crate) path: PathBuf,
+    /// The arguments outside of blocks, such as `inputs`.
+    pub(crate) arguments: Expressions,
+    pub(crate) locals: Expressions,
+    pub(crate) terraform: Expressions,
+    /// The line of `source` in the `terraform` block.
+    pub(crate) source_line: Option<usize>,
+    /// The `include` blocks with their labels, which may be empty.
+    pub(crate) includes: Vec<(String, Expressions)>,
+    /// The `generate` blocks with their labels.
+    pub(crate) generate: Vec<(String, Expressions)>,
+}
+
+impl TerragruntFile {
+    /// Reads the file at `path`. Needs a [large stack](crate::hcl::with_large_stack).
+    pub(crate) fn read(path: &Path, read_root: &ReadRoot) -> Result<Self, ScanError> {
+        let directory = path.parent().unwrap_or(path);
+        let name = path.file_name().unwrap_or_default();
+        let is_json = path.extension().is_some_and(|it| it == "json");
+        let syntax = if is_json { Syntax::Json } else { Syntax::Native };
+        let file = ConfigFile { name: name.to_string_lossy().into(), path: name.into(), syntax };
+        let mut problems = ConfigProblems::default();
+        let content = match SourceFile::read(directory, &file, Some(read_root)) {
+            Ok(text) if is_json => json::read(&text, &schema::TERRAGRUNT, &mut problems),
+            Ok(text) => native::read(&text, &schema::TERRAGRUNT, &mut problems),
+            Err(problem) => {
+                problems.push(*problem);
+                Content::default()
+            }
+        };
+        problems.into_result(directory)?;
+        Ok(Self::new(path, &content))
+    }
+
+    fn new(path: &Path, content: &Content) -> Self {
+        let merged = |kind| content.blocks(kind).flat_map(|it| &it.content.attributes);
+        let labelled =
+            |block: &Block| (block.labels.concat(), expressions(&block.content.attributes));
+        Self {
+            path: path.to_owned(),
+            arguments: expressions(&content.attributes),
+            locals: expressions(merged("locals")),
+            terraform: expressions(merged("terraform")),
+            source_line: merged("terraform").last().map(|it| it.location.line),
+            includes: content.blocks("include").map(labelled).collect(),
+            generate: content.blocks("generate").map(labelled).collect(),
+        }
+    }
+
+    pub(crate) fn dir(&self) -> &Path {
+        self.path.parent().unwrap_or(&self.path)
+    }
+}
+
+fn expressions<'a>(attributes: impl IntoIterator<Item = &'a Attribute>) -> Expressions {
+    attributes.into_iter().map(Attribute::to_name_and_text).collect()
+}

@@ -1,0 +1,34 @@
+//! The part of the environment that a unit may depend on.
+
+use std::collections::BTreeMap;
+
+use crate::configuration::eval::{EvalError, ValueRestriction};
+use crate::settings::{Environment, environment};
+
+/// The environment variables for reading units. The default allows none.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct UnitEnvironment {
+    /// The variables that `get_env` may read, with their values if they are set.
+    allowed: BTreeMap<String, Option<String>>,
+    /// The host of `tfr:///` sources, instead of the tool's registry.
+    pub(super) registry_host: Option<String>,
+}
+
+impl UnitEnvironment {
+    /// Lets `get_env` read the variables named in `allowed`.
+    pub(crate) fn new(environment: &Environment, allowed: &[String]) -> Self {
+        let with_value = |name: &String| (name.clone(), environment.get(name).map(str::to_owned));
+        let registry_host = environment.non_empty(environment::TG_TF_DEFAULT_REGISTRY_HOST);
+        Self {
+            allowed: allowed.iter().map(with_value).collect(),
+            registry_host: registry_host.map(str::to_owned),
+        }
+    }
+
+    /// The value of `name`. Fails unless it is allowed, whether or not it is set (promise 5).
+    pub(super) fn get(&self, name: &str) -> Result<Option<&str>, EvalError> {
+        let not_allowed =
+            || EvalError::Restricted(ValueRestriction::NotAllowed { variable: name.to_owned() });
+        self.allowed.get(name).map(Option::as_deref).ok_or_else(not_allowed)
+    }
+}

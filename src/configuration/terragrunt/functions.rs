@@ -1,0 +1,148 @@
+//! Terragrunt's own functions, as far as they need no program and no network.
+
+use std::ops::RangeInclusive;
+use std::path::{Path, PathBuf};
+use std::rc::Rc;
+use std::sync::Arc;
+
+use crate::configuration::eval::{EvalError, EvalResult, Value, expect_string, select};
+use crate::configuration::terragrunt::scope::Scope;
+use crate::configuration::terragrunt::unit::UNIT_FILES;
+use crate::fs::{normalize_path, relative_path, to_slash_string};
+
+/// The only function whose result has parts.
+const READ_CONFIG: &str = "read_terragrunt_config";
+
+/// The name of a function on strings, its number of arguments, and its implementation.
+type Function = (&'static str, RangeInclusive<usize>, fn(&Call<'_>) -> EvalResult);
+
+const FUNCTIONS: &[Function] = &[
+    ("abspath", 1..=1, abspath),
+    ("find_in_parent_folders", 0..=2, find_in_parent_folders),
+    ("get_env", 1..=2, get_env),
+    ("get_original_terragrunt_dir", 0..=0, |it| Ok(path_value(it.scope.context.unit_dir))),
+    ("get_parent_terragrunt_dir", 0..=1, |it| Ok(path_value(&it.include_dir()?))),
+    ("get_path_from_repo_root", 0..=0, |it| Ok(path_between(it.repository_dir()?, it.dir()))),
+    ("get_path_to_repo_root", 0..=0, |it| Ok(path_between(it.dir(), it.repository_dir()?))),
+    ("get_repo_root", 0..=0, |it| Ok(path_value(it.repository_dir()?))),
+    ("get_terragrunt_dir", 0..=0, |it| Ok(path_value(it.dir()))),
+    ("path_relative_from_include", 0..=1, |it| Ok(path_between(it.dir(), &it.include_dir()?))),
+    ("path_relative_to_include", 0..=1, |it| Ok(path_between(&it.include_dir()?, it.dir()))),
+];
+
+pub(super) fn is_defined(name: &str) -> bool {
+    name == READ_CONFIG || FUNCTIONS.iter().any(|(it, ..)| *it == name)
+}
+
+/// The part of a function's result that the attributes in `path` select.
+pub(super) fn call(
+    scope: &Scope<'_>,
+    name: &str,
+    arguments: &[Value],
+    path: &[&str],
+    depth: usize,
+) -> EvalResult {
+    if let (READ_CONFIG, [file, default @ ..]) = (name, arguments) {
+        let file = scope.absolute(&expect_string(file)?);
+        return match default {
+            [default] if scope.find(&file)?.is_none() => select(default.clone(), path),
+            _ => Scope::new(scope.context, scope.load(&file)?).exposed(path, depth),
+        };
+    }
+    let count = arguments.len();
+    let found = FUNCTIONS.iter().find(|(it, counts, _)| *it == name && counts.contains(&count));
+    let Some((.., function)) = found else {
+        return Err(EvalError::Invalid(format!("`{name}` does not accept {count} arguments")));
+    };
+    let arguments = arguments.iter().map(expect_string).collect::<Result<_, _>>()?;
+    select(function(&Call { scope, arguments, depth })?, path)
+}
+
+struct Call<'c> {
+    scope: &'c Scope<'c>,
+    arguments: Vec<Arc<str>>,
+    depth: usize,
+}
+
+impl Call<'_> {
+    fn argument(&self, index: usize) -> Option<&str> {
+        self.arguments.get(index).map(|it| &**it)
+    }
+
+    /// The directory of the calling file, or of the file that includes it.
+    fn dir(&self) -> &Path {
+        self.scope.main.dir()
+    }
+
+    fn repository_dir(&self) -> Result<&Path, EvalError> {
+        let dir = self.scope.context.repository.dir();
+        let outside = EvalError::Unsupported("the parent directories outside of a git repository");
+        dir.join(".git").exists().then_some(dir).ok_or(outside)
+    }
+
+    /// The directory of the included file: the calling one, the only one, or the one with the label
+    /// in the argument.
+    fn include_dir(&self) -> Result<PathBuf, EvalError> {
+        let scope = self.scope;
+        let include = match &scope.main.includes[..] {
+            all if all.is_empty() || scope.is_included() => return Ok(scope.file.dir().to_owned()),
+            [only] => Some(only),
+            all => all.iter().find(|(label, _)| Some(label.as_str()) == self.argument(0)),
+        };
+        let (label, block) =
+            include.ok_or_else(|| EvalError::invalid("the label of an `include` is missing"))?;
+        let main = Scope::new(scope.context, Rc::clone(&scope.main));
+        let mut path = main.include_path(label, block, self.depth)?;
+        path.pop();
+        Ok(path)
+    }
+}
+
+/// A relative path would start wherever the user runs Terragrunt.
+fn abspath(call: &Call<'_>) -> EvalResult {
+    let path = Path::new(&*call.arguments[0]);
+    if path.is_relative() {
+        return Err(EvalError::Unsupported("the current directory"));
+    }
+    Ok(path_value(&normalize_path(path)))
+}
+
+fn get_env(call: &Call<'_>) -> EvalResult {
+    let name = &call.arguments[0];
+    call.scope.context.limit.charge(name.len())?;
+    let value = call.scope.context.environment.get(name)?.or(call.argument(1));
+    let unset = || EvalError::Invalid(format!("`{}` is not set", name.escape_debug()));
+    value.map(Value::from).ok_or_else(unset)
+}
+
+/// Finds a file or directory. The search ends at the top of the repository (promise 5).
+fn find_in_parent_folders(call: &Call<'_>) -> EvalResult {
+    let context = call.scope.context;
+    let names = call.argument(0).map_or(UNIT_FILES.to_vec(), |name| vec![name]);
+    let parents = call.dir().ancestors().skip(1);
+    for dir in parents.take_while(|dir| context.repository.resolve(dir).is_ok()) {
+        for name in &names {
+            context.limit.charge_path(name)?;
+            let path = normalize_path(&dir.join(name.trim_start_matches('/')));
+            if path.parent() != Some(dir) {
+                // Such a name can lead out of the repository.
+                call.scope.find(&path)?;
+            }
+            if path.symlink_metadata().is_ok() {
+                return Ok(path_value(&path));
+            }
+        }
+    }
+    call.repository_dir()?;
+    let name = names.last().copied().unwrap_or_default().escape_debug();
+    let missing = || EvalError::Invalid(format!("no parent directory has `{name}`"));
+    call.argument(1).map(Value::from).ok_or_else(missing)
+}
+
+fn path_value(path: &Path) -> Value {
+    to_slash_string(path).into()
+}
+
+fn path_between(from: &Path, to: &Path) -> Value {
+    path_value(&relative_path(from, to))
+}

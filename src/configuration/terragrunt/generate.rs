@@ -1,0 +1,147 @@
+//! `generate` blocks: files that Terragrunt writes beside the module's.
+//!
+//! Most of them configure a provider with a region or a secret, which is often unknown here but
+//! decides no package. Such a part of a template is replaced with a placeholder.
+
+use std::sync::Arc;
+
+use crate::address::clean_path;
+use crate::configuration::eval::{EvalError, Value, expect_string};
+use crate::configuration::scan::Expressions;
+use crate::configuration::terragrunt::scope::{Scope, optional_text};
+use crate::hcl::{self, Block, Expression, TemplatePart};
+
+/// The endings of the files that can decide a package, also with `.json` after them.
+const SUFFIXES: [&str; 5] = [".tf", ".tofu", ".tfvars", ".tftest.hcl", ".tofutest.hcl"];
+
+/// Valid both in a string and as an expression.
+const PLACEHOLDER: &str = "provender_unknown_";
+
+/// A generated file that the tool reads.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct GeneratedFile {
+    /// The label of the block.
+    pub(crate) name: String,
+    /// A clean path below the module's directory, separated by `/`.
+    pub(crate) path: String,
+    pub(crate) if_exists: IfExists,
+    /// May have placeholders in arguments that decide no package.
+    pub(crate) contents: String,
+}
+
+/// What happens if the module or the unit has a file at the same path.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum IfExists {
+    /// Also stands for the settings with which Terragrunt fails in that case.
+    Overwrite,
+    Skip,
+}
+
+/// The file of a block, or `None` if it is disabled or of another kind.
+type Generated = Result<Option<GeneratedFile>, EvalError>;
+
+/// The `generate` blocks of a file, and the members of its argument `generate`, by label.
+pub(super) fn generated_files(scope: &Scope<'_>) -> Vec<(String, Generated)> {
+    let from_block = |(label, block): &(String, Expressions)| {
+        let argument = |name: &str| match scope.text(&format!("generate.{label}"), block, name, 0) {
+            Err(reason) if name == "contents" => {
+                partial_contents(scope, block).map(Some).ok_or(reason)
+            }
+            text => text,
+        };
+        (label.clone(), decode(label, argument))
+    };
+    let mut files: Vec<_> = scope.file.generate.iter().map(from_block).collect();
+    if scope.file.arguments.contains_key("generate") {
+        match scope.argument(&["generate"], 0) {
+            Ok(value) => files.extend(from_argument(&value)),
+            Err(reason) => files.push((String::new(), Err(reason))),
+        }
+    }
+    files
+}
+
+fn from_argument(value: &Value) -> Vec<(String, Generated)> {
+    let blocks = value.as_mapping().into_iter().flat_map(|(_, blocks)| blocks);
+    let files = blocks.map(|(label, block)| {
+        let argument = |name: &str| {
+            let value = block.as_mapping().and_then(|(_, arguments)| arguments.get(name));
+            value.map_or(Ok(None), optional_text)
+        };
+        (label.to_string(), decode(label, argument))
+    });
+    files.collect()
+}
+
+fn decode(
+    label: &str,
+    argument: impl Fn(&str) -> Result<Option<Arc<str>>, EvalError>,
+) -> Generated {
+    let has = |name, value| argument(name).map(|it| it.as_deref() == Some(value));
+    let required =
+        |name| argument(name)?.ok_or_else(|| EvalError::Invalid(format!("`{name}` is missing")));
+    let path = clean_path(&required("path")?);
+    let stem = path.strip_suffix(".json").unwrap_or(&path);
+    if !SUFFIXES.iter().any(|suffix| stem.ends_with(suffix)) {
+        return Ok(None);
+    }
+    let (if_exists, contents) = if !has("disable", "true")? {
+        let if_exists =
+            if has("if_exists", "skip")? { IfExists::Skip } else { IfExists::Overwrite };
+        (if_exists, required("contents")?.to_string())
+    } else if has("if_disabled", "remove")? {
+        (IfExists::Overwrite, if stem == path { "" } else { "{}" }.to_owned())
+    } else {
+        return Ok(None);
+    };
+    if path.starts_with('/') || path.starts_with("../") || path.contains(['\\', ':']) {
+        return Err(EvalError::Unsupported("a file outside the module"));
+    }
+    Ok(Some(GeneratedFile { name: label.to_owned(), path, if_exists, contents }))
+}
+
+/// The template in `contents` with placeholders, if none of them can decide a package.
+fn partial_contents(scope: &Scope<'_>, block: &Expressions) -> Option<Arc<str>> {
+    let limit = &scope.context.limit;
+    let Expression::Template(parts) = block.get("contents")?.parse(limit).ok()? else {
+        return None;
+    };
+    let mut text = String::new();
+    for (index, part) in parts.into_iter().enumerate() {
+        // With a second part, the result is always a string.
+        let template = Expression::Template(vec![TemplatePart::Literal("".into()), part]);
+        let starts_line = || text.trim_end_matches([' ', '\t']).ends_with('\n');
+        let part = match scope.evaluate(&template, &[], 0).and_then(|it| expect_string(&it)) {
+            Ok(part) => part.to_string(),
+            Err(EvalError::TooLarge) => return None,
+            // It stands for whole arguments or blocks.
+            Err(_) if starts_line() => format!("{PLACEHOLDER}{index} = null\n"),
+            Err(_) => format!("{PLACEHOLDER}{index}"),
+        };
+        text.push_str(&part);
+    }
+    let harmless: usize = hcl::scan(&text).ok()?.blocks.iter().map(harmless_placeholders).sum();
+    (harmless == placeholders(&text)).then(|| text.into())
+}
+
+/// The number of placeholders in a top-level block that cannot decide a package.
+fn harmless_placeholders(block: &Block<'_>) -> usize {
+    let (arguments, blocks) = (block.body.attributes.iter(), block.body.blocks.iter());
+    let texts: Vec<&str> = match block.kind {
+        "provider" | "resource" | "data" | "output" => arguments
+            .filter(|it| !["alias", "provider", "version"].contains(&it.name))
+            .flat_map(|it| [it.name, it.expression])
+            .chain(blocks.map(|it| it.text))
+            .collect(),
+        "terraform" => arguments
+            .map(|it| it.expression)
+            .chain(blocks.filter(|it| it.kind != "required_providers").map(|it| it.text))
+            .collect(),
+        _ => Vec::new(),
+    };
+    texts.into_iter().map(placeholders).sum()
+}
+
+fn placeholders(text: &str) -> usize {
+    text.matches(PLACEHOLDER).count()
+}

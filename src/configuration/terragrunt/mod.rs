@@ -1,0 +1,26 @@
+//! Reads Terragrunt units without running anything: their sources and generated files.
+//!
+//! `unit` merges a unit's file with those that it includes. `source` and `generate` decode the two
+//! parts that decide packages. `scope` resolves references, and `functions` has Terragrunt's own
+//! functions. The rules are those of Terragrunt 1.0.
+//!
+//! Only the expressions that these parts need are evaluated, so a file can use `run_cmd` or
+//! `dependency` for anything else. Attacks and their defences:
+//! - *`run_cmd` and hooks*: never run; the value is unknown (promise 1).
+//! - *`get_env` in a source*, to send a secret: only allowed variables are read (promise 5).
+//! - *An included or read file outside the repository*: not read (promise 5).
+//! - *Files that read each other*: all files of a unit share one limit on cost and depth.
+
+mod environment;
+mod functions;
+mod generate;
+mod scope;
+mod source;
+#[cfg(test)]
+mod tests;
+mod unit;
+
+pub(crate) use environment::UnitEnvironment;
+pub(crate) use generate::{GeneratedFile, IfExists};
+pub(crate) use source::UnitSource;
+pub(crate) use unit::{Unit, UnknownPart, unit_file};

@@ -1,0 +1,267 @@
+//! The names that a Terragrunt file can refer to: `local`, `include` and `values`.
+//!
+//! A reference evaluates only the member that it selects. `local.common.locals.version` is known
+//! even if the other locals of that file are not.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::rc::Rc;
+use std::sync::Arc;
+
+use crate::configuration::eval::{
+    CostLimit, EvalError, EvalResult, Evaluator, FileAccess, ReferenceResolver, Value,
+    expect_string, select,
+};
+use crate::configuration::scan::{Expressions, TerragruntFile};
+use crate::configuration::terragrunt::environment::UnitEnvironment;
+use crate::configuration::terragrunt::functions;
+use crate::fs::{ReadRoot, normalize_path, to_slash_string};
+use crate::hcl::{Expression, TemplatePart};
+
+/// The file that `terragrunt stack generate` writes beside a unit's file.
+const VALUES_FILE: &str = "terragrunt.values.hcl";
+
+/// The block name of the arguments outside of blocks. Users meet it for the values of a stack.
+pub(super) const ARGUMENTS: &str = "values";
+
+/// What the files of one unit share.
+pub(super) struct UnitContext<'c> {
+    /// Absolute, with links resolved.
+    pub(super) unit_dir: &'c Path,
+    pub(super) repository: &'c ReadRoot,
+    pub(super) environment: &'c UnitEnvironment,
+    pub(super) limit: CostLimit,
+    files: RefCell<BTreeMap<PathBuf, Rc<TerragruntFile>>>,
+    /// Values by main file, file and name. While a value is being evaluated, it is stored as a
+    /// circular reference.
+    values: RefCell<BTreeMap<(PathBuf, PathBuf, String), EvalResult>>,
+}
+
+impl<'c> UnitContext<'c> {
+    pub(super) fn new(
+        unit_dir: &'c Path,
+        repository: &'c ReadRoot,
+        environment: &'c UnitEnvironment,
+    ) -> Self {
+        Self {
+            unit_dir,
+            repository,
+            environment,
+            limit: CostLimit::default(),
+            files: RefCell::default(),
+            values: RefCell::default(),
+        }
+    }
+}
+
+/// A file in which expressions are evaluated. The paths of both files are absolute.
+#[derive(Clone)]
+pub(super) struct Scope<'s> {
+    pub(super) context: &'s UnitContext<'s>,
+    pub(super) file: Rc<TerragruntFile>,
+    /// The file that includes `file`, or else `file` itself. Most paths are relative to this one.
+    pub(super) main: Rc<TerragruntFile>,
+}
+
+impl<'s> Scope<'s> {
+    /// The scope of a file that is not included.
+    pub(super) fn new(context: &'s UnitContext<'s>, file: Rc<TerragruntFile>) -> Self {
+        Self { context, main: Rc::clone(&file), file }
+    }
+
+    pub(super) fn is_included(&self) -> bool {
+        !Rc::ptr_eq(&self.file, &self.main)
+    }
+
+    /// The scope of the file at `path`, as this one includes it.
+    pub(super) fn included(&self, path: &Path) -> Result<Self, EvalError> {
+        Ok(Self { file: self.load(path)?, ..self.clone() })
+    }
+
+    /// The absolute path in an `include` block of this file.
+    pub(super) fn include_path(
+        &self,
+        label: &str,
+        block: &Expressions,
+        depth: usize,
+    ) -> Result<PathBuf, EvalError> {
+        let path = self.text(&format!("include.{label}"), block, "path", depth)?;
+        Ok(self.absolute(&path.ok_or_else(|| EvalError::invalid("`path` is missing"))?))
+    }
+
+    pub(super) fn absolute(&self, path: &str) -> PathBuf {
+        normalize_path(&self.main.dir().join(path))
+    }
+
+    /// The file at an absolute `path` with links resolved, or `None` if it does not exist. Fails if
+    /// it may not be read.
+    pub(super) fn find(&self, path: &Path) -> Result<Option<PathBuf>, EvalError> {
+        let path = self.relative_to_repository(path);
+        self.context.limit.charge_path(&path)?;
+        self.file_access(self.context.repository.dir()).find(&path)
+    }
+
+    /// Reads the Terragrunt file at an absolute `path`.
+    pub(super) fn load(&self, path: &Path) -> Result<Rc<TerragruntFile>, EvalError> {
+        if let Some(file) = self.context.files.borrow().get(path) {
+            return Ok(Rc::clone(file));
+        }
+        let name = self.relative_to_repository(path);
+        let Some(size) = self.find(path)?.and_then(|it| it.metadata().ok()).map(|it| it.len())
+        else {
+            let message = format!("the file `{}` does not exist", name.escape_debug());
+            return Err(EvalError::Invalid(message));
+        };
+        self.context.limit.charge(usize::try_from(size).unwrap_or(usize::MAX))?;
+        // The error is not quoted, because the path can name any file of the repository.
+        let invalid = |_| EvalError::FileDenied { path: name, reason: "it is invalid".to_owned() };
+        let file = Rc::new(TerragruntFile::read(path, self.context.repository).map_err(invalid)?);
+        self.context.files.borrow_mut().insert(path.to_owned(), Rc::clone(&file));
+        Ok(file)
+    }
+
+    fn relative_to_repository(&self, path: &Path) -> String {
+        to_slash_string(self.context.repository.relative_path(path))
+    }
+
+    fn file_access(&self, base: &Path) -> FileAccess {
+        FileAccess { base: base.to_owned(), read_root: Some(self.context.repository.clone()) }
+    }
+
+    /// The part of `expression` that the attributes in `path` select.
+    pub(super) fn evaluate(
+        &self,
+        expression: &Expression,
+        path: &[&str],
+        depth: usize,
+    ) -> EvalResult {
+        if let (Expression::Object(members), [name, rest @ ..]) = (expression, path) {
+            let key = Expression::Template(vec![TemplatePart::Literal((*name).into())]);
+            if let Some((_, member)) = members.iter().rfind(|(it, _)| *it == key) {
+                return self.evaluate(member, rest, depth);
+            }
+        }
+        // Unlike Terragrunt's own functions, `file` starts at the file that calls it.
+        let files = self.file_access(self.file.dir());
+        let evaluator = Evaluator::new(self, &files, &self.context.limit);
+        evaluator.evaluate_part(expression, path, depth).map_err(EvalError::truncate)
+    }
+
+    /// The argument `name` of a block as a string, or `None` if it is missing or null.
+    pub(super) fn text(
+        &self,
+        block_name: &str,
+        block: &Expressions,
+        name: &str,
+        depth: usize,
+    ) -> Result<Option<Arc<str>>, EvalError> {
+        if !block.contains_key(name) {
+            return Ok(None);
+        }
+        optional_text(&self.block(block_name, block, &[name], depth)?)
+    }
+
+    /// The part of a block that `path` selects. `block_name` must be unique in this file.
+    fn block(
+        &self,
+        block_name: &str,
+        block: &Expressions,
+        path: &[&str],
+        depth: usize,
+    ) -> EvalResult {
+        let [name, rest @ ..] = path else {
+            let names = block.keys().map(String::as_str);
+            return object(names, |name| self.block(block_name, block, &[name], depth));
+        };
+        let full_name = format!("{block_name}.{}", path.join("."));
+        let Some(text) = block.get(*name) else {
+            let message = format!("`{}` does not exist", full_name.escape_debug());
+            return Err(EvalError::Invalid(message));
+        };
+        let UnitContext { limit, values, .. } = self.context;
+        let key = (self.main.path.clone(), self.file.path.clone(), full_name.clone());
+        limit.charge(key.0.as_os_str().len() + key.1.as_os_str().len() + key.2.len())?;
+        if let Some(cached) = values.borrow().get(&key) {
+            return cached.clone();
+        }
+        values.borrow_mut().insert(key.clone(), Err(EvalError::Cycle { name: full_name }));
+        let value = text.parse(limit).and_then(|it| self.evaluate(&it, rest, depth));
+        values.borrow_mut().insert(key, value.clone());
+        value
+    }
+
+    /// The part that `path` selects of this file, as `expose` and `read_terragrunt_config` show it.
+    pub(super) fn exposed(&self, path: &[&str], depth: usize) -> EvalResult {
+        let file = &self.file;
+        match path {
+            [] => object(["locals", "inputs"], |name| self.exposed(&[name], depth)),
+            ["locals", rest @ ..] => self.block("local", &file.locals, rest, depth),
+            _ if !file.includes.is_empty() => {
+                Err(EvalError::Unsupported("the merged settings of a file with `include`"))
+            }
+            [name, ..] if file.arguments.contains_key(*name) => self.argument(path, depth),
+            ["inputs", rest @ ..] => select(Value::Null, rest),
+            ["terraform", "source"] => self.block("terraform", &file.terraform, &["source"], depth),
+            ["generate", rest @ ..] => {
+                let blocks = file.generate.iter().map(|(label, block)| {
+                    let value = self.block(&format!("generate.{label}"), block, &[], depth)?;
+                    Ok((Arc::from(label.as_str()), value))
+                });
+                select(Value::object(blocks.collect::<Result<Vec<_>, EvalError>>()?), rest)
+            }
+            [name, rest @ ..] => Err(EvalError::not_static(name, rest)),
+        }
+    }
+
+    /// The part that `path` selects of the arguments outside of blocks.
+    pub(super) fn argument(&self, path: &[&str], depth: usize) -> EvalResult {
+        self.block(ARGUMENTS, &self.file.arguments, path, depth)
+    }
+
+    /// A part of an included file. `path` starts with its label, if it has one.
+    fn resolve_include(&self, path: &[&str], depth: usize) -> EvalResult {
+        let includes = &self.main.includes;
+        let labelled = includes.iter().find(|(label, _)| path.first() == Some(&label.as_str()));
+        let found = labelled.or_else(|| includes.iter().find(|(label, _)| label.is_empty()));
+        let (label, block) = found.ok_or_else(|| EvalError::not_static("include", path))?;
+        let main = Self::new(self.context, Rc::clone(&self.main));
+        let included = main.included(&main.include_path(label, block, depth)?)?;
+        included.exposed(&path[usize::from(labelled.is_some())..], depth)
+    }
+}
+
+impl ReferenceResolver for Scope<'_> {
+    fn resolve(&self, root: &str, path: &[&str], depth: usize) -> EvalResult {
+        match root {
+            "local" => self.block(root, &self.file.locals, path, depth),
+            "include" => self.resolve_include(path, depth),
+            "values" => {
+                let file = self.load(&self.file.dir().join(VALUES_FILE))?;
+                Self::new(self.context, file).argument(path, depth)
+            }
+            _ => Err(EvalError::not_static(root, path)),
+        }
+    }
+
+    fn defines_function(&self, name: &str) -> bool {
+        functions::is_defined(name)
+    }
+
+    fn call(&self, name: &str, arguments: &[Value], path: &[&str], depth: usize) -> EvalResult {
+        functions::call(self, name, arguments, path, depth)
+    }
+}
+
+/// A value as a string, or `None` if it is null.
+pub(super) fn optional_text(value: &Value) -> Result<Option<Arc<str>>, EvalError> {
+    (!value.is_null()).then(|| expect_string(value)).transpose()
+}
+
+fn object<'n>(
+    names: impl IntoIterator<Item = &'n str>,
+    value: impl Fn(&str) -> EvalResult,
+) -> EvalResult {
+    let members = names.into_iter().map(|name| Ok((Arc::from(name), value(name)?)));
+    Ok(Value::object(members.collect::<Result<Vec<_>, EvalError>>()?))
+}

@@ -1,0 +1,134 @@
+//! The `source` of a unit. Unlike in a module call, every text that is not a URL or a shorthand is
+//! a path, and registry modules are written as `tfr://` URLs.
+
+use std::fmt;
+use std::path::{Path, PathBuf};
+
+use url::Url;
+
+use crate::address::{
+    ModuleSource, ModuleSourceError, RemoteModule, Tool, join_subdir, query_pairs, split_query,
+    split_subdir,
+};
+use crate::configuration::eval::EvalError;
+use crate::configuration::terragrunt::scope::UnitContext;
+use crate::fs::normalize_path;
+use crate::secret::redact_url;
+
+/// The module that Terragrunt copies a unit's files into. `Display` prints it without secrets.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum UnitSource {
+    /// The unit has only its own files.
+    None,
+    Local {
+        /// The absolute path of the directory that is copied: the part before `//`.
+        package: PathBuf,
+        /// The module's directory in it, or empty.
+        subdir: String,
+    },
+    /// A remote source, or a registry module with its exact version. A git repository on this
+    /// machine has an absolute `file://` URL.
+    Package { source: ModuleSource, version: Option<String> },
+    /// The source cannot be computed.
+    Unknown,
+}
+
+impl UnitSource {
+    pub(super) fn parse(
+        text: &str,
+        context: &UnitContext<'_>,
+        tool: Tool,
+    ) -> Result<Self, EvalError> {
+        if text.is_empty() {
+            return Ok(Self::None);
+        }
+        let split = split_subdir(text);
+        // `///dir` and `//.` are common ways to silence a warning of Terragrunt.
+        let subdir = Some(split.subdir.trim_start_matches('/')).filter(|it| *it != ".");
+        let subdir = subdir.unwrap_or_default();
+        let source = match split.package.strip_prefix("tfr://") {
+            _ if subdir.split('/').next() == Some("..") => None,
+            Some(address) => Self::parse_registry(address, subdir, context, tool),
+            None => Self::parse_other(&split.package, subdir, context, tool),
+        };
+        source.ok_or_else(|| {
+            EvalError::Invalid(format!("`{}` is not valid", redact_url(text).escape_debug()))
+        })
+    }
+
+    /// Parses `[HOST]/NAMESPACE/NAME/SYSTEM?version=VERSION`. Terragrunt resolves no constraints.
+    fn parse_registry(
+        address: &str,
+        subdir: &str,
+        context: &UnitContext<'_>,
+        tool: Tool,
+    ) -> Option<Self> {
+        let (address, query) = split_query(address);
+        let (_, version) = query_pairs(query)?.into_iter().find(|(key, _)| key == "version")?;
+        semver::Version::parse(version.trim_start_matches('v')).ok()?;
+        let (host, path) = address.split_once('/')?;
+        let host = Some(host).filter(|it| !it.is_empty());
+        let host = host.or(context.environment.registry_host.as_deref());
+        let host = host.unwrap_or(tool.default_host());
+        let address = join_subdir(&format!("{host}/{}", path.trim_end_matches('/')), subdir);
+        let source = ModuleSource::parse_versioned(&address, tool).ok()?;
+        Some(Self::Package { source, version: Some(version) })
+    }
+
+    /// A path is relative to the unit, even if an included file names it.
+    fn parse_other(
+        package: &str,
+        subdir: &str,
+        context: &UnitContext<'_>,
+        tool: Tool,
+    ) -> Option<Self> {
+        let remote = |package: &str| RemoteModule::parse(&join_subdir(package, subdir), tool);
+        let from_remote = |it| Self::Package { source: ModuleSource::Remote(it), version: None };
+        let git_path = package.strip_prefix("git::");
+        let (path, query) = split_query(git_path.unwrap_or(package));
+        let path = match remote(package) {
+            _ if Path::new(path).is_absolute() => PathBuf::from(path),
+            Ok(module) if module.getter() == "file" => local_path(&module)?,
+            Err(ModuleSourceError::Unrecognised(_)) => context.unit_dir.join(path),
+            module => return module.ok().map(from_remote),
+        };
+        let package = normalize_path(&path);
+        if git_path.is_none() {
+            return Some(Self::Local { package, subdir: subdir.to_owned() });
+        }
+        let mut url = Url::from_file_path(package).ok()?;
+        url.set_query(Some(query).filter(|it| !it.is_empty()));
+        remote(&format!("git::{url}")).ok().map(from_remote)
+    }
+
+    /// The module's directory on this machine. For a git repository, that is in its working tree.
+    pub(crate) fn local_dir(&self) -> Option<PathBuf> {
+        let (package, subdir) = match self {
+            Self::Local { package, subdir } => (package.clone(), subdir.as_str()),
+            Self::Package { source: ModuleSource::Remote(module), .. } => {
+                (local_path(module)?, module.subdir())
+            }
+            Self::None | Self::Package { .. } | Self::Unknown => return None,
+        };
+        Some(normalize_path(&package.join(subdir)))
+    }
+}
+
+/// The path in a `file://` URL.
+fn local_path(module: &RemoteModule) -> Option<PathBuf> {
+    Url::parse(module.url()).ok().filter(|url| url.scheme() == "file")?.to_file_path().ok()
+}
+
+impl fmt::Display for UnitSource {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::None => f.write_str("none"),
+            Self::Local { package, subdir } => {
+                f.write_str(&join_subdir(&package.to_string_lossy(), subdir))
+            }
+            Self::Package { source, version: None } => f.write_str(&source.redacted()),
+            Self::Package { source, version: Some(version) } => write!(f, "{source} {version}"),
+            Self::Unknown => f.write_str("unknown"),
+        }
+    }
+}

@@ -1,0 +1,265 @@
+//! The expected paths and precedence are those that `terragrunt render --json` shows.
+
+use std::fs;
+use std::path::PathBuf;
+
+use crate::address::Tool;
+use crate::configuration::terragrunt::{IfExists, Unit, UnitEnvironment, UnitSource};
+use crate::fs::{ReadRoot, to_slash_string};
+
+const UNIT: &str = "live/a/unit/terragrunt.hcl";
+const ROOT: &str = "live/root.hcl";
+const INCLUDE: &str =
+    "include \"root\" {\n path = find_in_parent_folders(\"root.hcl\")\n expose = true\n}\n";
+
+/// A repository whose paths are shown as `/R`.
+struct Repository {
+    _parent: tempfile::TempDir,
+    dir: PathBuf,
+}
+
+impl Repository {
+    fn new(files: &[(&str, &str)]) -> Self {
+        let parent = tempfile::tempdir().unwrap();
+        let dir = parent.path().canonicalize().unwrap().join("repository");
+        for (name, text) in [(".git/config", "locals { v = 1 }")].iter().chain(files) {
+            fs::create_dir_all(dir.join(name).parent().unwrap()).unwrap();
+            fs::write(dir.join(name), text).unwrap();
+        }
+        Self { _parent: parent, dir }
+    }
+
+    /// Reads the unit. `ALLOWED` and `UNSET` are allowed; `SECRET` is set, but not allowed.
+    fn unit(&self) -> Unit {
+        let variables = [("ALLOWED", "yes"), ("SECRET", "hunter2")];
+        let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned()));
+        let allowed = ["ALLOWED".to_owned(), "UNSET".to_owned()];
+        let environment = UnitEnvironment::new(&variables.into_iter().collect(), &allowed);
+        let repository = ReadRoot::for_checkout(&self.dir);
+        Unit::read(&self.dir.join("live/a/unit"), &repository, Tool::Tofu, &environment).unwrap()
+    }
+
+    /// The unit's source, or the first reason why something is unknown.
+    fn source(&self) -> String {
+        let unit = self.unit();
+        let text = unit.unknown.first().map_or(unit.source.to_string(), ToString::to_string);
+        text.replace(&to_slash_string(&self.dir), "/R")
+    }
+}
+
+fn source_block(source: &str) -> String {
+    format!("terraform {{\n source = \"{source}\"\n}}\n")
+}
+
+/// A source that shows the value of `expression`.
+fn source_with(expression: &str) -> String {
+    source_block(&format!("https://example.com/?ref=${{{expression}}}"))
+}
+
+fn shown_value(repository: &Repository) -> String {
+    repository.source().replace("https://example.com/?ref=", "")
+}
+
+fn generate(label: &str, arguments: &str, contents: &str) -> String {
+    format!("generate \"{label}\" {{\n{arguments}\ncontents = <<EOF\n{contents}\nEOF\n}}\n")
+}
+
+#[test]
+fn sources_are_classified() {
+    for (source, expected) in [
+        ("", "none"),
+        ("../../../modules//app", "/R/modules//app"),
+        ("../app///", "/R/live/a/app"),
+        ("../app//.", "/R/live/a/app"),
+        ("acme/net/aws", "/R/live/a/unit/acme/net/aws"),
+        ("${get_repo_root()}/modules///app", "/R/modules//app"),
+        ("file://${get_repo_root()}//app", "/R//app"),
+        ("git::../../..//app?ref=v1", "git::file:///R//app?ref=v1"),
+        ("github.com/acme/m//app?ref=v1", "git::https://github.com/acme/m.git//app?ref=v1"),
+        ("git::git@example.com:m.git//.?ref=v1", "git::ssh://git@example.com/m.git?ref=v1"),
+        ("https://example.com/m.zip//app", "https://example.com/m.zip//app"),
+        ("tfr:///acme/net/aws?version=1.2.0", "registry.opentofu.org/acme/net/aws 1.2.0"),
+        ("tfr://example.com/a/b/c//d?version=1.2.0", "example.com/a/b/c//d 1.2.0"),
+        ("tfr:///a/b/c", "the source: `tfr:///a/b/c` is not valid"),
+        ("../app//../b", "the source: `../app//../b` is not valid"),
+    ] {
+        assert_eq!(Repository::new(&[(UNIT, &source_block(source))]).source(), expected);
+    }
+    for source in ["../../../modules//app", "git::../../..//modules/app?ref=v1"] {
+        let repository = Repository::new(&[(UNIT, &source_block(source))]);
+        assert_eq!(repository.unit().source.local_dir(), Some(repository.dir.join("modules/app")));
+    }
+}
+
+#[test]
+fn paths_depend_on_how_a_file_is_reached() {
+    for (call, own, included, read) in [
+        ("get_terragrunt_dir()", "/R/live/a/unit", "/R/live/a/unit", "/R/common/deep"),
+        ("get_parent_terragrunt_dir()", "/R/live", "/R/live", "/R/common/deep"),
+        ("get_original_terragrunt_dir()", "/R/live/a/unit", "/R/live/a/unit", "/R/live/a/unit"),
+        ("path_relative_to_include()", "a/unit", "a/unit", "."),
+        ("path_relative_from_include(\"root\")", "../..", "../..", "."),
+        ("get_path_to_repo_root()", "../../..", "../../..", "../.."),
+        ("get_path_from_repo_root()", "live/a/unit", "live/a/unit", "common/deep"),
+        ("find_in_parent_folders(\"f\")", "/R/live/f", "/R/live/f", "/R/common/f"),
+        ("file(\"f\")", "unit", "live", "deep"),
+        ("try(values.v, \"no\")", "value", "no", "no"),
+    ] {
+        let locals = format!("locals {{\n v = {call}\n}}\n");
+        for (reference, expected) in [
+            ("local.v", own),
+            ("include.root.locals.v", included),
+            ("read_terragrunt_config(\"../../../common/deep/r.hcl\").locals.v", read),
+        ] {
+            let repository = Repository::new(&[
+                (UNIT, &format!("{INCLUDE}{locals}{}", source_with(reference))),
+                (ROOT, &locals),
+                ("common/deep/r.hcl", &locals),
+                ("live/a/unit/terragrunt.values.hcl", "v = \"value\""),
+                ("live/a/unit/f", "unit"),
+                ("live/f", "live"),
+                ("common/f", "common"),
+                ("common/deep/f", "deep"),
+            ]);
+            assert_eq!(shown_value(&repository), expected, "{call} as {reference}");
+        }
+    }
+}
+
+#[test]
+fn only_what_the_source_needs_is_evaluated() {
+    let root = "locals {\n known = \"v1\"\n command = run_cmd(\"false\")\n}\n\
+                inputs = { known = local.known, other = dependency.a.outputs.b }\n";
+    let locals = "locals {\n root = read_terragrunt_config(find_in_parent_folders(\"root.hcl\"))\n\
+                  all = local.root.locals\n cycle = local.cycle\n longer = local.longer.a\n}\n";
+    let command = "the source: `provender` does not support the function `run_cmd`";
+    let too_large = "the source: its value is too large, or takes too long to compute";
+    for (expression, expected) in [
+        ("local.all.known", "v1"),
+        ("include.root.inputs.known", "v1"),
+        ("local.all.command", command),
+        ("try(local.all.command, \"guess\")", command),
+        ("lookup(local.all, \"known\")", command),
+        ("try(local.all.missing, \"default\")", "default"),
+        ("read_terragrunt_config(\"no.hcl\", { locals = { a = \"b\" } }).locals.a", "b"),
+        ("find_in_parent_folders(\"no.hcl\", \"default\")", "default"),
+        ("include.root.inputs.other", "the source: `dependency.a` is not known before `plan`"),
+        ("local.cycle", "the source: `local.cycle` depends on itself"),
+        ("local.longer", too_large),
+    ] {
+        let unit = format!("{INCLUDE}{locals}{}", source_with(expression));
+        assert_eq!(shown_value(&Repository::new(&[(UNIT, &unit), (ROOT, root)])), expected);
+    }
+}
+
+#[test]
+fn only_allowed_variables_are_read() {
+    let repository = |expression| Repository::new(&[(UNIT, &source_with(expression))]);
+    assert_eq!(shown_value(&repository("get_env(\"ALLOWED\", \"no\")")), "yes");
+    assert_eq!(shown_value(&repository("get_env(\"UNSET\", \"no\")")), "no");
+    for (expression, variable) in [
+        ("get_env(\"SECRET\")", "SECRET"),
+        ("try(get_env(\"SECRET\"), \"no\")", "SECRET"),
+        ("get_env(\"OTHER\", \"no\")", "OTHER"),
+    ] {
+        let unit = repository(expression).unit();
+        assert_eq!(unit.source, UnitSource::Unknown, "{expression}");
+        assert_eq!(unit.unknown[0].variable(), Some(variable));
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn files_outside_the_repository_are_not_read() {
+    let include = |path: &str| format!("include {{\n path = {path}\n}}\n");
+    let read = |path: &str| source_with(&format!("read_terragrunt_config({path}).locals.v"));
+    let outside = format!("locals {{\n v = \"hunter2\"\n}}\n{}", source_block("hunter2"));
+    for path in [
+        "\"../../../../outside.hcl\"",
+        "\"${get_repo_root()}/../outside.hcl\"",
+        "\"link.hcl\"",
+        "\"../../../.git/config\"",
+        "find_in_parent_folders(\"outside.hcl\")",
+        "find_in_parent_folders(\"../outside.hcl\")",
+    ] {
+        for text in [include(path), read(path), source_with(&format!("file({path})"))] {
+            let repository = Repository::new(&[(UNIT, &text), ("../outside.hcl", &outside)]);
+            let link = repository.dir.join("live/a/unit/link.hcl");
+            std::os::unix::fs::symlink("../../../../outside.hcl", link).unwrap();
+            let unit = repository.unit();
+            assert_eq!((&unit.source, unit.unknown.len()), (&UnitSource::Unknown, 1), "{text}");
+            assert!(unit.includes.is_empty() && !format!("{unit:?}").contains("hunter2"), "{text}");
+        }
+    }
+}
+
+#[test]
+fn later_files_take_precedence() {
+    let include = |name: &str, extra: &str| {
+        format!("include \"{name}\" {{\n path = \"../../{name}.hcl\"\n{extra}\n}}\n")
+    };
+    let (one, two, missing) = (include("one", ""), include("two", ""), include("missing", ""));
+    let exposed = include("two", "merge_strategy = \"no_merge\"");
+    let bare = "include {\n path = \"../../one.hcl\"\n expose = true\n}\n";
+    let json = "live/a/unit/terragrunt.hcl.json";
+    for (file, text, expected, includes) in [
+        (UNIT, format!("{one}{two}"), "two", 2),
+        (UNIT, format!("{one}{exposed}"), "one", 2),
+        (UNIT, format!("{missing}{}", source_block("own")), "own", 0),
+        (UNIT, format!("{bare}{}", source_block("${include.terraform.source}s")), "ones", 1),
+        (json, r#"{"include": {"path": "../../one.hcl"}}"#.to_owned(), "one", 1),
+        (json, r#"{"include": {"a": {"path": "../../${\"two\"}.hcl"}}}"#.to_owned(), "two", 1),
+    ] {
+        let repository = Repository::new(&[
+            (UNIT, ""),
+            (file, &text),
+            ("live/one.hcl", &source_block("one")),
+            ("live/two.hcl", &source_block("two")),
+        ]);
+        let unit = repository.unit();
+        let expected = repository.dir.join("live/a/unit").join(expected);
+        assert_eq!((unit.source.local_dir(), unit.includes.len()), (Some(expected), includes));
+    }
+}
+
+#[test]
+fn generated_files_are_those_that_the_tool_reads() {
+    let root = [
+        generate("replaced", "path = \"old.tf\"", ""),
+        generate("kept", "path = \"./kept.tf\"\nif_exists = \"skip\"", "# ${upper(\"a\")}"),
+        generate("disabled", "path = \"off.tf\"\ndisable = true", "${run_cmd(\"false\")}"),
+        generate("script", "path = \"run.sh\"", "${run_cmd(\"false\")}"),
+        generate("outside", "path = \"../out.tf\"", ""),
+    ];
+    let own = "generate = { replaced = { path = \"new.tf\", contents = \"# new\" } }\n";
+    let unit =
+        Repository::new(&[(UNIT, &format!("{INCLUDE}{own}")), (ROOT, &root.concat())]).unit();
+    let files = unit.generated.iter().map(|it| (&*it.path, it.if_exists, it.contents.trim()));
+    assert_eq!(
+        files.collect::<Vec<_>>(),
+        [("kept.tf", IfExists::Skip, "# A"), ("new.tf", IfExists::Overwrite, "# new")]
+    );
+    let unknown: Vec<&str> = unit.unknown.iter().map(|it| &*it.part).collect();
+    assert_eq!(unknown, ["`generate \"outside\"`"]);
+}
+
+#[test]
+fn template_is_usable_if_its_unknown_parts_decide_no_package() {
+    for (template, is_usable) in [
+        ("provider \"aws\" {\n region = \"eu-${X}\"\n ids = ${X}\n}", true),
+        ("provider \"aws\" {\n %{ if X }\n role {}\n %{ endif }\n ${X}\n}", true),
+        ("terraform {\n backend \"s3\" {\n key = \"${X}\"\n }\n}", true),
+        ("provider \"${X}\" {}", false),
+        ("provider \"aws\" {\n version = \"${X}\"\n}", false),
+        ("terraform {\n required_providers {\n aws = \"${X}\"\n }\n}", false),
+        ("terraform {\n ${X}\n}", false),
+        ("module \"m\" {\n source = \"${X}\"\n}", false),
+        ("provider \"aws\" {}\n${X}", false),
+        ("%{ if X }provider \"aws\" {}%{ endif }", false),
+    ] {
+        let block = generate("g", "path = \"g.tf\"", &template.replace('X', "get_env(\"SECRET\")"));
+        let unit = Repository::new(&[(UNIT, &block)]).unit();
+        let counts = (unit.generated.len(), unit.unknown.len());
+        assert_eq!(counts, if is_usable { (1, 0) } else { (0, 1) }, "{template}");
+    }
+}

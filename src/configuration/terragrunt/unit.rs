@@ -1,0 +1,200 @@
+//! A unit: its own file, merged with the files that it includes.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use crate::address::Tool;
+use crate::configuration::eval::{EvalError, ValueRestriction};
+use crate::configuration::scan::{Expressions, ScanError, TerragruntFile};
+use crate::configuration::terragrunt::environment::UnitEnvironment;
+use crate::configuration::terragrunt::generate::{GeneratedFile, generated_files};
+use crate::configuration::terragrunt::scope::{ARGUMENTS, Scope, UnitContext};
+use crate::configuration::terragrunt::source::UnitSource;
+use crate::diagnostic::Location;
+use crate::fs::{self, ReadRoot};
+use crate::hcl::with_large_stack;
+
+/// The names of a unit's file, in Terragrunt's order of preference.
+pub(super) const UNIT_FILES: [&str; 2] = ["terragrunt.hcl.json", "terragrunt.hcl"];
+
+/// The file that makes `dir` a unit, unless other units include it.
+pub(crate) fn unit_file(dir: &Path) -> Option<PathBuf> {
+    UNIT_FILES.iter().map(|name| dir.join(name)).find(|file| file.is_file())
+}
+
+/// What Terragrunt adds to the files in a unit's directory before it runs the tool.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Unit {
+    /// Its `terragrunt.hcl` or `terragrunt.hcl.json`.
+    pub(crate) file: PathBuf,
+    /// The files that it includes, as canonical paths.
+    pub(crate) includes: Vec<PathBuf>,
+    pub(crate) source: UnitSource,
+    /// The `source` argument, or the start of `file` if there is none.
+    pub(crate) source_location: Location,
+    /// The generated files that the tool reads, as far as they are known.
+    pub(crate) generated: Vec<GeneratedFile>,
+    /// If there are any, the unit may require more than the other fields show.
+    pub(crate) unknown: Vec<UnknownPart>,
+}
+
+/// An `include`, a source or a `generate` block that cannot be computed.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct UnknownPart {
+    /// Its name in messages.
+    pub(crate) part: String,
+    pub(crate) reason: EvalError,
+}
+
+impl Unit {
+    /// Reads the unit in `dir`. Fails only if its own file is unreadable or invalid.
+    pub(crate) fn read(
+        dir: &Path,
+        repository: &ReadRoot,
+        tool: Tool,
+        environment: &UnitEnvironment,
+    ) -> Result<Self, ScanError> {
+        with_scope(dir, repository, environment, |file, own| {
+            let mut unit = Self::empty(file);
+            let files = unit.merged_files(own);
+            unit.read_source(&files, tool);
+            unit.read_generated(&files);
+            tracing::debug!("{}: the source is {}", file.display(), unit.source);
+            unit
+        })
+    }
+
+    /// The program that `terraform_binary` names for the unit in `dir`, if it is known.
+    pub(crate) fn read_program(dir: &Path, repository: &ReadRoot) -> Option<Arc<str>> {
+        let program = with_scope(dir, repository, &UnitEnvironment::default(), |file, own| {
+            let files = Self::empty(file).merged_files(own);
+            let mut values = files.iter().flatten().rev().filter_map(|scope| {
+                scope.text(ARGUMENTS, &scope.file.arguments, "terraform_binary", 0).transpose()
+            });
+            values.next()?.ok()
+        });
+        program.ok().flatten()
+    }
+
+    fn empty(file: &Path) -> Self {
+        Self {
+            file: file.to_owned(),
+            includes: Vec::new(),
+            source: UnitSource::None,
+            source_location: Location::new(file, 1),
+            generated: Vec::new(),
+            unknown: Vec::new(),
+        }
+    }
+
+    /// The included files and then the unit's own; later ones take precedence. `None` stands for a
+    /// file that cannot be read.
+    fn merged_files<'s>(&mut self, own: &Scope<'s>) -> Vec<Option<Scope<'s>>> {
+        let mut files = Vec::new();
+        for (label, block) in &own.file.includes {
+            match self.include(own, label, block) {
+                Ok(included) => files.extend(included.map(Some)),
+                Err(reason) => {
+                    self.unknown.push(UnknownPart::block("include", label, reason));
+                    files.push(None);
+                }
+            }
+        }
+        files.push(Some(own.clone()));
+        files
+    }
+
+    /// Records an included file, and returns it unless it is only exposed.
+    fn include<'s>(
+        &mut self,
+        own: &Scope<'s>,
+        label: &str,
+        block: &Expressions,
+    ) -> Result<Option<Scope<'s>>, EvalError> {
+        let path = own.include_path(label, block, 0)?;
+        self.includes.extend(own.find(&path)?.and_then(|it| it.canonicalize().ok()));
+        let strategy = own.text(&format!("include.{label}"), block, "merge_strategy", 0)?;
+        if strategy.as_deref() == Some("no_merge") {
+            return Ok(None);
+        }
+        own.included(&path).map(Some)
+    }
+
+    /// Takes the source from the last file that has one. A file that is `None` may have any.
+    fn read_source(&mut self, files: &[Option<Scope<'_>>], tool: Tool) {
+        for scope in files.iter().rev() {
+            let Some(scope) = scope else {
+                self.source = UnitSource::Unknown;
+                return;
+            };
+            let file = &scope.file;
+            let Some(text) = scope.text("terraform", &file.terraform, "source", 0).transpose()
+            else {
+                continue;
+            };
+            let path = if scope.is_included() { &file.path } else { &self.file };
+            self.source_location = Location::new(path, file.source_line.unwrap_or(1));
+            let source = text.and_then(|text| UnitSource::parse(&text, scope.context, tool));
+            self.source = source.unwrap_or_else(|reason| {
+                self.unknown.push(UnknownPart { part: "the source".to_owned(), reason });
+                UnitSource::Unknown
+            });
+            return;
+        }
+    }
+
+    fn read_generated(&mut self, files: &[Option<Scope<'_>>]) {
+        let by_label: BTreeMap<_, _> = files.iter().flatten().flat_map(generated_files).collect();
+        for (label, file) in by_label {
+            match file {
+                Ok(file) => self.generated.extend(file),
+                Err(reason) => self.unknown.push(UnknownPart::block("generate", &label, reason)),
+            }
+        }
+    }
+}
+
+/// Calls `evaluate` with the path and the scope of the unit's own file.
+fn with_scope<T: Send>(
+    dir: &Path,
+    repository: &ReadRoot,
+    environment: &UnitEnvironment,
+    evaluate: impl Fn(&Path, &Scope<'_>) -> T + Send + Sync,
+) -> Result<T, ScanError> {
+    let unreadable = |source| ScanError::Directory { directory: dir.to_owned(), source };
+    let file = unit_file(dir).unwrap_or_else(|| dir.join(UNIT_FILES[1]));
+    let real_dir = fs::real_path(dir).map_err(unreadable)?;
+    let read = || {
+        let path = real_dir.join(file.file_name().unwrap_or_default());
+        let own = TerragruntFile { path, ..TerragruntFile::read(&file, repository)? };
+        let context = UnitContext::new(&real_dir, repository, environment);
+        Ok(evaluate(&file, &Scope::new(&context, own.into())))
+    };
+    with_large_stack(read).map_err(unreadable)?
+}
+
+impl UnknownPart {
+    pub(crate) fn block(kind: &str, label: &str, reason: EvalError) -> Self {
+        let part = match label {
+            "" => format!("`{kind}`"),
+            label => format!("`{kind} \"{}\"`", label.escape_debug()),
+        };
+        Self { part, reason }
+    }
+
+    /// The environment variable that `--allow-env` would have to name.
+    pub(crate) fn variable(&self) -> Option<&str> {
+        if let EvalError::Restricted(ValueRestriction::NotAllowed { variable }) = &self.reason {
+            return Some(variable);
+        }
+        None
+    }
+}
+
+impl fmt::Display for UnknownPart {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: {}", self.part, self.reason)
+    }
+}

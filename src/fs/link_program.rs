@@ -1,0 +1,47 @@
+//! A program under a second name.
+
+use std::io;
+use std::path::Path;
+
+use crate::fs::error::DiskError;
+
+/// Makes `link` a symbolic link to `program` on Unix, and a copy elsewhere. Replaces another file
+/// of that name. Several processes may do the same at once.
+pub(crate) fn link_program(program: &Path, link: &Path) -> Result<(), DiskError> {
+    if is_current(program, link) {
+        return Ok(());
+    }
+    let result = replace(program, link);
+    let result =
+        result.or_else(|error| if is_current(program, link) { Ok(()) } else { Err(error) });
+    result.map_err(DiskError::wrap("create", link))
+}
+
+#[cfg(unix)]
+fn is_current(program: &Path, link: &Path) -> bool {
+    link.read_link().is_ok_and(|target| target == program)
+}
+
+#[cfg(unix)]
+fn replace(program: &Path, link: &Path) -> io::Result<()> {
+    match std::os::unix::fs::symlink(program, link) {
+        Err(error)
+            if error.kind() == io::ErrorKind::AlreadyExists && !is_current(program, link) =>
+        {
+            std::fs::remove_file(link)?;
+            std::os::unix::fs::symlink(program, link)
+        }
+        result => result,
+    }
+}
+
+#[cfg(not(unix))]
+fn is_current(program: &Path, link: &Path) -> bool {
+    let digest = |path: &Path| crate::fs::sha256_file(path).ok();
+    digest(link).is_some_and(|it| Some(it) == digest(program))
+}
+
+#[cfg(not(unix))]
+fn replace(program: &Path, link: &Path) -> io::Result<()> {
+    std::fs::copy(program, link).map(drop)
+}

@@ -1,0 +1,32 @@
+//! `-h` and `--help` of every command.
+
+use clap::{Command, CommandFactory as _};
+use provender::cli::{Cli, visible_subcommands};
+
+use crate::commands::fixture::Fixture;
+
+#[test]
+fn short_help_fits_a_screen_and_long_help_has_everything() {
+    let mut command = Cli::command();
+    command.build();
+    check_help(&Fixture::standard(), &command, &[]);
+}
+
+fn check_help(fixture: &Fixture, command: &Command, path: &[&str]) {
+    let help = |option| fixture.cx.run([path, &[option]].concat()).expect_code(0).stdout;
+    let (short, long) = (help("-h"), help("--help"));
+    assert!(short.lines().count() <= 40, "{short}");
+    assert!(short.lines().all(|line| line.chars().count() <= 100), "{short}");
+    let (_, example) = short.split_once("Example:\n").unwrap_or_else(|| panic!("{short}"));
+    let parsed = Cli::command().try_get_matches_from(example.split_whitespace());
+    assert!(parsed.is_ok(), "{example}{}", parsed.unwrap_err());
+    let options = command.get_arguments().filter(|arg| !arg.is_hide_set());
+    for option in options.filter_map(clap::Arg::get_long) {
+        assert!(long.contains(&format!("--{option}")), "`--{option}` is missing:\n{long}");
+    }
+    for subcommand in visible_subcommands(command) {
+        let name = subcommand.get_name();
+        assert!(short.contains(&format!("\n  {name} ")), "`{name}` is missing:\n{short}");
+        check_help(fixture, subcommand, &[path, &[name]].concat());
+    }
+}

@@ -1,0 +1,123 @@
+//! Output for many root modules: it grows with the number of packages, and fits a terminal.
+
+use insta::assert_snapshot;
+
+use crate::commands::fixture::{Fixture, LINUX};
+
+/// Five root modules with long names: one needs `acme/net` 1.x, the others any version.
+fn five_roots() -> Fixture {
+    let fixture = Fixture::standard();
+    for number in 1..=5 {
+        let constraint = if number == 1 { "~> 1.0" } else { "" };
+        fixture.root_in(&format!("accounts/production/app-{number}"), [("acme/net", constraint)]);
+    }
+    fixture
+}
+
+#[test]
+fn root_modules_share_rows_and_are_counted() {
+    let fixture = five_roots();
+    let run = |command| fixture.cx.run([command, "--recursive", "--platform", LINUX]);
+    assert_snapshot!(run("lock"), @"
+    code: 0
+    --- stdout
+    locked 2 packages (2.7 KiB) in 5 root modules
+    wrote `.terraform.lock.hcl` in 5 root modules
+    --- stderr
+    action  address                         versions      roots
+    locked  registry.example.test/acme/net  2.0.0, 1.1.0  5
+    ");
+    assert_snapshot!(run("verify"), @"
+    code: 11
+    --- stdout
+    --- stderr
+    error: nothing is installed; run `provender install --recursive` first
+    ");
+    fixture
+        .cx
+        .run(["install", "-C", "accounts/production/app-1", "--platform", LINUX])
+        .expect_code(0);
+    assert_snapshot!(run("verify"), @"
+    code: 11
+    --- stdout
+    problem  address                         version  platform     root module
+    missing  registry.example.test/acme/net  2.0.0    linux_amd64  accounts/production/app-2, accounts/production/app-3, accounts/production/app-4 and 1 more
+        path: .terraform/providers/registry.example.test/acme/net/2.0.0/linux_amd64
+        the lock file selects it, but it is not installed
+    verified 1 package, 4 problems
+    --- stderr
+    error: verification found 4 problems
+
+    hint: after finding the cause, run with `--fix` to download damaged or missing packages again and to rewrite indexes
+    ");
+    assert_snapshot!(fixture.cx.run(["list", "--recursive"]), @"
+    code: 0
+    --- stdout
+    address                         locked  installed  in
+    registry.example.test/acme/net  1.1.0   1.1.0      accounts/production/app-1
+    registry.example.test/acme/net  2.0.0   -          4 root modules
+
+    directory                  role  reason
+    accounts/production/app-1  root  has a lock file
+    accounts/production/app-2  root  has a lock file
+    accounts/production/app-3  root  has a lock file
+    accounts/production/app-4  root  has a lock file
+    accounts/production/app-5  root  has a lock file
+    --- stderr
+    ");
+    let verbose = fixture.cx.run(["list", "--recursive", "-v"]);
+    assert_eq!(verbose.stdout.matches("accounts/production/app-2, ").count(), 1, "{verbose}");
+    run("install").expect_code(0);
+    assert_snapshot!(run("verify"), @"
+    code: 0
+    --- stdout
+    verified 2 packages, no problems
+    --- stderr
+    ");
+}
+
+#[test]
+fn errors_that_differ_only_in_the_root_module_are_printed_once() {
+    assert_snapshot!(five_roots().cx.run(["verify", "--recursive"]), @"
+    code: 1
+    --- stdout
+    verified 0 packages, 1 failure
+    --- stderr
+    error: cannot verify the root modules `accounts/production/app-1`, `accounts/production/app-2`, `accounts/production/app-3` and 2 more
+      caused by: the lock file `accounts/production/app-1/.terraform.lock.hcl` does not exist
+
+    hint: create it with `provender lock --recursive` or `provender install --recursive`, or use `--chdir DIR` to choose the root module's directory
+    ");
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn no_line_is_wider_than_the_terminal() {
+    use std::io::Read;
+
+    use rustix::pty::{OpenptFlags, ioctl_tiocgptpeer, openpt, unlockpt};
+    use rustix::termios::{Winsize, tcsetwinsize};
+
+    const WIDTH: u16 = 50;
+    let fixture = five_roots();
+    for command in ["verify", "lock", "install", "outdated", "list"] {
+        let flags = OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC;
+        let mut screen = std::fs::File::from(openpt(flags).unwrap());
+        unlockpt(&screen).unwrap();
+        let size = Winsize { ws_row: 40, ws_col: WIDTH, ws_xpixel: 0, ws_ypixel: 0 };
+        tcsetwinsize(&screen, size).unwrap();
+        let terminal = ioctl_tiocgptpeer(&screen, flags).unwrap();
+        let mut process =
+            fixture.cx.command([command, "--recursive", "--no-progress", "--color=never"]);
+        let mut child =
+            process.stdout(terminal.try_clone().unwrap()).stderr(terminal).spawn().unwrap();
+        drop(process);
+        let mut shown = Vec::new();
+        // Linux reports the end of a terminal as an error.
+        let _end = screen.read_to_end(&mut shown);
+        child.wait().unwrap();
+        let shown = String::from_utf8(shown).unwrap();
+        let fits = |line: &str| line.len() <= usize::from(WIDTH) || !line.trim().contains(' ');
+        assert!(shown.lines().count() > 2 && shown.lines().all(fits), "{command}:\n{shown}");
+    }
+}

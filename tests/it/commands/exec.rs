@@ -1,0 +1,158 @@
+//! `provender exec` and its stand-ins, with a script in place of the real tool.
+
+use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
+use std::os::unix::process::ExitStatusExt as _;
+
+use super::fixture::{Fixture, HOST, module};
+use super::module_fixture::{ModuleFixture, call};
+use crate::support::{Outcome, ProviderSpec};
+
+const PRINT_ARGS: &str = "echo \"$@\"";
+
+fn write_program(fixture: &Fixture, path: &str, script: &str) {
+    let path = fixture.cx.path(path);
+    fs::create_dir_all(path.parent().unwrap()).unwrap();
+    fs::write(&path, format!("#!/bin/sh\n{script}\n")).unwrap();
+    fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).unwrap();
+}
+
+/// Has `acme/net` 1.0.0 and 2.0.0 for this platform, and a `terraform` that prints its arguments.
+fn fixture() -> Fixture {
+    let platform = provender::address::Platform::current().to_string();
+    let net = ProviderSpec::new("acme/net").platforms([platform.as_str()]);
+    let fixture = Fixture::with_providers([net.version("1.0.0").version("2.0.0")]);
+    write_program(&fixture, "bin/terraform", PRINT_ARGS);
+    fixture
+}
+
+fn exec(fixture: &Fixture, line: &str) -> Outcome {
+    fixture.cx.run(["exec"].into_iter().chain(line.split(' ')))
+}
+
+#[test]
+fn other_commands_reach_the_tool_with_their_exit_code_and_signal() {
+    let fixture = fixture();
+    fixture.root([("acme/net", "")]);
+    for args in ["plan -var init", "init -help", "-version"] {
+        let outcome = exec(&fixture, &format!("-- terraform {args}")).expect_code(0);
+        assert_eq!((outcome.stdout.trim(), outcome.stderr.as_str()), (args, ""));
+    }
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
+    fixture.run(["exec", "sh", "-c", "! command -v tofu"]).expect_code(0);
+    write_program(&fixture, "bin/terraform", "exit 42");
+    exec(&fixture, "terraform init").expect_code(42);
+    write_program(&fixture, "bin/terraform", "kill -TERM $$");
+    let output = fixture.cx.command(["exec", "terraform", "init"]).output().unwrap();
+    assert_eq!(output.status.signal(), Some(15));
+    assert!(exec(&fixture, "no-such-program").expect_code(1).stderr.contains("cannot run"));
+}
+
+#[test]
+fn flags_of_init_decide_what_is_installed() {
+    let mut fixture = fixture();
+    let lock = |fixture: &Fixture| fixture.cx.read("app/.terraform.lock.hcl");
+    let init = |fixture: &Fixture, flags: &str| {
+        exec(fixture, &format!("terraform -chdir=app init {flags}")).expect_code(0)
+    };
+    fixture.root_in("app", [("acme/net", "1.0.0")]);
+    for flags in ["-lockfile=readonly", "-from-module x"] {
+        assert!(init(&fixture, flags).stderr.starts_with("warning: "), "{flags}");
+        assert_eq!(fixture.names("app"), ["main.tf"]);
+    }
+    let outcome = init(&fixture, "-input=false");
+    assert_eq!((&*outcome.stdout, &*outcome.stderr), ("-chdir=app init -input=false\n", ""));
+    fixture.root_in("app", [("acme/net", "")]);
+    fixture.cx.env("TF_CLI_ARGS_init", "-upgrade");
+    init(&fixture, "-upgrade=false");
+    assert!(lock(&fixture).contains("\"1.0.0\""));
+    assert_eq!(init(&fixture, "-no-color").stdout, "-chdir=app init -no-color -upgrade=false\n");
+    assert!(lock(&fixture).contains("\"2.0.0\""));
+}
+
+#[test]
+fn mirror_is_found_from_any_directory_unless_the_call_has_a_plugin_dir() {
+    let fixture = fixture();
+    for (version, mirror) in [("1.0.0", "mirror"), ("2.0.0", "plugins")] {
+        let address = format!("{HOST}/acme/net@{version}");
+        fixture.run(["mirror", &address, "--to", mirror]).expect_code(0);
+    }
+    for (dir, flag, passed, version) in [
+        ("a", "-no-color", "-no-color -plugin-dir .terraform/providers", "1.0.0"),
+        ("b", "-plugin-dir=../plugins", "-plugin-dir=../plugins", "2.0.0"),
+    ] {
+        fixture.root_in(dir, [("acme/net", "")]);
+        let script = format!("cd {dir} && terraform init {flag}");
+        let outcome = fixture.run(["exec", "--from", "mirror", "sh", "-c", &script]).expect_code(0);
+        assert_eq!(outcome.stdout, format!("init {passed}\n"));
+        assert!(fixture.cx.read(&format!("{dir}/.terraform.lock.hcl")).contains(version));
+    }
+}
+
+#[test]
+fn unreadable_configuration_is_left_to_the_tool_but_a_denied_version_is_not() {
+    let fixture = fixture();
+    for text in ["module {", "module \"m\" { source = var.unknown }"] {
+        fixture.cx.write("main.tf", text);
+        let outcome = exec(&fixture, "terraform init").expect_code(0);
+        assert!(outcome.stderr.starts_with("warning: `terraform` installs without"), "{outcome}");
+        assert_eq!(outcome.stdout, "init\n");
+    }
+    fixture.cx.write("main.tf", module([("acme/net", "1.0.0")]));
+    fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net\" {{ reason = \"no\" }}\n"));
+    assert_eq!(exec(&fixture, "terraform init").expect_code(12).stdout, "");
+}
+
+#[test]
+fn module_lock_of_the_unit_applies_in_its_working_directory() {
+    let modules = ModuleFixture::new();
+    let (fixture, repository) = (&modules.fixture, modules.repository("net"));
+    write_program(fixture, "bin/terraform", PRINT_ARGS);
+    repository.commit([("main.tf", "# locked")], "v1");
+    let configuration = call("net", &repository.source("?ref=v1"));
+    let working_dir = "unit/.terragrunt-cache/a/b";
+    for dir in ["unit", working_dir] {
+        fixture.cx.write(&format!("{dir}/main.tf"), &configuration);
+        fixture.cx.write(&format!("{dir}/terragrunt.hcl"), "");
+    }
+    fixture.run(["lock", "-C", "unit"]).expect_code(0);
+    repository.commit([("main.tf", "# moved")], "v1");
+    let init = format!("--no-cache -C {working_dir} terraform init -lockfile=readonly");
+    assert_eq!(exec(fixture, &init).expect_code(10).stdout, "");
+    exec(fixture, &format!("terraform -chdir={working_dir} get")).expect_code(0);
+    assert_eq!(modules.content(working_dir, "net/main.tf"), "# locked");
+    fixture.cx.write("unit/.provender.lock.hcl", "<<<<<<<");
+    assert_eq!(exec(fixture, &init).expect_code(1).stdout, "");
+}
+
+#[test]
+fn variables_of_the_call_select_the_source() {
+    let modules = ModuleFixture::new();
+    let (fixture, repository) = (&modules.fixture, modules.repository("net"));
+    write_program(fixture, "bin/tofu", PRINT_ARGS);
+    repository.commit([("main.tf", "# one")], "it's");
+    let configuration = call("net", &repository.source("?ref=${var.ref}"));
+    fixture.cx.write("main.tf", format!("variable \"ref\" {{}}\n{configuration}"));
+    assert_eq!(exec(fixture, "tofu init -var ref=it's").expect_code(0).stderr, "");
+    assert_eq!(modules.content(".", "net/main.tf"), "# one");
+}
+
+#[test]
+fn stand_in_files_work_alone_and_behind_a_wrapper() {
+    let mut fixture = fixture();
+    fixture.root([("acme/net", "")]);
+    exec(&fixture, "--stand-ins .").expect_code(1);
+    for _ in 0..2 {
+        exec(&fixture, "--stand-ins files").expect_code(0);
+    }
+    // Like the shim of a version manager, it runs the next `terraform` on `PATH`.
+    let wrapper = "[ -z \"$AGAIN\" ] || exit 9\nAGAIN=1 PATH=${PATH#*:} exec terraform \"$@\"";
+    write_program(&fixture, "shims/terraform", wrapper);
+    let dirs = ["shims", "place/files", "bin"].map(|dir| fixture.cx.path(dir));
+    fixture.cx.env("PATH", std::env::join_paths(dirs).unwrap());
+    let outcome = fixture.cx.run_program(&fixture.cx.path("place/files/terraform"), ["init"]);
+    assert_eq!(outcome.expect_code(0).stdout, "init\n");
+    assert!(fixture.lock_file().is_some());
+    let outcome = fixture.cx.run_program(&fixture.cx.path("place/files/tofu"), ["init"]);
+    assert!(outcome.expect_code(1).stderr.contains("the real one is not on `PATH`"));
+}

@@ -1,0 +1,38 @@
+//! Terraform Stacks, which have one lock file for all components.
+
+use crate::commands::fixture::{Fixture, HOST, LINUX};
+
+/// A stack that allows `acme/net` 1.x, with a component that has the given constraint.
+fn stack(constraint: &str) -> Fixture {
+    let fixture = Fixture::standard();
+    let providers = format!(
+        "required_providers {{\n  net = {{ source = \"{HOST}/acme/net\", version = \"~> 1.0\" }}\n}}\n\
+         provider \"net\" \"this\" {{\n  config {{}}\n}}\n"
+    );
+    fixture.cx.write("providers.tfstack.hcl", providers);
+    let components = "component \"app\" {\n  source = \"./app\"\n  inputs = { a = var.a }\n}\n";
+    fixture.cx.write("components.tfcomponent.hcl", components);
+    fixture.root_in("app", [("acme/net", constraint)]);
+    fixture
+}
+
+#[test]
+fn stack_gets_one_lock_file_in_the_format_of_terraform_stacks() {
+    let fixture = stack("!= 1.1.0");
+    fixture.run(["lock", "--recursive", "--platform", LINUX]).expect_code(0);
+    let lock = fixture.cx.read(".terraform.lock.hcl");
+    let header = "# This file is maintained automatically by \"terraform stacks providers lock\".";
+    assert!(lock.starts_with(header), "{lock}");
+    assert!(lock.contains("  version = \"1.0.0\"\n  hashes = ["), "{lock}");
+    assert_eq!(fixture.names("app"), ["main.tf"]);
+    fixture.run(["lock", "--check", "--platform", LINUX]).expect_code(0);
+    fixture.run(["install", "--recursive", "--platform", LINUX]).expect_code(0);
+    assert!(!fixture.cx.work_dir().join(".terraform").exists());
+    fixture.run(["verify", "--platform", LINUX]).expect_code(0);
+
+    fixture.root_in("app", [("acme/net", "")]);
+    let outdated = fixture.run(["outdated", "--json"]).expect_code(0).json();
+    assert_eq!(outdated["outdated"][0]["allowed"], "1.1.0");
+    let mirrored = fixture.mirror(["--recursive", "--json"]).expect_code(0).json();
+    assert_eq!(mirrored["packages"][0]["version"], "1.0.0");
+}

@@ -1,0 +1,192 @@
+//! The commands on Terragrunt units.
+
+use std::fs;
+
+use insta::assert_snapshot;
+
+use crate::commands::fixture::{Fixture, HOST, LINUX, copy, module};
+use crate::commands::install::modules::{call, far, scene};
+use crate::commands::module_fixture::ModuleFixture;
+use crate::support::Outcome;
+
+const LOCK: &str = "unit/.terraform.lock.hcl";
+const MODULE_LOCK: &str = "unit/.provender.lock.hcl";
+const UNKNOWN: &str = "generate \"p\" {\n  path = \"p.tf\"\n  if_exists = \"overwrite\"\n  contents = get_env(\"PINS\")\n}\n";
+
+/// Writes the unit `unit` in a repository.
+fn write_unit(fixture: &Fixture, source: &str, more: &str) {
+    fs::create_dir_all(fixture.cx.work_dir().join(".git")).unwrap();
+    let text = format!("terraform {{\n  source = \"{source}\"\n}}\n{more}");
+    fixture.cx.write("unit/terragrunt.hcl", text);
+}
+
+fn generate(path: &str, if_exists: &str, contents: &str) -> String {
+    format!(
+        "generate \"g\" {{\n  path = \"{path}\"\n  if_exists = \"{if_exists}\"\n  contents = <<EOF\n{contents}EOF\n}}\n"
+    )
+}
+
+fn run(fixture: &Fixture, arguments: &[&str]) -> Outcome {
+    fixture.cx.run(arguments.iter().chain(&["--platform", LINUX, "-C", "unit"]))
+}
+
+/// The `version` and `constraints` in the unit's lock file.
+fn locked(fixture: &Fixture) -> Vec<String> {
+    let text = fixture.cx.read(LOCK);
+    let lines = text.lines().filter(|it| it.contains("version ") || it.contains("constraints"));
+    lines.filter_map(|line| line.split('"').nth(1)).map(str::to_owned).collect()
+}
+
+fn names(fixture: &Fixture, dir: &str) -> Vec<String> {
+    let entries = fs::read_dir(fixture.cx.work_dir().join(dir)).unwrap();
+    let mut names: Vec<_> =
+        entries.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
+    names.sort();
+    names
+}
+
+#[test]
+fn own_and_generated_files_replace_those_of_the_source() {
+    let net = |constraint| module([("acme/net", constraint)]);
+    for (own, if_exists, expected) in [
+        (None, "skip", ["2.0.0", ">= 1.0.0"]),
+        (Some("1.1.0"), "skip", ["1.1.0", "1.1.0"]),
+        (Some("1.1.0"), "overwrite", ["1.0.0", "1.0.0"]),
+    ] {
+        let fixture = Fixture::standard();
+        fixture.cx.write("modules/app/versions.tf", net(">= 1"));
+        write_unit(&fixture, "../modules//app", &generate("versions.tf", if_exists, &net("1.0.0")));
+        if let Some(constraint) = own {
+            fixture.cx.write("unit/versions.tf", net(constraint));
+        }
+        run(&fixture, &["lock"]).expect_code(0);
+        assert_eq!(locked(&fixture), expected);
+        assert_eq!(names(&fixture, "modules/app"), ["versions.tf"]);
+    }
+}
+
+#[test]
+fn unit_without_a_lock_file_starts_from_that_of_its_source() {
+    let fixture = Fixture::standard();
+    fixture.root_in("app", [("acme/net", "1.0.0")]);
+    fixture.install_in("app", []).expect_code(0);
+    fixture.root_in("app", [("acme/net", "")]);
+    write_unit(&fixture, "../app", "");
+    run(&fixture, &["lock"]).expect_code(0);
+    assert_eq!(locked(&fixture), ["1.0.0"]);
+}
+
+#[test]
+fn registry_source_is_locked_mirrored_and_cached() {
+    let fixture = scene();
+    write_unit(&fixture, &format!("tfr://{HOST}/acme/far/any?version=1.0.0"), "");
+    fixture.cx.write("unit/own.tf", call("local", "./local") + &far());
+    fixture.root_in("unit/local", [("acme/dns", "")]);
+
+    run(&fixture, &["install"]).expect_code(0);
+    assert_eq!(names(&fixture, "unit"), ["local", "own.tf", "terragrunt.hcl"]);
+    assert_eq!(fixture.downloads("acme/net", "1.0.0"), 1);
+
+    run(&fixture, &["lock", "--check"]).expect_code(11);
+    run(&fixture, &["lock"]).expect_code(0);
+    assert_eq!(locked(&fixture), ["1.0.0", "1.0.0"]);
+    assert_eq!(fixture.downloads("acme/net", "1.0.0"), 1);
+    let module_lock = fixture.cx.read(MODULE_LOCK);
+    let keys: Vec<_> = module_lock.lines().filter(|it| it.starts_with("module ")).collect();
+    assert_eq!(keys, ["module \"far\" {", "module \"terragrunt-source\" {"]);
+
+    for arguments in [
+        &["lock", "--check"][..],
+        &["install", "--locked", "--offline"],
+        &["verify"],
+        &["verify", "--registry"],
+        &["mirror", "--root", ".", "--to", "../mirror"],
+    ] {
+        run(&fixture, arguments).expect_code(0);
+    }
+    let mirrored = fixture.run(["list", "--mirror", "mirror"]).expect_code(0).stdout;
+    for address in ["acme/far/any", "acme/net", "acme/dns"] {
+        assert!(mirrored.contains(address), "{mirrored}");
+    }
+    let outdated = fixture.run(["outdated", "--all", "-C", "unit"]).expect_code(0);
+    assert!(outdated.stdout.contains("acme/net") && outdated.stdout.contains("acme/far/any"));
+    assert_eq!(outdated.stderr, "");
+}
+
+#[test]
+fn git_source_is_locked_unless_it_is_on_this_disk() {
+    let modules = ModuleFixture::new();
+    let (fixture, repository) = (&modules.fixture, modules.repository("infra"));
+    let files =
+        [("app/main.tf", &*call("n", "../net")), ("net/main.tf", &module([("acme/net", "")]))];
+    let commit = repository.commit(files, "v1");
+    write_unit(fixture, &format!("git::{}//app?ref=v1", repository.work.display()), "");
+    run(fixture, &["lock"]).expect_code(0);
+    run(fixture, &["install", "--locked"]).expect_code(0);
+    assert_eq!(names(fixture, "unit"), [".terraform.lock.hcl", "terragrunt.hcl"]);
+
+    write_unit(fixture, &repository.source("//app?ref=v1"), "");
+    run(fixture, &["lock"]).expect_code(0);
+    assert!(fixture.cx.read(MODULE_LOCK).contains(&commit));
+}
+
+#[test]
+fn lock_file_stands_in_for_what_cannot_be_computed() {
+    let mut fixture = Fixture::standard();
+    fixture.cx.write("app/main.tf", "");
+    fixture.cx.env("PINS", module([("acme/net", "< 2")]));
+    write_unit(&fixture, "../app", UNKNOWN);
+    run(&fixture, &["lock", "--allow-env", "PINS"]).expect_code(0);
+    let before = fixture.cx.read(LOCK);
+    assert_eq!(locked(&fixture), ["1.1.0", "< 2.0.0"]);
+
+    assert_snapshot!(run(&fixture, &["lock", "--upgrade"]), @r#"
+    code: 0
+    --- stdout
+    kept 1 package (1.3 KiB)
+    --- stderr
+    warning: using the lock file for 1 Terragrunt unit that cannot be read completely; in `unit/terragrunt.hcl`, cannot compute `generate "p"`: it depends on the environment variable `PINS`; allow variables with `--allow-env PINS`
+    "#);
+    assert_eq!(fixture.cx.read(LOCK), before);
+    run(&fixture, &["mirror", "--root", ".", "--to", "../mirror"]).expect_code(0);
+    assert!(fixture.run(["list", "--mirror", "mirror"]).stdout.contains("1.1.0"));
+}
+
+#[test]
+fn no_version_is_guessed_for_a_unit_that_cannot_be_read_completely() {
+    let fixture = Fixture::standard();
+    fixture.root_in("app", [("acme/net", "")]);
+    write_unit(&fixture, "../app", UNKNOWN);
+    run(&fixture, &["lock"]).expect_code(0);
+    assert_eq!(names(&fixture, "unit"), ["terragrunt.hcl"]);
+}
+
+#[test]
+fn install_refuses_a_package_that_the_lock_file_of_a_unit_rejects() {
+    let fixture = Fixture::standard();
+    fixture.root_in("app", [("acme/net", "")]);
+    write_unit(&fixture, "../app", "");
+    fixture
+        .cx
+        .write(LOCK, fixture.lock_block("acme/net", "1.0.0", "").replace("\"1.0.0\"", "\"1.1.0\""));
+    run(&fixture, &["install"]).expect_code(10);
+}
+
+#[test]
+fn verify_reads_the_packages_in_the_working_copy() {
+    let fixture = Fixture::standard();
+    fixture.root_in("modules/app", [("acme/net", "1.0.0")]);
+    write_unit(&fixture, "../modules//app", "");
+    run(&fixture, &["lock"]).expect_code(0);
+    let (work, dir) = (fixture.cx.work_dir(), "unit/.terragrunt-cache/a/b/app");
+    fs::create_dir_all(work.join(dir)).unwrap();
+    copy(&work.join("modules/app"), &work.join(dir));
+    fixture.cx.write(&format!("{dir}/terragrunt.hcl"), fixture.cx.read("unit/terragrunt.hcl"));
+    fixture.install_in(dir, []).expect_code(0);
+    run(&fixture, &["verify"]).expect_code(0);
+
+    fs::write(fixture.installed_in(dir, "1.0.0", "added"), "").unwrap();
+    run(&fixture, &["verify"]).expect_code(10);
+    run(&fixture, &["verify", "--fix"]).expect_code(0);
+    assert!(!fixture.installed_in(dir, "1.0.0", "added").exists());
+}
