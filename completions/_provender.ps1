@@ -54,6 +54,8 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('serve', 'serve', [CompletionResultType]::ParameterValue, 'Serve a mirror to unmodified `terraform`, `tofu` and `git`')
             [CompletionResult]::new('lock', 'lock', [CompletionResultType]::ParameterValue, 'Lock providers, for several platforms at once, and modules')
             [CompletionResult]::new('outdated', 'outdated', [CompletionResultType]::ParameterValue, 'Show which providers and modules have newer versions')
+            [CompletionResult]::new('upgrade', 'upgrade', [CompletionResultType]::ParameterValue, 'Upgrade the versions in the configuration, and lock them')
+            [CompletionResult]::new('tree', 'tree', [CompletionResultType]::ParameterValue, 'Show the modules and providers of a root module as a tree')
             [CompletionResult]::new('list', 'list', [CompletionResultType]::ParameterValue, 'List what a root module has locked and installed, or what a mirror holds')
             [CompletionResult]::new('verify', 'verify', [CompletionResultType]::ParameterValue, 'Verify lock files, installed packages and mirrors')
             [CompletionResult]::new('versions', 'versions', [CompletionResultType]::ParameterValue, 'List the available versions of a provider or module')
@@ -405,6 +407,7 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
         }
         'provender;lock' {
             [CompletionResult]::new('--platform', '--platform', [CompletionResultType]::ParameterName, 'Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: those of the project file, or else the current one]')
+            [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'With `--upgrade`, how to print the changed versions [default: text]')
             [CompletionResult]::new('--exclude', '--exclude', [CompletionResultType]::ParameterName, 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]')
             [CompletionResult]::new('--missing-platform', '--missing-platform', [CompletionResultType]::ParameterName, 'What to do if a version is not published for a platform')
             [CompletionResult]::new('--from', '--from', [CompletionResultType]::ParameterName, 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]')
@@ -482,8 +485,88 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('--version', '--version', [CompletionResultType]::ParameterName, 'Print version')
             break
         }
+        'provender;upgrade' {
+            [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'How to print the changed versions')
+            [CompletionResult]::new('--platform', '--platform', [CompletionResultType]::ParameterName, 'Platforms to lock, e.g. `linux_amd64,darwin_arm64`; repeatable [default: as for `lock`]')
+            [CompletionResult]::new('--missing-platform', '--missing-platform', [CompletionResultType]::ParameterName, 'What to do if a version is not published for a platform')
+            [CompletionResult]::new('--exclude', '--exclude', [CompletionResultType]::ParameterName, 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]')
+            [CompletionResult]::new('--from', '--from', [CompletionResultType]::ParameterName, 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]')
+            [CompletionResult]::new('--expired-keys', '--expired-keys', [CompletionResultType]::ParameterName, 'How to treat signatures made by expired keys [default: same as the tool]')
+            [CompletionResult]::new('--var', '--var', [CompletionResultType]::ParameterName, 'Set a variable that is used in module sources; repeatable')
+            [CompletionResult]::new('--var-file', '--var-file', [CompletionResultType]::ParameterName, 'File with values of variables, like `terraform.tfvars`; repeatable')
+            [CompletionResult]::new('--allow-env', '--allow-env', [CompletionResultType]::ParameterName, 'Let `get_env` in Terragrunt units read this variable; repeatable')
+            [CompletionResult]::new('-C', '-C ', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
+            [CompletionResult]::new('--chdir', '--chdir', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
+            [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]')
+            [CompletionResult]::new('--min-age', '--min-age', [CompletionResultType]::ParameterName, 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)')
+            [CompletionResult]::new('--tool', '--tool', [CompletionResultType]::ParameterName, 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)')
+            [CompletionResult]::new('-j', '-j', [CompletionResultType]::ParameterName, 'Number of packages to download at the same time [default: 24]')
+            [CompletionResult]::new('--jobs', '--jobs', [CompletionResultType]::ParameterName, 'Number of packages to download at the same time [default: 24]')
+            [CompletionResult]::new('--cache-dir', '--cache-dir', [CompletionResultType]::ParameterName, 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user''s cache directory]')
+            [CompletionResult]::new('--ca-file', '--ca-file', [CompletionResultType]::ParameterName, 'Trust these CA certificates in addition to the system''s; repeatable')
+            [CompletionResult]::new('--client-cert', '--client-cert', [CompletionResultType]::ParameterName, 'Client certificate for servers that ask for one; needs `--client-key`')
+            [CompletionResult]::new('--client-key', '--client-key', [CompletionResultType]::ParameterName, 'Private key of `--client-cert`, unencrypted')
+            [CompletionResult]::new('--allow-host', '--allow-host', [CompletionResultType]::ParameterName, 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable')
+            [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)')
+            [CompletionResult]::new('--major', '--major', [CompletionResultType]::ParameterName, 'Also upgrade to new major versions, and raise upper bounds')
+            [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Write nothing, and print a diff of the configuration')
+            [CompletionResult]::new('--recursive', '--recursive', [CompletionResultType]::ParameterName, 'Upgrade every root module in `--chdir` and below')
+            [CompletionResult]::new('--offline', '--offline', [CompletionResultType]::ParameterName, 'Do not use the network')
+            [CompletionResult]::new('--no-cache', '--no-cache', [CompletionResultType]::ParameterName, 'Do not read or write the package cache')
+            [CompletionResult]::new('--trust-filenames', '--trust-filenames', [CompletionResultType]::ParameterName, 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)')
+            [CompletionResult]::new('-q', '-q', [CompletionResultType]::ParameterName, 'Print only errors and requested output, such as the list of `versions`')
+            [CompletionResult]::new('--quiet', '--quiet', [CompletionResultType]::ParameterName, 'Print only errors and requested output, such as the list of `versions`')
+            [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Print decisions and requests; use twice to add headers (never secrets)')
+            [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Print decisions and requests; use twice to add headers (never secrets)')
+            [CompletionResult]::new('--json', '--json', [CompletionResultType]::ParameterName, 'Print the result as one JSON document on stdout')
+            [CompletionResult]::new('--no-progress', '--no-progress', [CompletionResultType]::ParameterName, 'Do not show progress bars')
+            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('-V', '-V ', [CompletionResultType]::ParameterName, 'Print version')
+            [CompletionResult]::new('--version', '--version', [CompletionResultType]::ParameterName, 'Print version')
+            break
+        }
+        'provender;tree' {
+            [CompletionResult]::new('-i', '-i', [CompletionResultType]::ParameterName, 'Show who requires this provider or module, and what holds it back')
+            [CompletionResult]::new('--invert', '--invert', [CompletionResultType]::ParameterName, 'Show who requires this provider or module, and what holds it back')
+            [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'How to draw the graph')
+            [CompletionResult]::new('--exclude', '--exclude', [CompletionResultType]::ParameterName, 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]')
+            [CompletionResult]::new('--from', '--from', [CompletionResultType]::ParameterName, 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]')
+            [CompletionResult]::new('--var', '--var', [CompletionResultType]::ParameterName, 'Set a variable that is used in module sources; repeatable')
+            [CompletionResult]::new('--var-file', '--var-file', [CompletionResultType]::ParameterName, 'File with values of variables, like `terraform.tfvars`; repeatable')
+            [CompletionResult]::new('--allow-env', '--allow-env', [CompletionResultType]::ParameterName, 'Let `get_env` in Terragrunt units read this variable; repeatable')
+            [CompletionResult]::new('-C', '-C ', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
+            [CompletionResult]::new('--chdir', '--chdir', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
+            [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]')
+            [CompletionResult]::new('--min-age', '--min-age', [CompletionResultType]::ParameterName, 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)')
+            [CompletionResult]::new('--tool', '--tool', [CompletionResultType]::ParameterName, 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)')
+            [CompletionResult]::new('-j', '-j', [CompletionResultType]::ParameterName, 'Number of packages to download at the same time [default: 24]')
+            [CompletionResult]::new('--jobs', '--jobs', [CompletionResultType]::ParameterName, 'Number of packages to download at the same time [default: 24]')
+            [CompletionResult]::new('--cache-dir', '--cache-dir', [CompletionResultType]::ParameterName, 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user''s cache directory]')
+            [CompletionResult]::new('--ca-file', '--ca-file', [CompletionResultType]::ParameterName, 'Trust these CA certificates in addition to the system''s; repeatable')
+            [CompletionResult]::new('--client-cert', '--client-cert', [CompletionResultType]::ParameterName, 'Client certificate for servers that ask for one; needs `--client-key`')
+            [CompletionResult]::new('--client-key', '--client-key', [CompletionResultType]::ParameterName, 'Private key of `--client-cert`, unencrypted')
+            [CompletionResult]::new('--allow-host', '--allow-host', [CompletionResultType]::ParameterName, 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable')
+            [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)')
+            [CompletionResult]::new('--recursive', '--recursive', [CompletionResultType]::ParameterName, 'Show every root module in `--chdir` and below')
+            [CompletionResult]::new('--offline', '--offline', [CompletionResultType]::ParameterName, 'Do not use the network')
+            [CompletionResult]::new('--no-cache', '--no-cache', [CompletionResultType]::ParameterName, 'Do not read or write the package cache')
+            [CompletionResult]::new('--trust-filenames', '--trust-filenames', [CompletionResultType]::ParameterName, 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)')
+            [CompletionResult]::new('-q', '-q', [CompletionResultType]::ParameterName, 'Print only errors and requested output, such as the list of `versions`')
+            [CompletionResult]::new('--quiet', '--quiet', [CompletionResultType]::ParameterName, 'Print only errors and requested output, such as the list of `versions`')
+            [CompletionResult]::new('-v', '-v', [CompletionResultType]::ParameterName, 'Print decisions and requests; use twice to add headers (never secrets)')
+            [CompletionResult]::new('--verbose', '--verbose', [CompletionResultType]::ParameterName, 'Print decisions and requests; use twice to add headers (never secrets)')
+            [CompletionResult]::new('--json', '--json', [CompletionResultType]::ParameterName, 'Print the result as one JSON document on stdout')
+            [CompletionResult]::new('--no-progress', '--no-progress', [CompletionResultType]::ParameterName, 'Do not show progress bars')
+            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('-V', '-V ', [CompletionResultType]::ParameterName, 'Print version')
+            [CompletionResult]::new('--version', '--version', [CompletionResultType]::ParameterName, 'Print version')
+            break
+        }
         'provender;list' {
             [CompletionResult]::new('--mirror', '--mirror', [CompletionResultType]::ParameterName, 'List the contents of this mirror instead: a directory, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX` [default: `PROVENDER_MIRROR`, or `mirror` in the project file]')
+            [CompletionResult]::new('--format', '--format', [CompletionResultType]::ParameterName, 'The form of the output; `cyclonedx` is an SBOM of the lock files')
             [CompletionResult]::new('--exclude', '--exclude', [CompletionResultType]::ParameterName, 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]')
             [CompletionResult]::new('-C', '-C ', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
             [CompletionResult]::new('--chdir', '--chdir', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
@@ -1097,6 +1180,8 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('serve', 'serve', [CompletionResultType]::ParameterValue, 'Serve a mirror to unmodified `terraform`, `tofu` and `git`')
             [CompletionResult]::new('lock', 'lock', [CompletionResultType]::ParameterValue, 'Lock providers, for several platforms at once, and modules')
             [CompletionResult]::new('outdated', 'outdated', [CompletionResultType]::ParameterValue, 'Show which providers and modules have newer versions')
+            [CompletionResult]::new('upgrade', 'upgrade', [CompletionResultType]::ParameterValue, 'Upgrade the versions in the configuration, and lock them')
+            [CompletionResult]::new('tree', 'tree', [CompletionResultType]::ParameterValue, 'Show the modules and providers of a root module as a tree')
             [CompletionResult]::new('list', 'list', [CompletionResultType]::ParameterValue, 'List what a root module has locked and installed, or what a mirror holds')
             [CompletionResult]::new('verify', 'verify', [CompletionResultType]::ParameterValue, 'Verify lock files, installed packages and mirrors')
             [CompletionResult]::new('versions', 'versions', [CompletionResultType]::ParameterValue, 'List the available versions of a provider or module')
@@ -1145,6 +1230,12 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             break
         }
         'provender;help;outdated' {
+            break
+        }
+        'provender;help;upgrade' {
+            break
+        }
+        'provender;help;tree' {
             break
         }
         'provender;help;list' {

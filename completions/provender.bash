@@ -64,6 +64,12 @@ _provender() {
             provender,serve)
                 cmd="provender__subcmd__serve"
                 ;;
+            provender,tree)
+                cmd="provender__subcmd__tree"
+                ;;
+            provender,upgrade)
+                cmd="provender__subcmd__upgrade"
+                ;;
             provender,verify)
                 cmd="provender__subcmd__verify"
                 ;;
@@ -178,6 +184,12 @@ _provender() {
             provender__subcmd__help,serve)
                 cmd="provender__subcmd__help__subcmd__serve"
                 ;;
+            provender__subcmd__help,tree)
+                cmd="provender__subcmd__help__subcmd__tree"
+                ;;
+            provender__subcmd__help,upgrade)
+                cmd="provender__subcmd__help__subcmd__upgrade"
+                ;;
             provender__subcmd__help,verify)
                 cmd="provender__subcmd__help__subcmd__verify"
                 ;;
@@ -239,7 +251,7 @@ _provender() {
 
     case "${cmd}" in
         provender)
-            opts="-C -j -q -v -h -V --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help"
+            opts="-C -j -q -v -h -V --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 1 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1363,7 +1375,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__help)
-            opts="install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help"
+            opts="install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1768,6 +1780,34 @@ _provender() {
             COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
             return 0
             ;;
+        provender__subcmd__help__subcmd__tree)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        provender__subcmd__help__subcmd__upgrade)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
         provender__subcmd__help__subcmd__verify)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
@@ -1895,7 +1935,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__list)
-            opts="-C -j -q -v -h -V --mirror --recursive --exclude --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --mirror --recursive --format --exclude --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1903,6 +1943,10 @@ _provender() {
             case "${prev}" in
                 --mirror)
                     COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --format)
+                    COMPREPLY=($(compgen -W "text cyclonedx" -- "${cur}"))
                     return 0
                     ;;
                 --exclude)
@@ -1969,7 +2013,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__lock)
-            opts="-C -j -q -v -h -V --platform --upgrade --check --recursive --exclude --missing-platform --providers-only --modules-only --from --expired-keys --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --platform --upgrade --format --check --recursive --exclude --missing-platform --providers-only --modules-only --from --expired-keys --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1977,6 +2021,10 @@ _provender() {
             case "${prev}" in
                 --platform)
                     COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --format)
+                    COMPREPLY=($(compgen -W "text markdown" -- "${cur}"))
                     return 0
                     ;;
                 --exclude)
@@ -2906,6 +2954,206 @@ _provender() {
                     return 0
                     ;;
                 --keys)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --chdir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                -C)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --config)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --min-age)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --tool)
+                    COMPREPLY=($(compgen -W "terraform tofu both" -- "${cur}"))
+                    return 0
+                    ;;
+                --jobs)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                -j)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --cache-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --ca-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --client-cert)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --client-key)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --allow-host)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --color)
+                    COMPREPLY=($(compgen -W "auto always never" -- "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        provender__subcmd__tree)
+            opts="-i -C -j -q -v -h -V --invert --format --recursive --exclude --from --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --invert)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                -i)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --format)
+                    COMPREPLY=($(compgen -W "text mermaid" -- "${cur}"))
+                    return 0
+                    ;;
+                --exclude)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --from)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --var)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --var-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --allow-env)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --chdir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                -C)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --config)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --min-age)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --tool)
+                    COMPREPLY=($(compgen -W "terraform tofu both" -- "${cur}"))
+                    return 0
+                    ;;
+                --jobs)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                -j)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --cache-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --ca-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --client-cert)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --client-key)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --allow-host)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --color)
+                    COMPREPLY=($(compgen -W "auto always never" -- "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        provender__subcmd__upgrade)
+            opts="-C -j -q -v -h -V --major --dry-run --recursive --format --platform --missing-platform --exclude --from --expired-keys --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --format)
+                    COMPREPLY=($(compgen -W "text markdown" -- "${cur}"))
+                    return 0
+                    ;;
+                --platform)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --missing-platform)
+                    COMPREPLY=($(compgen -W "error skip" -- "${cur}"))
+                    return 0
+                    ;;
+                --exclude)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --from)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --expired-keys)
+                    COMPREPLY=($(compgen -W "accept warn reject" -- "${cur}"))
+                    return 0
+                    ;;
+                --var)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --var-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --allow-env)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;

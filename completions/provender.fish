@@ -55,6 +55,8 @@ complete -c provender -n "__fish_provender_needs_command" -f -a "prune" -d 'Remo
 complete -c provender -n "__fish_provender_needs_command" -f -a "serve" -d 'Serve a mirror to unmodified `terraform`, `tofu` and `git`'
 complete -c provender -n "__fish_provender_needs_command" -f -a "lock" -d 'Lock providers, for several platforms at once, and modules'
 complete -c provender -n "__fish_provender_needs_command" -f -a "outdated" -d 'Show which providers and modules have newer versions'
+complete -c provender -n "__fish_provender_needs_command" -f -a "upgrade" -d 'Upgrade the versions in the configuration, and lock them'
+complete -c provender -n "__fish_provender_needs_command" -f -a "tree" -d 'Show the modules and providers of a root module as a tree'
 complete -c provender -n "__fish_provender_needs_command" -f -a "list" -d 'List what a root module has locked and installed, or what a mirror holds'
 complete -c provender -n "__fish_provender_needs_command" -f -a "verify" -d 'Verify lock files, installed packages and mirrors'
 complete -c provender -n "__fish_provender_needs_command" -f -a "versions" -d 'List the available versions of a provider or module'
@@ -368,6 +370,8 @@ complete -c provender -n "__fish_provender_using_subcommand serve" -l no-progres
 complete -c provender -n "__fish_provender_using_subcommand serve" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand serve" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand lock" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: those of the project file, or else the current one]' -r
+complete -c provender -n "__fish_provender_using_subcommand lock" -l format -d 'With `--upgrade`, how to print the changed versions [default: text]' -r -f -a "text\t''
+markdown\t''"
 complete -c provender -n "__fish_provender_using_subcommand lock" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -l missing-platform -d 'What to do if a version is not published for a platform' -r -f -a "error\t'Continue with the other platforms and exit with 12'
 skip\t'Continue with the other platforms and print a note'"
@@ -439,7 +443,82 @@ complete -c provender -n "__fish_provender_using_subcommand outdated" -l json -d
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand outdated" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand outdated" -s V -l version -d 'Print version'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l format -d 'How to print the changed versions' -r -f -a "text\t''
+markdown\t''"
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l platform -d 'Platforms to lock, e.g. `linux_amd64,darwin_arm64`; repeatable [default: as for `lock`]' -r
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l missing-platform -d 'What to do if a version is not published for a platform' -r -f -a "error\t'Continue with the other platforms and exit with 12'
+skip\t'Continue with the other platforms and print a note'"
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l from -d 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
+warn\t'Accept them with a warning'
+reject\t'Reject them'"
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l var -d 'Set a variable that is used in module sources; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l allow-env -d 'Let `get_env` in Terragrunt units read this variable; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
+always\t'Always'
+never\t'Never'"
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l major -d 'Also upgrade to new major versions, and raise upper bounds'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l dry-run -d 'Write nothing, and print a diff of the configuration'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l recursive -d 'Upgrade every root module in `--chdir` and below'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l no-cache -d 'Do not read or write the package cache'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l no-progress -d 'Do not show progress bars'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -s V -l version -d 'Print version'
+complete -c provender -n "__fish_provender_using_subcommand tree" -s i -l invert -d 'Show who requires this provider or module, and what holds it back' -r
+complete -c provender -n "__fish_provender_using_subcommand tree" -l format -d 'How to draw the graph' -r -f -a "text\t'An indented tree'
+mermaid\t'A Mermaid flowchart, for a pull request or a README'"
+complete -c provender -n "__fish_provender_using_subcommand tree" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand tree" -l from -d 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand tree" -l var -d 'Set a variable that is used in module sources; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand tree" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand tree" -l allow-env -d 'Let `get_env` in Terragrunt units read this variable; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand tree" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand tree" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand tree" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
+complete -c provender -n "__fish_provender_using_subcommand tree" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand tree" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
+complete -c provender -n "__fish_provender_using_subcommand tree" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand tree" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand tree" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand tree" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
+complete -c provender -n "__fish_provender_using_subcommand tree" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand tree" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
+always\t'Always'
+never\t'Never'"
+complete -c provender -n "__fish_provender_using_subcommand tree" -l recursive -d 'Show every root module in `--chdir` and below'
+complete -c provender -n "__fish_provender_using_subcommand tree" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand tree" -l no-cache -d 'Do not read or write the package cache'
+complete -c provender -n "__fish_provender_using_subcommand tree" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
+complete -c provender -n "__fish_provender_using_subcommand tree" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
+complete -c provender -n "__fish_provender_using_subcommand tree" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
+complete -c provender -n "__fish_provender_using_subcommand tree" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand tree" -l no-progress -d 'Do not show progress bars'
+complete -c provender -n "__fish_provender_using_subcommand tree" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c provender -n "__fish_provender_using_subcommand tree" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand list" -l mirror -d 'List the contents of this mirror instead: a directory, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX` [default: `PROVENDER_MIRROR`, or `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand list" -l format -d 'The form of the output; `cyclonedx` is an SBOM of the lock files' -r -f -a "text\t''
+cyclonedx\t''"
 complete -c provender -n "__fish_provender_using_subcommand list" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand list" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand list" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
@@ -922,24 +1001,26 @@ complete -c provender -n "__fish_provender_using_subcommand man" -l json -d 'Pri
 complete -c provender -n "__fish_provender_using_subcommand man" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand man" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand man" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "install" -d 'Install the modules and providers of a root module, or single providers or modules'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "exec" -d 'Run a command in which `terraform init` and `tofu init` use `provender`'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "mirror" -d 'Create or update a mirror of providers and modules'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "prune" -d 'Remove unneeded provider versions from a mirror'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "serve" -d 'Serve a mirror to unmodified `terraform`, `tofu` and `git`'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "lock" -d 'Lock providers, for several platforms at once, and modules'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "outdated" -d 'Show which providers and modules have newer versions'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "list" -d 'List what a root module has locked and installed, or what a mirror holds'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "verify" -d 'Verify lock files, installed packages and mirrors'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "versions" -d 'List the available versions of a provider or module'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "explain" -d 'Show where a provider would be downloaded from, and why'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "cache" -d 'Inspect, verify and clean up the package cache'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "login" -d 'Log in to a host and store the token where `terraform` and `tofu` find it'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "logout" -d 'Remove the stored token of a host'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "auth" -d 'Show credentials, print a token for scripts, install the credentials helper'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "completions" -d 'Print the completion script for a shell'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "man" -d 'Print the manual page, or write all pages into a directory'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated list verify versions explain cache login logout auth completions man help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "install" -d 'Install the modules and providers of a root module, or single providers or modules'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "exec" -d 'Run a command in which `terraform init` and `tofu init` use `provender`'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "mirror" -d 'Create or update a mirror of providers and modules'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "prune" -d 'Remove unneeded provider versions from a mirror'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "serve" -d 'Serve a mirror to unmodified `terraform`, `tofu` and `git`'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "lock" -d 'Lock providers, for several platforms at once, and modules'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "outdated" -d 'Show which providers and modules have newer versions'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "upgrade" -d 'Upgrade the versions in the configuration, and lock them'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "tree" -d 'Show the modules and providers of a root module as a tree'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "list" -d 'List what a root module has locked and installed, or what a mirror holds'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "verify" -d 'Verify lock files, installed packages and mirrors'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "versions" -d 'List the available versions of a provider or module'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "explain" -d 'Show where a provider would be downloaded from, and why'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "cache" -d 'Inspect, verify and clean up the package cache'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "login" -d 'Log in to a host and store the token where `terraform` and `tofu` find it'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "logout" -d 'Remove the stored token of a host'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "auth" -d 'Show credentials, print a token for scripts, install the credentials helper'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "completions" -d 'Print the completion script for a shell'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "man" -d 'Print the manual page, or write all pages into a directory'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "receipt" -d 'Write a list of what a mirror has, for `export --since`'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "export" -d 'Write the contents of a mirror into one file, to carry it across an air gap'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "import" -d 'Verify an exported file, and add its contents to a mirror'

@@ -16,7 +16,7 @@
 //! | interface | `cli` | arguments, one file per command, the `Session`, and all output |
 //! | | `server` | `serve`: registry, mirror and git protocols; pull-through, tokens, the web page |
 //! | use cases | `mirror` | filling, pruning and verifying a mirror; which signing keys it trusts |
-//! | | `project` | `install`, `lock`, `verify`, `outdated` and `list` for root modules |
+//! | | `project` | `install`, `lock`, `verify`, `outdated`, `tree` and `list` for root modules |
 //! | | `login` | `login`, `logout` and `auth status`: OAuth with PKCE, the callback server |
 //! | packages | `module` | module versions, getters (http, buckets, OCI, files, git), `modules.json` |
 //! | | `provider` | provider sources, version selection, download, the plugin cache |

@@ -195,9 +195,10 @@ fn renamed_option_hint(words: &[&str]) -> Option<Hint> {
         ("lock", "--upgrade-package") => Some(hint!("run ", ["lock", "--upgrade", "ADDRESS"])),
         ("lock", "--dry-run" | "--frozen" | "--locked") => Some(hint!("use `--check`")),
         ("install" | "lock", "-U") => Some(hint!("use `--upgrade`")),
-        ("install" | "list" | "lock" | "mirror" | "outdated" | "verify", "-r" | "--workspace") => {
-            Some(hint!("use `--recursive`"))
-        }
+        (
+            "install" | "list" | "lock" | "mirror" | "outdated" | "tree" | "verify",
+            "-r" | "--workspace",
+        ) => Some(hint!("use `--recursive`")),
         _ => None,
     })
 }

@@ -7,8 +7,8 @@ use clap::{Parser, Subcommand};
 use crate::cli::args::GlobalArgs;
 use crate::cli::commands::{
     AuthArgs, CacheArgs, CompletionsArgs, ExecArgs, ExplainArgs, InstallArgs, ListArgs, LockArgs,
-    LoginArgs, LogoutArgs, ManArgs, MirrorArgs, OutdatedArgs, PruneArgs, ServeArgs, VerifyArgs,
-    VersionsArgs,
+    LoginArgs, LogoutArgs, ManArgs, MirrorArgs, OutdatedArgs, PruneArgs, ServeArgs, TreeArgs,
+    UpgradeArgs, VerifyArgs, VersionsArgs,
 };
 use crate::cli::manual::ADDRESS_HELP;
 use crate::cli::output::SummaryFormat;
@@ -110,6 +110,22 @@ pub enum Command {
     /// locked, the installed one. Calls inside modules that are not installed are left out. Nothing
     /// is downloaded or changed.
     Outdated(OutdatedArgs),
+    /// Upgrade the versions in the configuration, and lock them
+    ///
+    /// Edits the `version` of providers and modules, tags in `?ref=`, and the sources of Terragrunt
+    /// units. Each constraint keeps its style, and nothing else in a file changes. Chooses the newest
+    /// versions that all modules accept, within the current major version unless you pass `--major`
+    /// or name a version. If a root module cannot be resolved or locked, none of its files changes.
+    Upgrade(UpgradeArgs),
+    /// Show the modules and providers of a root module as a tree
+    ///
+    /// Prints each module and provider with its selected version and its constraint. Versions come
+    /// from the lock files; what is not locked has the version that `install` would use. Modules
+    /// are read from the package cache or downloaded, and nothing in the root module changes.
+    ///
+    /// With `--invert`, prints the modules that require one package, each with file and line, and
+    /// marks the constraints that exclude its newest version.
+    Tree(TreeArgs),
     /// List what a root module has locked and installed, or what a mirror holds
     ///
     /// Reads only names, lock files and the mirror's records, without hashing packages. Use
@@ -192,6 +208,14 @@ impl Command {
                 keys: args.keys,
                 ..CommandOptions::default()
             },
+            Self::Upgrade(args) => CommandOptions {
+                variables: &args.variables.variables,
+                allowed_env: &args.variables.allowed_env,
+                is_recursive: args.recursive,
+                excluded: &args.exclude.exclude,
+                keys: args.keys,
+                ..CommandOptions::default()
+            },
             Self::Verify(args) => CommandOptions {
                 variables: &args.variables.variables,
                 allowed_env: &args.variables.allowed_env,
@@ -201,6 +225,13 @@ impl Command {
                 ..CommandOptions::default()
             },
             Self::Outdated(args) => CommandOptions {
+                variables: &args.variables.variables,
+                allowed_env: &args.variables.allowed_env,
+                is_recursive: args.recursive,
+                excluded: &args.exclude.exclude,
+                ..CommandOptions::default()
+            },
+            Self::Tree(args) => CommandOptions {
                 variables: &args.variables.variables,
                 allowed_env: &args.variables.allowed_env,
                 is_recursive: args.recursive,
@@ -240,7 +271,9 @@ impl Command {
             Self::Prune(_) => "prune",
             Self::Serve(_) => "serve",
             Self::Lock(_) => "lock",
+            Self::Upgrade(_) => "upgrade",
             Self::Outdated(_) => "outdated",
+            Self::Tree(_) => "tree",
             Self::Verify(_) => "verify",
             Self::Versions(_) => "versions",
             Self::Explain(_) => "explain",

@@ -7,7 +7,7 @@ use crate::cli::definition::Cli;
 
 /// The headings in the program's own help, with their commands.
 const GROUPS: [(&str, &[&str]); 4] = [
-    ("Root modules", &["install", "lock", "outdated", "verify", "list", "exec"]),
+    ("Root modules", &["install", "lock", "outdated", "upgrade", "tree", "verify", "list", "exec"]),
     ("Mirrors", &["mirror", "prune", "serve"]),
     ("Registries", &["versions", "explain", "login", "logout", "auth"]),
     ("Other commands", &["cache", "completions", "man"]),
@@ -28,10 +28,16 @@ const SHORT_HELP: &[(&str, &str, &str)] = &[
     ),
     ("outdated", "check all recursive exclude from chdir tool min-age json", "--recursive"),
     (
+        "upgrade",
+        "major dry-run recursive exclude format platform chdir tool min-age json",
+        "--recursive --dry-run",
+    ),
+    (
         "verify",
         "lock mirror registry recursive exclude platform fix chdir tool verbose json",
         "--recursive --registry",
     ),
+    ("tree", "invert format recursive exclude from chdir tool json", "--invert hashicorp/aws"),
     ("list", "mirror recursive exclude chdir tool verbose json", "--recursive"),
     ("exec", "from stand-ins chdir offline verbose", "-- terragrunt run --all plan"),
     (

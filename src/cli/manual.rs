@@ -477,7 +477,21 @@ const JSON_FIELDS: &[(&str, &str)] = &[
          `constraints`, `locked`, `allowed`, `newest`, `newer_prerelease` (versions or null) and `behind` (whether a newer \
          version than the locked or installed one is allowed). If a version is held back, `held_back` has it as `version`, \
          and `until` (a time, or null if it was released after `not_after`). A module has its source as `address`, the \
-         `key` of its call, the version from the module lock as `locked`, and the `installed` version (or null).",
+         `key` of its call, the version from the module lock as `locked`, and the `installed` version (or null). \
+         The versions of a git source are its tags.",
+    ),
+    (
+        "dependencies",
+        "Only for `tree`: the edges of the graph, as objects with `kind` (`provider` or `module`), `address`, `key` (of a \
+         module's call), `root` (with `--recursive`), `required_by` (the key of a module, empty for the root module), \
+         `constraints`, `version` (the selected one, or null), `file` and `line`. Files in downloaded modules begin with \
+         `<package>`. With `--invert`, only the edges that lead to that package; if it has a newer version, those that end \
+         at it also have `newest` and `excludes_newest`.",
+    ),
+    (
+        "upgrades",
+        "Only for `upgrade`: a list of objects with `address`, the `old` and the `new` version, and `roots` (empty without \
+         `--recursive`).",
     ),
     (
         "explanation",

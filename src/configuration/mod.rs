@@ -29,7 +29,9 @@ pub use eval::ModuleInputs;
 pub(crate) use init_args::{Flag, VariableArg, parse_flags, plugin_dirs, split_words};
 pub(crate) use module_call_error::ModuleCallError;
 pub use module_call_error::ModuleCallErrorKind;
-pub(crate) use module_walk::TreeModule;
+pub(crate) use module_walk::{
+    DependencyGraph, GraphCall, GraphModule, PACKAGE_PLACEHOLDER, TreeModule,
+};
 pub use module_walk::{ModuleWalk, UnresolvedCall};
 pub(crate) use root_kind::{RootKind, is_working_copy};
 pub use root_module::RootModule;
@@ -38,8 +40,8 @@ pub(crate) use root_modules::{
     ClassifiedDirectory, DirectoryRole, DiscoveredRootModule, DiscoveredRootModules,
     RootModuleSearch, RootModulesError, find_root_modules,
 };
-pub(crate) use scan::StateLocation;
 pub use scan::{CallSource, ModuleKind, ScanError, scan_module};
+pub(crate) use scan::{DeclaredProvider, StateLocation};
 pub(crate) use state::state_files;
 pub use state::{STATE_FILE, read_state_providers};
 pub(crate) use terragrunt::{UnitEnvironment, UnitSource, UnknownPart};

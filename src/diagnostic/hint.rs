@@ -106,7 +106,7 @@ impl CommandLine {
 
     /// With an address, `install` does not work on root modules.
     fn works_on_roots(&self) -> bool {
-        ["lock", "install"].contains(&self.subcommand)
+        ["lock", "install", "tree"].contains(&self.subcommand)
             && self.args.first().is_none_or(|word| word.starts_with("--"))
     }
 }

@@ -27,6 +27,16 @@ pub(crate) fn write_all_atomically(files: &[(RootedPath, &[u8])]) -> Result<(), 
     TempFile::persist_all(written.collect::<Result<_, _>>()?)
 }
 
+/// Like [`write_atomically`], but the file must exist, and keeps its mode.
+pub(crate) fn replace_atomically(path: &RootedPath, bytes: &[u8]) -> Result<(), DiskError> {
+    let mut temp = TempFile::create_private_beside(path)?;
+    let old = path.unchecked().metadata();
+    let written = old.and_then(|old| temp.file().set_permissions(old.permissions()));
+    let written = written.and_then(|()| temp.write_all(bytes));
+    written.map_err(DiskError::wrap("write", path.unchecked()))?;
+    temp.persist(path)
+}
+
 /// Like [`write_atomically`], but only the owner can read the file (mode 0600). Used for
 /// credentials.
 pub(crate) fn write_atomically_private(path: &RootedPath, bytes: &[u8]) -> Result<(), DiskError> {

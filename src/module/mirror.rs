@@ -7,6 +7,7 @@ use async_trait::async_trait;
 use crate::address::{ModuleAddr, PackageDir};
 use crate::diagnostic::Diagnostic;
 use crate::fs::RootedPath;
+use crate::git::GitSource;
 use crate::hash::{PackageIdentity, Sha256Digest};
 use crate::module::getter::{ModuleFetchError, ModuleFetcher};
 use crate::registry::SpecifiedModule;
@@ -29,6 +30,13 @@ pub trait ModuleMirror: fmt::Debug + Send + Sync {
         &self,
         addr: &ModuleAddr,
     ) -> Result<Vec<(ModuleVersion, Option<Diagnostic>)>, Diagnostic>;
+
+    /// The full names of the branches and tags of a repository.
+    async fn ref_names(
+        &self,
+        source: &GitSource,
+        getter: &ModuleFetcher,
+    ) -> Result<Vec<String>, Diagnostic>;
 
     /// The package of a version, and the module's directory in it.
     async fn locate(

@@ -5,6 +5,7 @@
 //!   one module into a directory.
 //! - `visitor` follows the calls of a module tree, for `install`, `lock` and `mirror`.
 //! - `resolver` selects a version and asks the registry for the location of its package.
+//! - `tags` lists the versions of a module in a git repository.
 //! - `cached_fetcher` takes a package from the cache, or downloads it with a `getter`.
 //! - `mirror` lets a mirror replace registries and getters, for `--from`.
 //! - `lock_check` matches calls with the module lock, and `verify` compares packages with it.
@@ -29,6 +30,7 @@ mod persist;
 mod releases;
 mod resolver;
 mod scratch_dir;
+mod tags;
 mod verify;
 mod versions;
 mod visitor;
@@ -52,8 +54,10 @@ pub(crate) use mismatch::{ModuleMismatch, describe_identity};
 pub(crate) use modules_dir::ModulesDir;
 pub(crate) use package_source::ModulePackageSource;
 pub(crate) use releases::{MirroredVersions, OfflineVersions};
+pub(crate) use resolver::prerelease_syntax;
 pub use resolver::{ModuleResolver, ModuleVersionCache};
 pub(crate) use scratch_dir::ScratchDir;
+pub(crate) use tags::{TagCache, TaggedSource};
 pub(crate) use verify::{DownloadedModule, check_directory, check_downloaded, is_locked_package};
 pub(crate) use versions::{list_module_versions, module_versions_error};
 pub(crate) use visitor::{ModuleVisitor, fetch_each, visit_modules};

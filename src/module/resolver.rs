@@ -250,7 +250,7 @@ impl ModuleResolver {
     }
 
     /// The rule that blocks a version, if any.
-    async fn check_release(
+    pub(crate) async fn check_release(
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use tokio::sync::OnceCell;
 
-use crate::configuration::ModuleWalk;
+use crate::configuration::{ModuleWalk, PACKAGE_PLACEHOLDER};
 use crate::fs;
 use crate::fs::{DiskError, RootedPath, TempDir, run_blocking};
 
@@ -50,7 +50,7 @@ impl ScratchDir {
     pub(crate) fn display_path(&self, path: &Path) -> PathBuf {
         match self.dir.get().and_then(|dir| path.strip_prefix(dir.path().unchecked()).ok()) {
             Some(relative) => {
-                Path::new("<package>").iter().chain(relative.iter().skip(1)).collect()
+                Path::new(PACKAGE_PLACEHOLDER).iter().chain(relative.iter().skip(1)).collect()
             }
             None => path.to_owned(),
         }

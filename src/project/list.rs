@@ -6,8 +6,9 @@ use std::collections::BTreeSet;
 use crate::address::CallKey;
 use crate::configuration::RootModule;
 use crate::diagnostic::Diagnostic;
+use crate::lockfile::{Locks, ModuleLock};
 use crate::module::{ModulesDir, read_module_lock};
-use crate::project::roots::read_locks;
+use crate::project::roots::{read_locks, requirements_and_calls};
 use crate::provider::{AcceptedLayouts, FilesystemMirrorSource, PackageSource, ProvidersDir};
 use crate::secret::redact_url;
 
@@ -22,6 +23,32 @@ pub(crate) struct ListedPackage {
     pub locked: Option<String>,
     /// The installed versions, usually one, in the same form.
     pub installed: Vec<String>,
+}
+
+/// Both lock files of a root module.
+#[derive(Debug)]
+pub(crate) struct RootLocks {
+    pub providers: Locks,
+    pub modules: ModuleLock,
+}
+
+impl RootLocks {
+    pub(crate) fn read(root: &RootModule) -> Result<Self, Diagnostic> {
+        let modules = read_module_lock(root)?.unwrap_or_default();
+        Ok(Self { providers: read_locks(root)?, modules })
+    }
+
+    /// The providers and module calls of `root` that have no lock, as far as its modules are
+    /// installed.
+    pub(crate) fn missing(&self, root: &RootModule) -> Result<Vec<String>, Diagnostic> {
+        let (required, called) = requirements_and_calls(root)?;
+        let providers = required.requirements.keys();
+        let providers = providers.filter(|addr| !self.providers.providers.contains_key(addr));
+        let keys = called.iter().map(|it| &it.call.key);
+        let modules = keys.filter(|key| !self.modules.calls.contains_key(*key));
+        let providers = providers.map(|addr| addr.for_display(root.tool));
+        Ok(providers.chain(modules.map(|key| format!("module.{key}"))).collect())
+    }
 }
 
 /// Everything that is locked or installed in `root`: providers, then modules that are not local.

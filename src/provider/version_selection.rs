@@ -197,7 +197,7 @@ impl<'a> VersionCandidates<'a> {
     }
 
     /// Why the rules do not allow a version.
-    async fn check_release(
+    pub(crate) async fn check_release(
         &self,
         version: &Version,
     ) -> Result<Option<Box<BlockedRelease>>, Diagnostic> {

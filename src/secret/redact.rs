@@ -50,7 +50,21 @@ pub(crate) fn redact(text: &str) -> String {
     })
 }
 
+/// Whether the whole text is the package URL of a commit, `pkg:git/PATH@COMMIT#DIR`, which only
+/// looks like `USER:PASSWORD@HOST`.
+fn is_commit_purl(text: &str) -> bool {
+    let rest = text.strip_prefix("pkg:git/").or_else(|| text.strip_prefix("pkg:github/"));
+    let Some((path, rest)) = rest.and_then(|it| it.split_once('@')) else { return false };
+    let (commit, dir) = rest.split_once('#').unwrap_or((rest, ""));
+    commit.len() >= 40
+        && commit.bytes().all(|byte| byte.is_ascii_hexdigit())
+        && path.chars().chain(dir.chars()).all(|c| is_name_char(c) || "/~".contains(c))
+}
+
 fn redact_urls(text: &str) -> String {
+    if is_commit_purl(text) {
+        return text.to_owned();
+    }
     let mut redacted = String::with_capacity(text.len());
     let mut rest = text;
     while let Some((start, end)) = next_url(rest) {
@@ -298,6 +312,15 @@ fn looks_like_key(text: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_package_urls_of_commits_are_not_taken_for_logins() {
+        let purl = format!("pkg:github/a/b@{}#c/d", "0a".repeat(20));
+        assert_eq!(redact(&purl), purl);
+        for text in ["pkg:git/secret@example.com".to_owned(), format!("{purl}?token=secret")] {
+            assert!(!redact(&text).contains("secret"), "{text}");
+        }
+    }
 
     #[test]
     fn key_without_line_breaks_is_masked_in_the_error_about_it() {

@@ -14,7 +14,9 @@ mod module_constraints;
 mod module_version;
 mod precedence;
 mod provider_version;
+mod rewrite;
 mod scan;
+mod tag;
 
 pub use constraint::{Constraint, ConstraintOp, Prereleases};
 pub use constraints::VersionConstraints;
@@ -24,3 +26,5 @@ pub use module_constraints::{ModuleConstraints, PrereleaseSyntax};
 pub use module_version::ModuleVersion;
 pub(crate) use module_version::ModuleVersionError;
 pub use provider_version::Version;
+pub(crate) use rewrite::{UpperBounds, lower_bound, rewrite_constraint};
+pub(crate) use tag::VersionTag;

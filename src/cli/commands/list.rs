@@ -1,14 +1,20 @@
 //! `provender list`.
 
-use clap::Args;
+use std::collections::BTreeSet;
+
+use clap::{Args, ValueEnum};
 
 use crate::cli::args::ExcludeArgs;
-use crate::cli::output::{JsonReport, ListedRow, directory_lines, mirror_lines, package_lines};
-use crate::cli::session::{MirrorAccess, SearchMode, Session, search_directories};
+use crate::cli::output::{
+    JsonReport, ListedRow, Sbom, directory_lines, format_list, mirror_lines, package_lines,
+};
+use crate::cli::session::{
+    MirrorAccess, SearchMode, Session, find_root_modules, search_directories,
+};
 use crate::configuration::DiscoveredRootModule;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::mirror::list::list_mirror;
-use crate::project::{ListedPackage, list_root};
+use crate::project::{ListedPackage, RootLocks, list_root};
 
 #[derive(Debug, Args)]
 pub struct ListArgs {
@@ -22,13 +28,27 @@ pub struct ListArgs {
     #[arg(long)]
     pub recursive: bool,
 
+    /// The form of the output; `cyclonedx` is an SBOM of the lock files
+    #[arg(long, value_enum, default_value = "text", conflicts_with = "mirror")]
+    pub format: ListFormat,
+
     /// Directories to skip
     #[command(flatten)]
     pub exclude: ExcludeArgs,
 }
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub enum ListFormat {
+    Text,
+    Cyclonedx,
+}
+
 impl ListArgs {
     pub(crate) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
+        if self.format == ListFormat::Cyclonedx {
+            session.printer.json(&self.sbom(session).await?.to_json());
+            return Ok(None);
+        }
         if let Some(given) = &self.mirror {
             let location =
                 session.required_mirror(given.as_deref(), MirrorAccess::Read, "--mirror")?;
@@ -58,6 +78,31 @@ impl ListArgs {
             }
         }
         Ok(None)
+    }
+
+    /// Warns about what is not locked, since the document leaves it out.
+    async fn sbom(&self, session: &Session<'_>) -> Result<Sbom, Diagnostic> {
+        let roots = if self.recursive {
+            let roots = find_root_modules(session, SearchMode::Lenient).await?.into_iter();
+            roots.map(|root| (Some(root.name), root.dir, root.tool)).collect()
+        } else {
+            vec![(None, session.dir.clone(), session.tool_choice())]
+        };
+        let (mut sbom, mut missing) = (Sbom::default(), BTreeSet::new());
+        for (name, dir, tool) in roots {
+            let root = session.root_module(dir, tool);
+            let locks = RootLocks::read(&root)?;
+            sbom.add_root(name.as_deref(), &locks);
+            match locks.missing(&root) {
+                Ok(names) => missing.extend(names.iter().map(|name| format!("`{name}`"))),
+                Err(error) => tracing::warn!("cannot check that everything is locked: {error}"),
+            }
+        }
+        if !missing.is_empty() {
+            let missing = format_list(&Vec::from_iter(missing));
+            tracing::warn!("left out what is not locked: {missing}; run `provender lock` first");
+        }
+        Ok(sbom)
     }
 }
 

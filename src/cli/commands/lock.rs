@@ -7,10 +7,13 @@ use clap::Args;
 use crate::address::{ModuleRequest, ProviderAddr};
 use crate::cli::args::{ExcludeArgs, FromArgs, KeyArgs, VariableArgs};
 use crate::cli::commands::mirror::MissingPlatform;
-use crate::cli::print_summary::{report, report_roots};
+use crate::cli::print_summary::{ChangesFormat, report, report_markdown, report_roots};
 use crate::cli::session::{RootModules, SearchMode, Session, SourceSelection, reject_directories};
 use crate::diagnostic::{Diagnostic, ExitCode, hint};
-use crate::project::{DependencyScope, LockRequest, ModuleSelector, UpgradePolicy, lock_roots};
+use crate::project::{
+    DependencyScope, LockRequest, LockedVersions, ModuleSelector, UpgradePolicy, VersionChanges,
+    lock_roots,
+};
 use crate::report::WriteMode;
 use crate::settings::temp_dir;
 
@@ -33,6 +36,10 @@ pub struct LockArgs {
     /// Select the newest versions that the constraints allow, instead of the locked ones
     #[arg(long)]
     pub upgrade: bool,
+
+    /// With `--upgrade`, how to print the changed versions [default: text]
+    #[arg(long, requires = "upgrade", conflicts_with = "check")]
+    pub format: Option<ChangesFormat>,
 
     /// Write nothing, and exit with 11 if a lock file would change
     #[arg(long)]
@@ -101,11 +108,22 @@ impl LockArgs {
         let clients = roots.any_clients();
         let fetcher = clients.fetcher(&reporter, cache.as_ref());
         let marks = (!self.check).then(|| roots.mark_unfinished(session));
+        let is_markdown =
+            self.format == Some(ChangesFormat::Markdown) && !session.printer.is_json();
+        let old: Vec<_> =
+            request.roots.iter().filter(|_| is_markdown).map(LockedVersions::read).collect();
         let tree = lock_roots(&fetcher, &request).await;
         if let Some(marks) = marks.filter(|_| tree.exit_code().is_none()) {
             marks.remove();
         }
         drop(reporter);
+        if is_markdown {
+            let mut changes = VersionChanges::default();
+            for (root, old) in request.roots.iter().zip(&old) {
+                changes.add(root, LockedVersions::read(root).changes_since(old));
+            }
+            return Ok(report_markdown(session, &request, changes, &tree).await);
+        }
         if self.check && tree.exit_code().is_none() && !session.printer.is_json() {
             session.printer.summary("lock files are up to date");
             return Ok(None);
@@ -121,9 +139,14 @@ impl LockArgs {
         let mut targets = LockTargets::default();
         for text in &self.addresses {
             if text.contains('@') {
-                return Err(ExitCode::Usage.error(format!(
+                return Err(ExitCode::Usage
+                    .error(format!(
                         "`{text}` has a version, but `lock` takes versions from the configuration"
-                    )).hint(hint!("remove the version").and(hint!("to change it, edit the constraint in the configuration and run ", retry["lock", "--upgrade"]))));
+                    ))
+                    .hint(
+                        hint!("remove the version")
+                            .and(hint!("to change it, run ", ["upgrade", text])),
+                    ));
             }
             if let Some(call) = ModuleSelector::parse_call(text).filter(|_| self.upgrade) {
                 targets.modules.push(call);

@@ -22,6 +22,8 @@ mod serve;
 mod serve_access;
 mod serve_policy;
 mod serve_pull_through;
+mod tree;
+mod upgrade;
 mod verify;
 mod versions;
 
@@ -42,5 +44,7 @@ pub(crate) use mirror::MirrorArgs;
 pub(crate) use outdated::OutdatedArgs;
 pub(crate) use prune::PruneArgs;
 pub(crate) use serve::ServeArgs;
+pub(crate) use tree::TreeArgs;
+pub(crate) use upgrade::UpgradeArgs;
 pub(crate) use verify::VerifyArgs;
 pub(crate) use versions::VersionsArgs;

@@ -27,6 +27,7 @@ pub(crate) use abbreviation::{Abbreviations, format_list, format_roots};
 pub(crate) use dialog::TerminalDialog;
 pub(crate) use hints::RunningCommand;
 pub(crate) use json::ListedRow;
+pub(crate) use json::Sbom;
 pub use json::{CacheReport, JsonReport, VersionRow};
 pub(crate) use lines::{Lines, is_safe_line};
 pub(crate) use logger::install_logger;
@@ -38,7 +39,8 @@ pub(crate) use table::Table;
 pub(crate) use terminal::{is_interactive, stdout_width};
 pub(crate) use text::{
     CredentialsRow, ExplanationReport, HostReport, OutdatedTable, SummaryFormat,
-    cache_finding_line, cache_lines, cache_totals, cached_module_lines, changes_table,
-    directory_lines, explanation_lines, login_lines, logout_lines, mirror_lines, package_lines,
-    plan_lines, prune_lines, status_lines, verification_lines,
+    cache_finding_line, cache_lines, cache_totals, cached_module_lines, change_lines,
+    changes_table, directory_lines, explanation_lines, inverted_tree_lines, login_lines,
+    logout_lines, markdown_lines, mermaid_lines, mirror_lines, package_lines, plan_lines,
+    print_diff, prune_lines, status_lines, tree_lines, verification_lines,
 };

@@ -1,8 +1,8 @@
 //! One form for the outdated providers and modules, from which the table and the JSON are made.
 
 use crate::cli::output::json::{HeldBackJson, OutdatedJsonRow};
-use crate::project::{HeldBack, OutdatedModule, OutdatedProvider, OutdatedReport};
-use crate::version::{ModuleVersion, Version};
+use crate::project::{HeldBack, OutdatedModule, OutdatedProvider, OutdatedReport, OutdatedTag};
+use crate::version::{ModuleVersion, Version, VersionTag};
 
 /// The versions of a provider or a module call in one root module.
 pub(crate) struct OutdatedEntry {
@@ -25,6 +25,7 @@ pub(crate) struct OutdatedEntry {
 
 pub(crate) struct DisplayVersion {
     text: String,
+    numbers: Vec<u64>,
     is_prerelease: bool,
 }
 
@@ -33,7 +34,8 @@ impl OutdatedEntry {
     pub(crate) fn from_report(report: &OutdatedReport) -> Vec<Self> {
         let providers = report.providers.iter().map(Self::from);
         let modules = report.modules.iter().map(Self::from);
-        let mut entries: Vec<Self> = providers.chain(modules).collect();
+        let tags = report.tags.iter().map(Self::from);
+        let mut entries: Vec<Self> = providers.chain(modules).chain(tags).collect();
         entries.sort_by(|a, b| a.sort_key().cmp(&b.sort_key()));
         entries
     }
@@ -47,6 +49,15 @@ impl OutdatedEntry {
         let current = self.current.as_ref().and_then(DisplayVersion::major);
         let newest = self.newest.as_ref().and_then(DisplayVersion::major);
         current.is_some() && newest > current
+    }
+
+    /// Whether the constraints exclude the newest version, although it is not a new major version.
+    pub(crate) fn is_pinned(&self) -> bool {
+        let versions = self.allowed.as_ref().zip(self.newest.as_ref());
+        let is_excluded = versions.is_some_and(|(allowed, newest)| {
+            (&newest.numbers, true) > (&allowed.numbers, !allowed.is_prerelease)
+        });
+        is_excluded && self.current.is_some() && !self.has_new_major()
     }
 
     pub(crate) fn newest_cell(&self) -> String {
@@ -124,9 +135,29 @@ impl From<&OutdatedModule> for OutdatedEntry {
     }
 }
 
+impl From<&OutdatedTag> for OutdatedEntry {
+    fn from(row: &OutdatedTag) -> Self {
+        let current = || DisplayVersion::from(&row.source.tag);
+        Self {
+            address: row.source.address.clone(),
+            key: Some(row.key.clone()),
+            root: row.root.clone(),
+            constraints: row.source.tag.to_string(),
+            current: Some(current()),
+            locked: row.is_locked.then(current),
+            installed: row.is_installed.then(current),
+            allowed: Some(current()),
+            newest: row.newest.as_ref().map(DisplayVersion::from),
+            newer_prerelease: row.newer_prerelease.as_ref().map(DisplayVersion::from),
+            held_back: None,
+            is_outdated: false,
+        }
+    }
+}
+
 impl DisplayVersion {
     fn major(&self) -> Option<u64> {
-        self.text.split('.').next()?.parse().ok()
+        self.numbers.first().copied()
     }
 
     pub(crate) fn label(&self) -> String {
@@ -136,12 +167,20 @@ impl DisplayVersion {
 
 impl From<&Version> for DisplayVersion {
     fn from(version: &Version) -> Self {
-        Self { text: version.to_string(), is_prerelease: version.is_prerelease() }
+        let numbers = vec![version.major(), version.minor(), version.patch()];
+        Self { text: version.to_string(), numbers, is_prerelease: version.is_prerelease() }
     }
 }
 
 impl From<&ModuleVersion> for DisplayVersion {
     fn from(version: &ModuleVersion) -> Self {
-        Self { text: version.to_string(), is_prerelease: version.is_prerelease() }
+        let numbers = version.numbers().to_vec();
+        Self { text: version.to_string(), numbers, is_prerelease: version.is_prerelease() }
+    }
+}
+
+impl From<&VersionTag> for DisplayVersion {
+    fn from(tag: &VersionTag) -> Self {
+        Self { text: tag.to_string(), ..Self::from(tag.version()) }
     }
 }

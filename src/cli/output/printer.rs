@@ -7,9 +7,10 @@ use std::time::{Duration, Instant};
 
 use indicatif::{MultiProgress, ProgressDrawTarget};
 use parking_lot::Mutex;
+use serde::Serialize;
 
 use crate::cli::output::error_report::ErrorReport;
-use crate::cli::output::json::{JsonPackage, JsonReport};
+use crate::cli::output::json::JsonPackage;
 use crate::cli::output::lines::{Lines, sanitize_json, sanitize_line, sanitize_url};
 use crate::cli::output::snippet;
 use crate::cli::output::table::Table;
@@ -126,7 +127,7 @@ impl Printer {
     }
 
     /// Prints the JSON document on stdout, with secrets masked.
-    pub(crate) fn json(&self, report: &JsonReport) {
+    pub(crate) fn json(&self, report: &impl Serialize) {
         match serde_json::to_string_pretty(report) {
             Ok(document) => self.write_stdout(&format!("{}\n", sanitize_json(&document))),
             Err(error) => self.record_write_error(error.into()),

@@ -19,7 +19,7 @@ use crate::git::{GitClient, PromptTerminal, secrets_in_address};
 use crate::http::{AccessRules, Client, DownloadPurpose, RetryPolicy};
 use crate::mirror::trust::TrustPolicy;
 use crate::module::{ModuleFetcher, ModuleMirror, ModuleResolver, ModuleVersionCache};
-use crate::project::RootContext;
+use crate::project::{ChosenVersions, RootContext};
 use crate::provider::{
     PackageSizes, PackageSource, PluginCache, PolicySource, ProviderFetcher, SeenSigners,
     SignaturePolicy, UnlockedEntryPolicy,
@@ -59,6 +59,7 @@ impl Clients {
             module_resolver: &self.modules,
             dev_overrides: &self.dev_overrides,
             plugin_cache: self.plugin_cache.as_ref(),
+            chosen: ChosenVersions::default(),
         }
     }
 

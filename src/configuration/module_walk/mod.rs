@@ -26,6 +26,7 @@
 //! - *Hostile configuration*: read by `configuration::scan`, which has its own limits.
 
 mod ancestor;
+mod graph;
 mod reader;
 mod ready_module;
 #[cfg(test)]
@@ -57,6 +58,8 @@ use crate::configuration::module_walk::ancestor::Ancestor;
 use crate::configuration::module_walk::reader::{ModuleReader, ReadRequest, parallel_map};
 use crate::configuration::module_walk::ready_module::ReadyModule;
 use crate::configuration::module_walk::unit::WalkedUnit;
+
+pub(crate) use graph::{DependencyGraph, GraphCall, GraphModule, PACKAGE_PLACEHOLDER};
 
 /// The maximum number of modules in a tree.
 pub(crate) const MAX_MODULES: usize = 20_000;
@@ -119,6 +122,8 @@ pub struct ModuleWalk {
     ignores_case: bool,
     /// The keys of all calls, in a form that differs exactly if their directories differ.
     keys_by_dir: BTreeMap<String, CallKey>,
+    /// The directories of the downloaded packages.
+    package_dirs: BTreeSet<PathBuf>,
     /// The number of calls in the modules read so far.
     call_count: usize,
     /// The modules read so far.
@@ -180,6 +185,7 @@ impl ModuleWalk {
             waiting: BTreeMap::new(),
             ignores_case: false,
             keys_by_dir: BTreeMap::new(),
+            package_dirs: BTreeSet::new(),
             call_count: 0,
             modules: BTreeMap::new(),
             failures: Vec::new(),
@@ -219,7 +225,9 @@ impl ModuleWalk {
         dir: impl Into<String>,
         version: Option<ModuleVersion>,
     ) {
-        let package = package.map(|package| ReadRoot::for_package(&self.root_dir.join(package)));
+        let package = package.map(|package| self.root_dir.join(package));
+        self.package_dirs.extend(package.clone());
+        let package = package.map(|package| ReadRoot::for_package(&package));
         let package = package.or_else(|| self.repository.clone().map(ReadRoot::into_confined));
         let Some(WaitingCall { call, arguments, parent }) = self.waiting.remove(key) else {
             return;

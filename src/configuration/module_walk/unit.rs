@@ -13,9 +13,9 @@ use crate::configuration::eval::{ModuleInputs, ValueRestriction};
 use crate::configuration::module_call_error::ModuleCallErrorKind;
 use crate::configuration::module_walk::ancestor::Ancestor;
 use crate::configuration::module_walk::ready_module::ReadyModule;
-use crate::configuration::module_walk::{ModuleWalk, UnresolvedCall, WaitingCall};
+use crate::configuration::module_walk::{GraphCall, ModuleWalk, UnresolvedCall, WaitingCall};
 use crate::configuration::scan::{ModuleCall, ModuleKind, Overlay, ParsedModule, ScanError};
-use crate::configuration::terragrunt::{Unit, UnitSource};
+use crate::configuration::terragrunt::{Unit, UnitSource, UnknownPart};
 use crate::diagnostic::Diagnostic;
 use crate::fs;
 use crate::fs::ReadRoot;
@@ -49,7 +49,22 @@ impl ModuleWalk {
     /// Whether it starts from a unit with parts that cannot be computed. The root module may then
     /// have more calls and requirements than the walk finds.
     pub(crate) fn has_unknown_parts(&self) -> bool {
-        self.unit.as_ref().is_some_and(|it| !it.unit.unknown.is_empty())
+        !self.unknown_parts().is_empty()
+    }
+
+    /// The parts of the unit that cannot be computed; none for other root modules.
+    pub(crate) fn unknown_parts(&self) -> &[UnknownPart] {
+        self.unit.as_ref().map_or(&[], |it| &it.unit.unknown)
+    }
+
+    /// Queues `source` as if the unit named it, if the unit's own source cannot be computed.
+    pub(crate) fn assume_unit_source(&mut self, source: &ModuleSource, version: Option<&str>) {
+        let walked = self.unit.clone().filter(|it| it.unit.source == UnitSource::Unknown);
+        if let Some(walked) = walked
+            && let Err(problem) = self.queue_source(&walked, source, version)
+        {
+            self.record_failure(&CallKey::unit_source(), &walked.unit.source_location, problem);
+        }
     }
 
     /// Reads a local source, or queues a remote one.
@@ -172,6 +187,19 @@ impl ModuleWalk {
             None => self.is_unit_file(&call.file),
         };
         is_own.then(|| Arc::clone(&walked.caller))
+    }
+
+    /// The unit's source as a call in the root module, unless it is local or unknown.
+    pub(super) fn unit_source_call(&self) -> Option<GraphCall> {
+        let unit = &self.unit.as_ref()?.unit;
+        let UnitSource::Package { source, version } = &unit.source else { return None };
+        Some(GraphCall {
+            caller: CallKey::root(),
+            name: CallKey::unit_source().to_string(),
+            source: source.clone(),
+            constraints: version.as_deref().map(str::parse).transpose().ok()?,
+            location: unit.source_location.clone(),
+        })
     }
 
     /// The registry hosts of the providers that the unit's own and generated files require.

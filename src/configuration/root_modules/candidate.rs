@@ -39,6 +39,8 @@ pub(super) struct Candidate {
     pub(super) link: Option<Link>,
     pub(super) calls: LocalCalls,
     pub(super) unit: UnitReferences,
+    /// Whether it is a unit that gives the tool nothing to read.
+    pub(super) is_empty_unit: bool,
 }
 
 /// The directories that a Terragrunt unit refers to. Empty for anything else.

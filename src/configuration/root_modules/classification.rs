@@ -15,6 +15,8 @@ pub(crate) struct ClassifiedDirectory {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum DirectoryRole {
     Root(RootReason),
+    /// A Terragrunt unit with no source and no configuration, e.g. one that only runs hooks.
+    EmptyUnit,
     /// A Terragrunt unit names it as its source.
     UnitSource(String),
     /// A Terraform Stack has it as a component, or embeds it.
@@ -53,7 +55,7 @@ impl DirectoryRole {
     /// Its name in reports.
     pub(crate) fn name(&self) -> &'static str {
         match self {
-            Self::Root(RootReason::Unit) => "unit",
+            Self::Root(RootReason::Unit) | Self::EmptyUnit => "unit",
             Self::Root(RootReason::Stack) => "stack",
             Self::Root(_) => "root",
             Self::UnitSource(_) => "source",
@@ -76,6 +78,7 @@ impl fmt::Display for DirectoryRole {
             Self::Root(RootReason::Invalid) => f.write_str("cannot be read, so it may be one"),
             Self::Root(RootReason::DataDir) => f.write_str("has a data directory"),
             Self::Root(RootReason::Uncalled) => f.write_str("not called from outside"),
+            Self::EmptyUnit => f.write_str("skipped; has no configuration"),
             Self::UnitSource(unit) => write!(f, "source of `{unit}`"),
             Self::Component(stack) => write!(f, "component of `{stack}`"),
             Self::Included(unit) => write!(f, "included by `{unit}`"),

@@ -78,7 +78,8 @@ pub(crate) struct DiscoveredRootModules {
     /// The root modules, ordered by path.
     pub roots: Vec<DiscoveredRootModule>,
     /// Directories that are not among `roots`, although the tools may use a lock file in them: the
-    /// root modules that only a link leads to, the sources of units and the components of stacks.
+    /// root modules that only a link leads to, empty units, the sources of units and the components
+    /// of stacks.
     pub indirect: Vec<DiscoveredRootModule>,
     /// The role of each directory, ordered by path.
     pub directories: Vec<ClassifiedDirectory>,
@@ -272,6 +273,7 @@ impl<'s> Walk<'s> {
             link: queued.link,
             calls,
             unit: unit.as_ref().map(UnitReferences::new).unwrap_or_default(),
+            is_empty_unit: !entries.has_config_files && unit.is_some_and(|it| it.adds_nothing()),
         };
         self.candidates.insert(queued.relative, candidate);
     }
@@ -308,16 +310,20 @@ impl<'s> Walk<'s> {
         let (mut roots, mut indirect, mut links) = (Vec::new(), Vec::new(), BTreeMap::new());
         let mut directories = Vec::new();
         for (candidate, role) in self.candidates.into_values().zip(roles) {
-            let Candidate { root, link, .. } = candidate;
+            let Candidate { root, link, is_empty_unit, .. } = candidate;
             let Some(role) = role else {
                 links.extend(link.map(|link| (link.relative, link.target)));
                 indirect.push(root);
                 continue;
             };
+            let is_skipped = is_empty_unit && matches!(role, DirectoryRole::Root(_));
+            let role = if is_skipped { DirectoryRole::EmptyUnit } else { role };
             directories.push(ClassifiedDirectory { name: root.name.clone(), role: role.clone() });
             match role {
                 DirectoryRole::Root(_) => roots.push(root),
-                DirectoryRole::UnitSource(_) | DirectoryRole::Component(_) => indirect.push(root),
+                DirectoryRole::EmptyUnit
+                | DirectoryRole::UnitSource(_)
+                | DirectoryRole::Component(_) => indirect.push(root),
                 DirectoryRole::Included(_) | DirectoryRole::Called(_) | DirectoryRole::Library => {}
             }
         }

@@ -50,6 +50,7 @@ pub(crate) use module_call::ModuleCall;
 pub(crate) use overlay::Overlay;
 pub use problem::ScanError;
 pub(crate) use problem::VALIDATE_HINT;
+pub(crate) use requirements::DeclaredProvider;
 pub use scanner::scan_module;
 pub(crate) use scanner::{Declarations, ModuleScan, ParsedModule};
 pub(crate) use terragrunt_file::{Expressions, TerragruntFile};

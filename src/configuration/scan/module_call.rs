@@ -11,6 +11,7 @@ use crate::configuration::scan::problem::{
 };
 use crate::configuration::scan::syntax::{Attribute, Block};
 use crate::diagnostic::{Location, Snippet};
+use crate::hcl::Constant;
 use crate::version::ModuleConstraints;
 
 /// The `source` of a module call after static evaluation.
@@ -36,6 +37,8 @@ pub struct ModuleCall {
     pub line: usize,
     /// The text of that line, unless the file must not be quoted.
     pub snippet: Option<Snippet>,
+    /// The `version` argument, or else the `source` argument.
+    pub(crate) version_location: Location,
     /// Whether the source is in a linked file outside the repository.
     pub(crate) is_external: bool,
     /// The test file's path below the module directory, if the module is called by a `run` block.
@@ -130,6 +133,8 @@ impl ModuleBlock {
         scope: &EvalScope<'_>,
         problems: &mut ConfigProblems,
     ) -> Option<ModuleCall> {
+        let argument = self.version.as_ref().filter(|it| it.value != Constant::Null);
+        let argument = argument.or(self.source.as_ref());
         match self.evaluate_source_and_version(scope) {
             Ok((source, version)) => Some(ModuleCall {
                 name: self.name.clone(),
@@ -139,6 +144,7 @@ impl ModuleBlock {
                 file: self.location.file.to_path_buf(),
                 line: self.location.line,
                 snippet: self.location.snippet.clone(),
+                version_location: argument.map_or(&self.location, |it| &it.location).clone(),
                 is_external: self.source.as_ref().is_some_and(|it| it.location.is_external),
                 test_file: self.test_file.clone(),
             }),
@@ -254,6 +260,7 @@ mod tests {
                 file: PathBuf::new(),
                 line: 1,
                 snippet: None,
+                version_location: Location::new("", 1),
                 is_external: false,
                 test_file: file.map(str::to_owned),
             };

@@ -14,12 +14,23 @@ use crate::diagnostic::Location;
 use crate::hcl::Constant;
 use crate::version::VersionConstraints;
 
+/// One place where a module requires a provider.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct DeclaredProvider {
+    pub(crate) addr: ProviderAddr,
+    pub(crate) constraints: VersionConstraints,
+    /// The entry of `required_providers`, or the `version` of a provider block. Without
+    /// constraints, the first use.
+    pub(crate) location: Location,
+}
+
 pub(super) struct RequirementCollector<'c> {
     pub(super) tool: Tool,
     pub(super) module: &'c Module,
     pub(super) problems: &'c mut ConfigProblems,
     pub(super) requirements: BTreeMap<ProviderAddr, VersionConstraints>,
     pub(super) locations: BTreeMap<ProviderAddr, Location>,
+    pub(super) constraints: Vec<DeclaredProvider>,
     pub(super) built_in: BTreeSet<String>,
 }
 
@@ -47,7 +58,8 @@ impl RequirementCollector<'_> {
             Some(version) => self.constraints(version),
             None => VersionConstraints::default(),
         };
-        self.add_local(&provider.name, &constraints, &provider.location);
+        let location = provider.version.as_ref().map_or(&provider.location, |it| &it.location);
+        self.add_local(&provider.name, &constraints, location);
     }
 
     /// Adds the provider that a local name refers to in this module.
@@ -73,6 +85,13 @@ impl RequirementCollector<'_> {
             ProviderSource::Installable(addr) => {
                 self.requirements.entry(addr.clone()).or_default().add(constraints);
                 self.locations.entry(addr.clone()).or_insert_with(|| location.clone());
+                if !constraints.is_empty() {
+                    self.constraints.push(DeclaredProvider {
+                        addr: addr.clone(),
+                        constraints: constraints.clone(),
+                        location: location.clone(),
+                    });
+                }
             }
             ProviderSource::BuiltIn(address) => {
                 self.built_in.insert(address.clone());

@@ -16,7 +16,7 @@ use crate::configuration::scan::module::{Module, StateLocation};
 use crate::configuration::scan::module_call::{ModuleBlock, ModuleCall};
 use crate::configuration::scan::overlay::Overlay;
 use crate::configuration::scan::problem::{ConfigProblem, ConfigProblems, ScanError};
-use crate::configuration::scan::requirements::RequirementCollector;
+use crate::configuration::scan::requirements::{DeclaredProvider, RequirementCollector};
 use crate::configuration::scan::schema::BodySchema;
 use crate::configuration::scan::source_file::SourceFile;
 use crate::configuration::scan::stack::Stack;
@@ -48,6 +48,8 @@ pub struct Declarations {
     pub requirements: BTreeMap<ProviderAddr, VersionConstraints>,
     /// Where each of them is required first.
     pub locations: BTreeMap<ProviderAddr, Location>,
+    /// Each constraint on them by itself.
+    pub(crate) constraints: Vec<DeclaredProvider>,
     /// The required providers that are built into the tool, by full address.
     pub built_in: BTreeSet<String>,
     /// Where the state is, if there is a `backend` or `cloud` block.
@@ -183,6 +185,7 @@ impl Scanner<'_> {
             problems: &mut self.problems,
             requirements: BTreeMap::new(),
             locations: BTreeMap::new(),
+            constraints: Vec::new(),
             built_in: BTreeSet::new(),
         };
         collector.collect();
@@ -192,8 +195,7 @@ impl Scanner<'_> {
         for provider in &stack.providers {
             collector.add(&provider.source, &provider.constraints, &provider.location);
         }
-        let (requirements, built_in) = (collector.requirements, collector.built_in);
-        let locations = collector.locations;
+        let RequirementCollector { requirements, locations, constraints, built_in, .. } = collector;
         let config_files = files.primary.iter().chain(&files.overrides).chain(&files.stack);
         let in_tests = tests.into_iter().flat_map(|test| test.calls);
         let parsed = ParsedModule {
@@ -202,6 +204,7 @@ impl Scanner<'_> {
             declarations: Arc::new(Declarations {
                 requirements,
                 locations,
+                constraints,
                 built_in,
                 state: module.state,
                 has_provider_block: !module.providers.is_empty(),

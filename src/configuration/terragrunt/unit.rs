@@ -78,6 +78,11 @@ impl Unit {
         program.ok().flatten()
     }
 
+    /// Whether it is known to have neither a source nor generated configuration.
+    pub(crate) fn adds_nothing(&self) -> bool {
+        self.source == UnitSource::None && self.generated.is_empty() && self.unknown.is_empty()
+    }
+
     fn empty(file: &Path) -> Self {
         Self {
             file: file.to_owned(),

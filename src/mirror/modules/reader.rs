@@ -14,7 +14,9 @@ use crate::git::{GitCheckout, GitSource, no_such_ref_error, source_errors};
 use crate::hash::{PackageIdentity, Sha256Digest};
 use crate::mirror::backend::PullTarget;
 use crate::mirror::catalog::ModulePackage;
-use crate::mirror::git::{RepositoryCopies, RepositoryCopy, repository_address, source_id};
+use crate::mirror::git::{
+    RepositoryCopies, RepositoryCopy, repository_address, source_id, stored_repository,
+};
 use crate::mirror::{Catalog, CatalogId, Contents, EntryId, Mirror, PackageFile};
 use crate::module::{ModuleFetchError, ModuleFetcher, verify_checksum};
 use crate::registry::SpecifiedModule;
@@ -73,6 +75,14 @@ impl ModuleReader {
             .ok_or_else(|| self.not_mirrored(&source.redacted()))?;
         unpack_checked(&self.mirror, &file, checksum(source)?, dest, self.getter.limits).await?;
         Ok(package.identity())
+    }
+
+    /// The full names of the branches and tags that the mirror has of a repository.
+    pub(crate) async fn ref_names(&self, source: &GitSource) -> Result<Vec<String>, Diagnostic> {
+        let (id, name) = source_id(source)?;
+        let catalog = self.read_repository(&id, source).await?;
+        self.require_listed(&catalog, &name)?;
+        Ok(stored_repository(&catalog).iter().flat_map(|it| it.refs.keys()).cloned().collect())
     }
 
     async fn check_out(

@@ -26,7 +26,7 @@ use crate::module::{
 use crate::project::Completeness;
 use crate::provider::{ProviderRequirement, ReleasePolicy, VersionLimit};
 use crate::registry::SpecifiedModule;
-use crate::report::{Action, ModuleOutcome, Reporter, SilentReporter, WriteMode};
+use crate::report::{Action, ModuleOutcome, Reporter, SilentReporter, WriteMode, pluralize};
 use crate::settings::ReleaseRules;
 use crate::version::{LatestVersions, ModuleConstraints, ModuleVersion};
 
@@ -117,6 +117,17 @@ pub(crate) async fn needed_modules(
     all
 }
 
+/// Warns once about the units whose sources or locked modules are left out.
+fn warn_about_omissions(trees: &[MirrorTree]) {
+    let omissions: Vec<String> = trees.iter().filter_map(MirrorTree::omission).collect();
+    let Some((first, others)) = omissions.split_first() else { return };
+    let others = match others.len() {
+        0 => String::new(),
+        count => format!("; the same goes for {}", pluralize(count, "other unit")),
+    };
+    tracing::warn!("{first} is not mirrored, because the unit cannot be read completely{others}");
+}
+
 fn offline_resolver(rules: &ReleaseRules, request: &MirrorModulesRequest) -> ModuleResolver {
     let mut origins = ModuleResolver::offline(request.tool);
     origins.getter.git.temp_dir.clone_from(&request.temporary);
@@ -187,6 +198,9 @@ impl ModuleMirrorRun<'_> {
             self;
         origins.trust_hosts(trees.iter().flat_map(|tree| tree.walk.first_party_hosts()));
         let is_complete = trees.iter().all(|tree| tree.completeness == Completeness::Complete);
+        if request.effect == WriteMode::Write {
+            warn_about_omissions(&trees);
+        }
         let mut providers = Vec::new();
         for mut tree in trees {
             writer.scratch.redact_paths(&mut tree.walk);

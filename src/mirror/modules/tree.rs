@@ -47,11 +47,20 @@ impl MirrorTree {
     /// The tree of a root module, at the locked versions unless an option asks for more.
     pub(super) fn for_root(root: RootModule, options: VersionLimit) -> Result<Self, Diagnostic> {
         let lock = read_module_lock(&root)?.filter(|_| root.is_first_party);
+        let mut walk = start_walk(&root)?;
+        // The entry counts as the unit's own text would. Other entries may be calls of third
+        // parties, so they are only reached through their callers (promise 6).
+        if let Some(locked) = lock.as_ref().and_then(|it| it.calls.get(&CallKey::unit_source()))
+            && let Some(source) = locked_source(locked, root.tool)
+        {
+            let version = locked.version.as_ref().map(ToString::to_string);
+            walk.assume_unit_source(&source, version.as_deref());
+        }
         Ok(Self {
             lock,
             options,
             required_by: Some(display_path_in_repository(&root.dir)),
-            walk: start_walk(&root)?,
+            walk,
             start: Start::Root(Box::new(root)),
             completeness: Completeness::Complete,
             seeds: BTreeMap::new(),
@@ -248,11 +257,36 @@ impl MirrorTree {
         Ok(required.into_iter().map(requirement).collect())
     }
 
+    /// Names the first thing that a finished tree lacks because a unit cannot be read completely.
+    pub(super) fn omission(&self) -> Option<String> {
+        let Start::Root(root) = &self.start else { return None };
+        if !self.walk.has_unknown_parts() || self.completeness != Completeness::Complete {
+            return None;
+        }
+        let (dir, modules) = (root.dir.display(), &self.walk.modules);
+        if !modules.contains_key(&CallKey::root()) {
+            return Some(format!("the source of `{dir}`"));
+        }
+        let mut locked = self.lock.as_ref()?.calls.keys();
+        let key = locked.find(|key| !key.is_unit_source() && !modules.contains_key(*key))?;
+        Some(format!("module `{key}` of `{dir}`"))
+    }
+
     /// Gives up a call. The reason is reported elsewhere.
     pub(super) fn abandon(&mut self, call: &UnresolvedCall) {
         self.walk.skip_call(&call.key);
         self.completeness = Completeness::ModulesMissing;
     }
+}
+
+/// The source in a lock entry; `None` if a secret in it is masked.
+fn locked_source(locked: &LockedModule, tool: Tool) -> Option<ModuleSource> {
+    let source = match locked.version {
+        _ if locked.source.contains("***") => return None,
+        Some(_) => ModuleSource::parse_versioned(&locked.source, tool),
+        None => ModuleSource::parse(&locked.source, tool),
+    };
+    source.ok().filter(|source| !matches!(source, ModuleSource::Local(_)))
 }
 
 #[cfg(all(test, unix))]

@@ -9,6 +9,7 @@ use tokio::sync::OnceCell;
 use crate::address::{ModuleAddr, PackageDir};
 use crate::diagnostic::{Diagnostic, ExitCode, hint};
 use crate::fs::RootedPath;
+use crate::git::GitSource;
 use crate::hash::PackageIdentity;
 use crate::mirror::backend::PullTarget;
 use crate::mirror::catalog::{Catalog, CatalogId, Contents, Entry, EntryId, ModulePackage};
@@ -30,6 +31,11 @@ pub(crate) struct MirrorModules {
 impl MirrorModules {
     pub(crate) fn new(reader: Arc<MirrorReader>) -> Self {
         Self { reader, sources: OnceCell::new() }
+    }
+
+    async fn sources(&self, getter: &ModuleFetcher) -> Result<&ModuleReader, Diagnostic> {
+        let mirror = self.reader.mirror().await?;
+        Ok(self.sources.get_or_init(async || ModuleReader::new(mirror, getter.clone())).await)
     }
 
     /// Fails with exit code 12 if the mirror does not have the module.
@@ -98,6 +104,14 @@ impl ModuleMirror for MirrorModules {
         Ok(versions.into_iter().collect())
     }
 
+    async fn ref_names(
+        &self,
+        source: &GitSource,
+        getter: &ModuleFetcher,
+    ) -> Result<Vec<String>, Diagnostic> {
+        self.sources(getter).await?.ref_names(source).await
+    }
+
     async fn locate(
         &self,
         addr: &ModuleAddr,
@@ -125,8 +139,6 @@ impl ModuleMirror for MirrorModules {
         getter: &ModuleFetcher,
         dest: &RootedPath,
     ) -> Result<PackageIdentity, ModuleFetchError> {
-        let mirror = self.reader.mirror().await?;
-        let sources = self.sources.get_or_init(async || ModuleReader::new(mirror, getter.clone()));
-        Ok(sources.await.fetch_remote(module, dest).await?)
+        Ok(self.sources(getter).await?.fetch_remote(module, dest).await?)
     }
 }

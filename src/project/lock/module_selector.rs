@@ -37,7 +37,7 @@ impl ModuleSelector {
             Self::Address(name) => (name, source, '/'),
         };
         let rest = text.strip_prefix(name.as_str());
-        rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(separator))
+        rest.is_some_and(|rest| rest.is_empty() || rest.starts_with([separator, '?']))
     }
 }
 

@@ -13,7 +13,7 @@
 //! stay.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use crate::archive::ModuleHashes;
 use crate::configuration::{ModuleCallError, ModuleWalk, UnresolvedCall};
@@ -31,11 +31,12 @@ use crate::project::lock::module_diff::diff_module_locks;
 use crate::project::lock::module_selector::ModuleSelector;
 use crate::project::lock::request::LockRequest;
 use crate::project::roots::{
-    Completeness, DependencyScope, LOCK_VERB, RootContext, UpgradePolicy, WriteOutcome,
+    ChosenVersions, Completeness, DependencyScope, LOCK_VERB, RootContext, RootRequirements,
+    UpgradePolicy, WriteOutcome, configuration_requirements, requirements_from_walk,
     write_if_changed,
 };
 use crate::provider::ProviderFetcher;
-use crate::report::{Action, ModuleOutcome, Reporter, WriteMode};
+use crate::report::{Action, ModuleOutcome, Reporter, Warnings, WriteMode};
 
 /// Locks the modules of all root modules in a run.
 pub(crate) struct ModuleLocker<'l> {
@@ -82,25 +83,60 @@ struct HashedModule {
 
 impl<'l> ModuleLocker<'l> {
     pub(crate) fn new(request: &'l LockRequest<'_>, fetcher: &'l ProviderFetcher<'_>) -> Self {
-        let mut fetchers: Vec<CachedModuleFetcher<'l>> = Vec::new();
-        for root in &request.roots {
-            if find_fetcher(&fetchers, root.module_resolver).is_none() {
-                fetchers.push(CachedModuleFetcher::new(root.module_resolver, fetcher.cache));
-            }
-        }
         Self {
             versions: request.versions,
             only: &request.only_modules,
             write_mode: request.write_mode,
             scope: request.scope,
             locks_modules: request.locks_modules(),
-            jobs: request.jobs,
-            fetchers,
-            scratch: ScratchDir::new(&request.temp_dir),
             verb: LOCK_VERB,
             is_strict: false,
+            ..Self::read_only(&request.roots, fetcher, request.jobs, &request.temp_dir)
+        }
+    }
+
+    /// A locker that only reads the modules of `roots`, at their locked versions if they have any.
+    pub(crate) fn read_only(
+        roots: &[RootContext<'l>],
+        fetcher: &'l ProviderFetcher<'_>,
+        jobs: usize,
+        temp_dir: &Path,
+    ) -> Self {
+        let mut fetchers: Vec<CachedModuleFetcher<'l>> = Vec::new();
+        for root in roots {
+            if find_fetcher(&fetchers, root.module_resolver).is_none() {
+                fetchers.push(CachedModuleFetcher::new(root.module_resolver, fetcher.cache));
+            }
+        }
+        Self {
+            versions: UpgradePolicy::KeepLocked,
+            only: &[],
+            write_mode: WriteMode::DryRun,
+            scope: DependencyScope::All,
+            locks_modules: false,
+            jobs,
+            fetchers,
+            scratch: ScratchDir::new(temp_dir),
+            verb: "read",
+            is_strict: true,
             reporter: fetcher.reporter,
         }
+    }
+
+    /// The requirements of `root` and of all its modules. Those that are not available are among
+    /// the failures.
+    pub(crate) async fn requirements(
+        &self,
+        root: &RootContext<'_>,
+    ) -> Result<RootRequirements, Diagnostic> {
+        let Some(LockedModules { walk, completeness, outcomes, .. }) = self.lock(root).await?
+        else {
+            return configuration_requirements(&root.module);
+        };
+        let mut required =
+            requirements_from_walk(walk, completeness, &root.module, Warnings::Show)?;
+        required.failures.extend(outcomes.into_iter().filter_map(|outcome| outcome.error));
+        Ok(required)
     }
 
     /// The same locker for a command that has to compare every lock entry with its package.
@@ -124,6 +160,7 @@ impl<'l> ModuleLocker<'l> {
         let had_lock = old.is_some();
         let mut root_locker = RootModuleLocker {
             locker: self,
+            chosen: &root.chosen,
             module_fetcher,
             old: old.unwrap_or_default(),
             new: ModuleLock::default(),
@@ -206,6 +243,7 @@ fn find_fetcher<'p, 'l>(
 struct RootModuleLocker<'s, 'l> {
     locker: &'s ModuleLocker<'l>,
     module_fetcher: &'s CachedModuleFetcher<'l>,
+    chosen: &'s ChosenVersions,
     old: ModuleLock,
     new: ModuleLock,
     tree: LockedModules,
@@ -218,8 +256,14 @@ impl ModuleVisitor for RootModuleLocker<'_, '_> {
     async fn next_calls(&mut self) -> Option<Vec<ModuleJob>> {
         let open = self.tree.walk.advance();
         let jobs = open.into_iter().map(|call| {
+            let call = self.chosen.edited_calls.get(&call.key).cloned().unwrap_or(call);
             let locked = find_lock_entry(&self.old, &call);
             let previous = locked.and_then(|locked| locked.version.clone());
+            let is_allowed =
+                |version: &&_| call.constraints.as_ref().is_none_or(|it| it.allows(version));
+            if let Some(version) = self.chosen.modules.get(&call.key).filter(is_allowed) {
+                return ModuleJob { version: Some(version.clone()), ..ModuleJob::new(call, None) };
+            }
             let locked = locked.filter(|_| self.locker.keeps_lock(&call));
             ModuleJob { previous, ..ModuleJob::new(call, locked.cloned()) }
         });

@@ -14,6 +14,7 @@ use tokio::task::yield_now;
 
 use crate::address::{PackageId, Platform, ProviderAddr, Tool};
 use crate::cache::PackageCache;
+use crate::configuration::RootModule;
 use crate::diagnostic::{Diagnostic, ExitCode, hint};
 use crate::fs;
 use crate::fs::{RootedPath, run_blocking};
@@ -25,9 +26,10 @@ use crate::project::lock::modules::{LockedModules, ModuleLocker};
 use crate::project::lock::provider_diff::diff_provider_locks;
 use crate::project::lock::request::LockRequest;
 use crate::project::roots::{
-    DependencyScope, LOCK_VERB, RootContext, RootOptions, RootState, RootsSummary, WriteOutcome,
-    configuration_requirements, hashes_after_install, requirements_from_walk, select_all_versions,
-    warn_about_lost_platforms, write_if_changed,
+    DependencyScope, LOCK_VERB, RootContext, RootOptions, RootRequirements, RootState,
+    RootsSummary, WriteOutcome, configuration_requirements, hashes_after_install,
+    requirements_from_walk, select_all_versions, unlocked_unit_error, warn_about_lost_platforms,
+    write_if_changed,
 };
 use crate::provider::{
     CachedFetcher, MissingPlatformPolicy, PackageError, PackageMeta, Prepared, ProviderFetcher,
@@ -108,6 +110,9 @@ fn open_root<'r>(
     } else if !ModuleSelector::any_matches(&request.only_modules, &results.modules) {
         required.requirements.clear();
     }
+    if request.write_mode == WriteMode::DryRun && results.exit_code().is_none() {
+        results.failures.extend(check_unit_is_locked(&root.module, &required, request.scope));
+    }
     let versions = request.provider_versions();
     let options = RootOptions { verb: LOCK_VERB, scope: request.scope, versions, reporter };
     let mut state = RootState::open(root, options, required, results)?;
@@ -117,6 +122,22 @@ fn open_root<'r>(
         state.required.requirements.retain(|addr, _| locked.contains_key(addr));
     }
     Ok(state)
+}
+
+/// The error of `--check` for a unit that has only its lock file to stand in for the parts that
+/// cannot be read, and lacks it.
+fn check_unit_is_locked(
+    root: &RootModule,
+    required: &RootRequirements,
+    scope: DependencyScope,
+) -> Option<Diagnostic> {
+    let has_lock = required.lock_path.exists()
+        || (scope == DependencyScope::Modules && root.dir.join(MODULE_LOCK_NAME).exists());
+    if required.is_complete || has_lock {
+        return None;
+    }
+    let Ok(Some(unit)) = root.read_unit() else { return None };
+    Some(unlocked_unit_error(&unit.unknown))
 }
 
 /// Removes leftovers of killed runs.

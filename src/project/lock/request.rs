@@ -10,7 +10,7 @@ use crate::provider::MissingPlatformPolicy;
 use crate::report::WriteMode;
 
 /// The root modules to lock, and the options for all of them.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct LockRequest<'s> {
     /// The root modules, in the order of reports.
     pub roots: Vec<RootContext<'s>>,

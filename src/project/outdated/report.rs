@@ -7,11 +7,12 @@ use tracing::Instrument;
 
 use crate::address::{ModuleAddr, ProviderAddr, Tool};
 use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::module::read_module_lock;
+use crate::module::{TagCache, read_module_lock};
 use crate::project::outdated::modules::{ModuleQuery, OutdatedModule, RegistryCall};
 use crate::project::outdated::providers::{
     OutdatedProvider, ProviderQuery, query_provider, read_root_constraints,
 };
+use crate::project::outdated::tags::{OutdatedTag, TagQuery};
 use crate::project::roots::{RootContext, requirements_and_calls};
 use crate::report::provider_span;
 
@@ -23,6 +24,8 @@ pub(crate) struct OutdatedReport {
     /// One entry for each known call of a module from a registry. The calls in modules that are not
     /// installed are unknown.
     pub modules: Vec<OutdatedModule>,
+    /// One entry for each known call of a module by a git tag.
+    pub tags: Vec<OutdatedTag>,
     /// How many called modules are not installed, so that their own requirements are unknown.
     pub not_installed: usize,
     /// Root modules that cannot be read, and providers and modules whose versions cannot be listed.
@@ -58,12 +61,14 @@ impl OutdatedReport {
 struct VersionQueries<'s> {
     providers: BTreeMap<(Tool, ProviderAddr), ProviderQuery<'s>>,
     modules: BTreeMap<(Tool, ModuleAddr), ModuleQuery<'s>>,
+    tags: Vec<TagQuery<'s>>,
     not_installed: usize,
 }
 
 enum QueryResult {
     Provider(Vec<OutdatedProvider>),
     Module(Vec<OutdatedModule>),
+    Tag(Option<Box<OutdatedTag>>),
 }
 
 /// Compares the locked and installed versions in `roots` with those in their sources. Queries each
@@ -77,7 +82,7 @@ pub(crate) async fn find_outdated(roots: &[RootContext<'_>], jobs: usize) -> Out
         let failures = failures.map(|error| error.in_root("read", root.name.as_deref()));
         report.failures.extend(failures);
     }
-    let VersionQueries { providers, modules, not_installed } = queries;
+    let VersionQueries { providers, modules, tags, not_installed } = queries;
     report.not_installed = not_installed;
     let providers = providers.into_values().map(|query| {
         let span = provider_span(&query.addr);
@@ -89,11 +94,19 @@ pub(crate) async fn find_outdated(roots: &[RootContext<'_>], jobs: usize) -> Out
         let result = query.run().instrument(span);
         result.map(|rows| rows.map(QueryResult::Module)).right_future()
     });
-    let results = stream::iter(providers.chain(modules)).buffered(jobs).collect::<Vec<_>>().await;
+    let cache = TagCache::default();
+    let tags = tags.into_iter().map(|query| {
+        query.run(&cache).map(|row| Ok(QueryResult::Tag(row?.map(Box::new)))).right_future()
+    });
+    let queries = providers.chain(modules).map(FutureExt::left_future).chain(tags);
+    let results = stream::iter(queries).buffered(jobs).collect::<Vec<_>>().await;
     for result in results {
         match result {
             Ok(QueryResult::Provider(rows)) => report.providers.extend(rows),
             Ok(QueryResult::Module(rows)) => report.modules.extend(rows),
+            Ok(QueryResult::Tag(row)) => report.tags.extend(row.map(|it| *it)),
+            // All calls of a repository get its error.
+            Err(error) if report.failures.contains(&error) => {}
             Err(error) => report.failures.push(error),
         }
     }
@@ -120,6 +133,8 @@ impl<'s> VersionQueries<'s> {
             query.or_insert_with(new).dependents.push(required);
         }
         let lock = read_module_lock(&root.module)?.unwrap_or_default();
+        let tag_query = |call| TagQuery::from_call(call, root, &lock, &all.not_installed);
+        self.tags.extend(called.iter().map(|it| &it.call).filter_map(tag_query));
         let dependent =
             |called| RegistryCall::from_called_module(called, &lock, root.name.as_ref());
         for (addr, dependent) in called.into_iter().filter_map(dependent) {

@@ -26,7 +26,7 @@ pub(crate) fn read_locks_with(
 }
 
 /// A unit without a lock file starts from that of its local source, which Terragrunt copies along.
-fn lock_file_to_read(root: &RootModule) -> PathBuf {
+pub(super) fn lock_file_to_read(root: &RootModule) -> PathBuf {
     let own = root.dir.join(LOCK_FILE_NAME);
     if !own.exists()
         && let Ok(Some(unit)) = root.read_unit()

@@ -145,6 +145,7 @@ mod tests {
         let addr = |text| ProviderAddr::parse_canonical(text).unwrap();
         let locks = locks(&[("example.com/a/b", "1.0.0", &[]), ("example.com/a/d", "1.0.0", &[])]);
         let mut root = RootRequirements {
+            graph: crate::configuration::DependencyGraph::default(),
             requirements: [
                 (addr("example.com/a/b"), "> 1.0.0".parse().unwrap()),
                 (addr("example.com/a/c"), VersionConstraints::default()),

@@ -3,8 +3,11 @@
 //! `search` finds root modules, `requirements` reads their required providers, and
 //! `version_queries` selects versions. `root_state` tracks one root module during `install` or
 //! `lock`. `lock_hashes` decides which hashes to lock, and `lock_file` reads and writes the file.
+//! `conflict` explains constraints that no version satisfies.
 //! `units` falls back to the lock file where a Terragrunt unit cannot be read.
 
+mod chosen;
+mod conflict;
 mod lock_file;
 mod lock_hashes;
 mod outcome;
@@ -15,6 +18,7 @@ mod search;
 mod units;
 mod version_queries;
 
+pub use chosen::ChosenVersions;
 pub(crate) use lock_file::{
     WriteOutcome, adopt_terraform_locks, read_lock_file, read_locks, write_if_changed,
 };
@@ -31,5 +35,5 @@ pub(crate) use root_state::{
     LOCK_VERB, RootOptions, RootState, select_all_versions, warn_about_lost_platforms,
 };
 pub(crate) use search::discover_root_modules;
-pub(crate) use units::warn_about_unknown_parts;
+pub(crate) use units::{unlocked_unit_error, unverifiable_module_error, warn_about_unknown_parts};
 pub(crate) use version_queries::UpgradePolicy;

@@ -12,8 +12,8 @@ use std::path::PathBuf;
 
 use crate::address::{Hostname, ProviderAddr};
 use crate::configuration::{
-    ModuleCallError, ModuleCallErrorKind, ModuleWalk, RootModule, StateLocation, UnresolvedCall,
-    read_state_providers, state_files,
+    DependencyGraph, ModuleCallError, ModuleCallErrorKind, ModuleWalk, RootModule, StateLocation,
+    UnresolvedCall, read_state_providers, state_files,
 };
 use crate::diagnostic::{Diagnostic, ExitCode, Location, ResultExt, hint, with_causes};
 use crate::lockfile::LOCK_FILE_NAME;
@@ -30,6 +30,8 @@ pub(crate) struct RootRequirements {
     pub requirements: BTreeMap<ProviderAddr, VersionConstraints>,
     /// Where the configuration requires each provider.
     pub locations: BTreeMap<ProviderAddr, Location>,
+    /// Which module requires what.
+    pub graph: DependencyGraph,
     /// The providers that only the state needs.
     pub state_only: BTreeSet<ProviderAddr>,
     /// The hosts of registries that only third-party modules need.
@@ -211,6 +213,7 @@ pub(crate) fn requirements_from_walk(
     let mut required = RootRequirements {
         requirements: walk.requirements(),
         locations: walk.locations(),
+        graph: walk.graph(),
         state_only: BTreeSet::new(),
         third_party_hosts: walk.third_party_hosts(),
         lock_path: root.dir.join(LOCK_FILE_NAME),

@@ -6,10 +6,11 @@ use std::path::PathBuf;
 use crate::address::ProviderAddr;
 use crate::configuration::RootModule;
 use crate::module::ModuleResolver;
+use crate::project::roots::chosen::ChosenVersions;
 use crate::provider::{PackageSource, PluginCache};
 
 /// A root module with the sources and CLI configuration of its tool.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct RootContext<'s> {
     /// Name in reports; `None` if the run has only one root module.
     pub name: Option<String>,
@@ -24,4 +25,5 @@ pub struct RootContext<'s> {
     pub dev_overrides: &'s BTreeMap<ProviderAddr, PathBuf>,
     /// The tools' plugin cache, if the user has one.
     pub plugin_cache: Option<&'s PluginCache>,
+    pub chosen: ChosenVersions,
 }

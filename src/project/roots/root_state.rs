@@ -146,13 +146,14 @@ impl<'r> RootState<'r> {
             self.options.versions == UpgradePolicy::Upgrade && !self.has_failed_modules;
         self.required.requirements.iter().map(move |(addr, constraints)| {
             let previous = self.old_locks.providers.get(addr).map(|lock| &lock.version);
-            let locked = previous.filter(|_| !may_change);
+            let locked = self.root.chosen.providers.get(addr).or(previous.filter(|_| !may_change));
             VersionQuery {
                 root_index,
                 root: self.root,
                 addr,
                 constraints,
                 locations: &self.required.locations,
+                graph: &self.required.graph,
                 locked: locked_version(
                     addr,
                     constraints,

@@ -1,14 +1,19 @@
 //! Terragrunt units that cannot be read completely. Their lock files stand in for the rest.
 
 use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
 
 use crate::configuration::{RootModule, UnknownPart};
-use crate::diagnostic::Diagnostic;
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::fs::normalize_path;
 use crate::lockfile::{LOCK_FILE_NAME, NonCanonicalConstraints};
-use crate::project::roots::lock_file::{adopt_terraform_locks, read_locks_with};
+use crate::project::roots::lock_file::{adopt_terraform_locks, lock_file_to_read, read_locks_with};
 use crate::project::roots::requirements::RootRequirements;
 use crate::report::{Warnings, pluralize};
 use crate::version::{Prereleases, VersionConstraints};
+
+/// The remedy for a unit without a lock file, if `--allow-env` is not one.
+const TERRAGRUNT_LOCK_HINT: &str = "let Terragrunt write it: `terragrunt run -- providers lock`";
 
 /// Adds the providers in the lock file of `root` to its incomplete requirements. Their recorded
 /// constraints include those of the unread parts, so they apply, too, unless the configuration has
@@ -42,38 +47,88 @@ pub(super) fn require_locked_providers(
     Ok(())
 }
 
-/// Warns once about all units among `roots` that have parts which cannot be computed. Blocks.
+/// The error of `lock --check` for a unit that cannot be read completely and has no lock file.
+pub(crate) fn unlocked_unit_error(parts: &[UnknownPart]) -> Diagnostic {
+    let message = format!("the unit cannot be read completely and has no `{LOCK_FILE_NAME}`");
+    ExitCode::Difference.error(message).hint(missing_lock_hint(parts))
+}
+
+/// The error of `verify --registry` for a locked module whose call may be in one of the unknown
+/// `parts` of a unit. The lock entry does not stand in for the call (promise 3). `None` if there are
+/// no such parts.
+pub(crate) fn unverifiable_module_error(key: &str, parts: &[UnknownPart]) -> Option<Diagnostic> {
+    let hint = match sufficient_allow_env(parts) {
+        Some(option) => format!("add `{option}`"),
+        None => "use only values that are known without running Terragrunt, or skip the unit with `--exclude GLOB`".to_owned(),
+    };
+    let error = ExitCode::Difference.error(format!("cannot compute {}", parts.first()?)).hint(hint);
+    Some(error.context(format!("cannot compare the locked module `{key}` with the unit")))
+}
+
+fn missing_lock_hint(parts: &[UnknownPart]) -> String {
+    match sufficient_allow_env(parts) {
+        Some(option) => format!("write it with `provender lock {option}`"),
+        None => TERRAGRUNT_LOCK_HINT.to_owned(),
+    }
+}
+
+/// The option that allows the variables which `parts` need; `None` if they need none.
+fn allow_env(parts: &[UnknownPart]) -> Option<String> {
+    let variables = parts.iter().filter_map(UnknownPart::variable);
+    let variables: BTreeSet<String> = variables.map(|it| it.escape_debug().to_string()).collect();
+    (!variables.is_empty()).then(|| format!("--allow-env {}", Vec::from_iter(variables).join(",")))
+}
+
+/// Like [`allow_env`], but `None` if any part is unknown for another reason.
+fn sufficient_allow_env(parts: &[UnknownPart]) -> Option<String> {
+    allow_env(parts).filter(|_| parts.iter().all(|part| part.variable().is_some()))
+}
+
+/// Warns about the units among `roots` that have parts which cannot be computed: once about those
+/// with a lock file, and once about the others. Blocks.
 pub(crate) fn warn_about_unknown_parts<'r>(roots: impl IntoIterator<Item = &'r RootModule>) {
-    let mut units: Vec<(String, Vec<UnknownPart>)> = Vec::new();
-    let mut unlocked = 0;
+    let (mut locked, mut unlocked) = (IncompleteUnits::default(), IncompleteUnits::default());
     for root in roots {
         // The command itself reports a unit that cannot be read.
         let Ok(Some(unit)) = root.read_unit() else { continue };
-        let file = unit.file.display().to_string();
-        for part in &unit.unknown {
-            tracing::info!("`{file}`: cannot compute {part}");
-        }
-        if !unit.unknown.is_empty() {
-            unlocked += usize::from(!root.dir.join(LOCK_FILE_NAME).exists());
-            units.push((file, unit.unknown));
-        }
+        let has_lock_file = lock_file_to_read(root).exists();
+        let units = if has_lock_file { &mut locked } else { &mut unlocked };
+        units.add(&unit.file, unit.unknown);
     }
-    let Some((file, parts)) = units.first() else { return };
-    let variables = units.iter().flat_map(|(_, parts)| parts).filter_map(UnknownPart::variable);
-    let variables: BTreeSet<String> = variables.map(|it| it.escape_debug().to_string()).collect();
-    let hint = if variables.is_empty() {
-        "`-v` shows all reasons".to_owned()
-    } else {
-        format!("allow variables with `--allow-env {}`", Vec::from_iter(variables).join(","))
-    };
-    tracing::warn!(
-        "using the lock file for {} that cannot be read completely; in `{file}`, cannot compute {}; {hint}",
-        pluralize(units.len(), "Terragrunt unit"),
-        parts[0]
-    );
-    if unlocked > 0 {
-        tracing::warn!(
-            "no lock file in {unlocked} of them; write it with `terragrunt run -- providers lock`"
-        );
+    if let Some(description) = locked.describe() {
+        let hint = match allow_env(&locked.parts) {
+            Some(option) => format!("allow variables with `{option}`"),
+            None => "`-v` shows all reasons".to_owned(),
+        };
+        tracing::warn!("using the lock file for {description}; {hint}");
+    }
+    if let Some(description) = unlocked.describe() {
+        tracing::warn!("no lock file for {description}; {}", missing_lock_hint(&unlocked.parts));
+    }
+}
+
+/// The units of one warning.
+#[derive(Default)]
+struct IncompleteUnits {
+    files: Vec<PathBuf>,
+    /// Those of all units, in the order of `files`.
+    parts: Vec<UnknownPart>,
+}
+
+impl IncompleteUnits {
+    /// Adds a unit, unless it has no unknown `parts`.
+    fn add(&mut self, file: &Path, parts: Vec<UnknownPart>) {
+        for part in &parts {
+            tracing::info!("`{}`: cannot compute {part}", file.display());
+        }
+        self.files.extend((!parts.is_empty()).then(|| normalize_path(file)));
+        self.parts.extend(parts);
+    }
+
+    /// Their number and the first reason; `None` if there are none.
+    fn describe(&self) -> Option<String> {
+        let (file, part) = (self.files.first()?.display(), self.parts.first()?);
+        let units = pluralize(self.files.len(), "Terragrunt unit");
+        Some(format!("{units} that cannot be read completely; in `{file}`, cannot compute {part}"))
     }
 }

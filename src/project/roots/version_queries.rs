@@ -7,7 +7,9 @@ use futures_util::{StreamExt, stream};
 use tracing::Instrument;
 
 use crate::address::{ProviderAddr, Tool};
+use crate::configuration::DependencyGraph;
 use crate::diagnostic::{Citation, Diagnostic, ExitCode, Location, hint};
+use crate::project::roots::conflict::explain_conflict;
 use crate::project::roots::root_context::RootContext;
 use crate::provider::{SourceError, VersionCandidates, report_registry_warnings, versions_error};
 use crate::report::provider_span;
@@ -23,6 +25,7 @@ pub(crate) struct VersionQuery<'r> {
     pub(crate) constraints: &'r VersionConstraints,
     /// Where the root module requires each of its providers.
     pub(crate) locations: &'r BTreeMap<ProviderAddr, Location>,
+    pub(crate) graph: &'r DependencyGraph,
     /// The version that the lock file selects; `None` if the source has to be queried.
     pub(crate) locked: Result<Option<Version>, Diagnostic>,
     /// The version that is locked now, whether it stays or not.
@@ -82,6 +85,7 @@ pub(crate) async fn select_versions<'r>(
     for mut query in queries {
         let locked = std::mem::replace(&mut query.locked, Ok(None));
         if let Some(locked) = locked.transpose() {
+            let locked = locked.map_err(|error| query.explain_mismatch(error, query.previous));
             selected.insert((query.root_index, query.addr), locked);
         } else {
             let key = (query.root.module.tool, query.addr);
@@ -118,6 +122,8 @@ async fn select_for_provider<'r>(
                 if let Ok(version) = &version {
                     warn_about_downgrade(&query, version);
                 }
+                let all = available.versions.iter().map(|entry| &entry.version);
+                let version = version.map_err(|error| query.explain_mismatch(error, all));
                 selected.insert((query.root_index, addr), version);
             }
             selected
@@ -154,6 +160,18 @@ fn warn_about_downgrade(query: &VersionQuery<'_>, selected: &Version) {
 }
 
 impl VersionQuery<'_> {
+    /// Adds where the constraints come from, if they are what rules out all `versions`.
+    fn explain_mismatch<'v>(
+        &self,
+        error: Diagnostic,
+        versions: impl IntoIterator<Item = &'v Version>,
+    ) -> Diagnostic {
+        if self.constraints.matching(versions, Prereleases::ExactOnly).next().is_some() {
+            return error;
+        }
+        explain_conflict(error, self.graph, self.addr, self.root.module.tool)
+    }
+
     /// Adds where a provider that does not exist is required, which may be a typo.
     fn locate(&self, mut error: Diagnostic) -> Diagnostic {
         let Some(location) = self.locations.get(self.addr) else {

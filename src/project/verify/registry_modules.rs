@@ -8,7 +8,9 @@ use std::path::PathBuf;
 
 use crate::diagnostic::Diagnostic;
 use crate::project::lock::{LockRequest, LockedModules, ModuleLocker};
-use crate::project::roots::{DependencyScope, RootContext, UpgradePolicy};
+use crate::project::roots::{
+    DependencyScope, RootContext, UpgradePolicy, unverifiable_module_error,
+};
 use crate::project::verify::modules::ModuleVerification;
 use crate::provider::{MissingPlatformPolicy, ProviderFetcher};
 use crate::report::{
@@ -59,11 +61,18 @@ fn add_tree(verified: &mut ModuleVerification, tree: LockedModules) {
     // `lock` keeps the entries of calls that it cannot evaluate, without comparing them.
     let unevaluated: Vec<String> =
         tree.walk.failures.iter().map(|it| format!("{}.", it.key)).collect();
+    let unknown_parts = tree.walk.unknown_parts().to_vec();
     let failures = tree.walk.failures.into_iter();
     verified.failures.extend(failures.map(Diagnostic::from));
     for mut outcome in tree.outcomes {
         let key = format!("{}.", outcome.key);
         if unevaluated.iter().any(|prefix| key.starts_with(prefix)) {
+            continue;
+        }
+        if outcome.action == Action::WouldRemove
+            && let Some(error) = unverifiable_module_error(&outcome.key, &unknown_parts)
+        {
+            verified.failures.push(error);
             continue;
         }
         let finding = to_finding(&outcome, tree.mismatches.get(&outcome.key));

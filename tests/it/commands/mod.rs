@@ -27,4 +27,5 @@ mod serve;
 mod sources;
 #[cfg(unix)]
 mod terragrunt;
+mod upgrade;
 mod verify;

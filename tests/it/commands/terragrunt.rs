@@ -7,7 +7,7 @@ use insta::assert_snapshot;
 use crate::commands::fixture::{Fixture, HOST, LINUX, copy, module};
 use crate::commands::install::modules::{call, far, scene};
 use crate::commands::module_fixture::ModuleFixture;
-use crate::support::Outcome;
+use crate::support::{Outcome, Reply};
 
 const LOCK: &str = "unit/.terraform.lock.hcl";
 const MODULE_LOCK: &str = "unit/.provender.lock.hcl";
@@ -159,6 +159,61 @@ fn no_version_is_guessed_for_a_unit_that_cannot_be_read_completely() {
     write_unit(&fixture, "../app", UNKNOWN);
     run(&fixture, &["lock"]).expect_code(0);
     assert_eq!(names(&fixture, "unit"), ["terragrunt.hcl"]);
+
+    write_unit(&fixture, "${run_cmd(\"source\")}", "");
+    let stderr = run(&fixture, &["lock", "--check"]).expect_code(11).stderr;
+    assert!(stderr.contains("hint: let Terragrunt write it"), "{stderr}");
+}
+
+#[test]
+fn source_that_needs_a_variable_is_neither_passed_over_nor_believed() {
+    let mut fixture = scene();
+    fixture.cx.env("FAR", "1.0.0");
+    write_unit(&fixture, &format!("tfr://{HOST}/acme/far/any?version=${{get_env(\"FAR\")}}"), "");
+    assert_snapshot!(run(&fixture, &["lock", "--check"]), @r"
+    code: 11
+    --- stdout
+    1 failure
+    --- stderr
+    warning: no lock file for 1 Terragrunt unit that cannot be read completely; in `unit/terragrunt.hcl`, cannot compute the source: it depends on the environment variable `FAR`; write it with `provender lock --allow-env FAR`
+    error: the unit cannot be read completely and has no `.terraform.lock.hcl`
+
+    hint: write it with `provender lock --allow-env FAR`
+    ");
+    let mirror = || run(&fixture, &["mirror", "--root", ".", "--to", "../mirror"]).expect_code(0);
+    assert!(mirror().stderr.contains("the source of `unit` is not mirrored"));
+
+    run(&fixture, &["lock", "--allow-env", "FAR"]).expect_code(0);
+    run(&fixture, &["lock", "--check"]).expect_code(0);
+    run(&fixture, &["verify", "--registry", "--allow-env", "FAR"]).expect_code(0);
+    let stderr = run(&fixture, &["verify", "--registry"]).expect_code(11).stderr;
+    assert!(stderr.contains("cannot compute the source"), "{stderr}");
+    assert!(stderr.contains("hint: add `--allow-env FAR`"), "{stderr}");
+    assert!(!mirror().stderr.contains("not mirrored"));
+    assert!(fixture.run(["list", "--mirror", "mirror"]).stdout.contains("acme/far/any"));
+}
+
+#[test]
+fn outdated_lists_a_newer_minor_version_of_a_registry_source() {
+    let fixture = scene();
+    write_unit(&fixture, &format!("tfr://{HOST}/acme/far/any?version=1.0.0"), "");
+    run(&fixture, &["lock"]).expect_code(0);
+    let versions = r#"{"modules":[{"versions":[{"version":"1.0.0"},{"version":"1.1.0"}]}]}"#;
+    fixture.registry.route("/v1/modules/acme/far/any/versions", Reply::body(versions));
+    let stdout = fixture.run(["outdated", "--recursive"]).expect_code(0).stdout;
+    assert!(stdout.contains("acme/far/any") && stdout.contains("1.1.0"), "{stdout}");
+}
+
+#[test]
+fn unit_without_configuration_is_skipped() {
+    let fixture = Fixture::standard();
+    fixture.root_in("app", [("acme/net", "")]);
+    write_unit(&fixture, "../app", "");
+    fixture.cx.write("hooks/terragrunt.hcl", "terraform {\n  before_hook \"a\" {}\n}\n");
+    for command in [&["lock"][..], &["lock", "--check"], &["install"], &["verify", "--registry"]] {
+        fixture.cx.run(command.iter().chain(&["--recursive", "--platform", LINUX])).expect_code(0);
+    }
+    assert_eq!(names(&fixture, "hooks"), ["terragrunt.hcl"]);
 }
 
 #[test]

@@ -11,7 +11,9 @@ use provender::diagnostic::Diagnostic;
 use provender::http::{Client, ClientOptions, RetryPolicy};
 use provender::lockfile::Locks;
 use provender::module::ModuleResolver;
-use provender::project::{DependencyScope, InstallRequest, RootContext, install_roots};
+use provender::project::{
+    ChosenVersions, DependencyScope, InstallRequest, RootContext, install_roots,
+};
 use provender::provider::{
     LockMode, PackageSizes, PackageSource, ProviderFetcher, SeenSigners, SignaturePolicy,
 };
@@ -118,6 +120,7 @@ pub(super) async fn install_root(
         module_resolver: modules,
         dev_overrides: &overridden,
         plugin_cache,
+        chosen: ChosenVersions::default(),
     };
     let request = InstallRequest {
         roots: vec![root],

@@ -2,11 +2,14 @@
 //! fields for users.
 
 mod cache;
+mod cyclonedx;
 mod findings;
 mod outdated;
 mod report;
+mod tree;
 
 pub use cache::CacheReport;
+pub(crate) use cyclonedx::Sbom;
 pub(crate) use outdated::{HeldBackJson, OutdatedJsonRow};
 pub(crate) use report::{JsonPackage, ListedRow};
 pub use report::{JsonReport, VersionRow};

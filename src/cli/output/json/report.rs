@@ -10,13 +10,14 @@ use crate::cli::output::error_report::ErrorReport;
 use crate::cli::output::json::cache::{CacheReport, JsonCache};
 use crate::cli::output::json::findings::JsonFindings;
 use crate::cli::output::json::outdated::OutdatedJsonRow;
+use crate::cli::output::json::tree::DependencyRow;
 use crate::cli::output::text::{CredentialsRow, ExplanationReport, JsonExplanation};
 use crate::configuration::ClassifiedDirectory;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::mirror::Status;
 use crate::mirror::list::{ListedEntry, Listing};
 use crate::mirror::transfer::Export;
-use crate::project::{RootOutcome, RootsSummary};
+use crate::project::{RootOutcome, RootTree, RootsSummary, VersionChanges};
 use crate::report::{Action, ModuleOutcome, PackageOutcome, PolicyOutcome, Summary, VerifyReport};
 use crate::signature::Verdict;
 
@@ -41,6 +42,10 @@ pub struct JsonReport {
     policy: Vec<PolicyRow>,
     #[serde(skip_serializing_if = "Option::is_none")]
     outdated: Option<Vec<OutdatedJsonRow>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    upgrades: Option<Vec<UpgradeRow>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    dependencies: Option<Vec<DependencyRow>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     cache: Option<JsonCache>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -79,6 +84,15 @@ struct MirroredRow {
     wanted: Option<Date>,
     /// The root modules, files and modules that require it.
     wanted_by: BTreeSet<String>,
+}
+
+/// An element of `upgrades`.
+#[derive(Debug, Serialize)]
+struct UpgradeRow {
+    address: String,
+    old: Option<String>,
+    new: String,
+    roots: BTreeSet<String>,
 }
 
 /// An element of `policy`: a version that a mirror denies, holds back or allows again.
@@ -241,6 +255,33 @@ impl JsonReport {
         }
     }
 
+    pub(crate) fn from_graphs(trees: &[RootTree], failures: &[Diagnostic]) -> Self {
+        Self {
+            dependencies: Some(trees.iter().flat_map(DependencyRow::all_in).collect()),
+            error: most_serious_error(|| failures.iter()),
+            ..Self::empty("tree")
+        }
+    }
+
+    pub(crate) fn from_upgrade(
+        tree: &RootsSummary,
+        is_recursive: bool,
+        changes: &VersionChanges<'_>,
+    ) -> Self {
+        let rows = changes.0.iter().map(|(change, details)| UpgradeRow {
+            address: change.package.to_string(),
+            old: change.old.clone(),
+            new: change.new.clone(),
+            roots: details.roots.clone(),
+        });
+        let report = Self::from_tree("upgrade", tree);
+        Self {
+            upgrades: Some(rows.collect()),
+            roots: report.roots.filter(|_| is_recursive),
+            ..report
+        }
+    }
+
     pub fn from_versions(command: &'static str, versions: Vec<VersionRow>) -> Self {
         Self { versions: Some(versions), ..Self::empty(command) }
     }
@@ -315,6 +356,8 @@ impl JsonReport {
             mirrored: None,
             policy: Vec::new(),
             outdated: None,
+            upgrades: None,
+            dependencies: None,
             cache: None,
             credentials: None,
             findings: None,

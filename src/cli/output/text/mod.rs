@@ -1,6 +1,6 @@
 //! The text that commands print: `summary` and `changes` for `install`, `lock` and `mirror`,
 //! `findings` for `verify`, `credentials` for `login`, `logout` and `auth`, and a file each for
-//! `cache`, `explain`, `list` and `outdated`.
+//! `cache`, `explain`, `list`, `outdated` and `tree` (with `mermaid`).
 
 mod cache;
 mod changes;
@@ -8,9 +8,12 @@ mod credentials;
 mod explain;
 mod findings;
 mod list;
+mod mermaid;
 mod mirror;
 mod outdated;
 mod summary;
+mod tree;
+mod upgrade;
 
 pub(crate) use cache::{cache_finding_line, cache_lines, cache_totals, cached_module_lines};
 pub(crate) use changes::changes_table;
@@ -18,6 +21,9 @@ pub(crate) use credentials::{CredentialsRow, login_lines, logout_lines, status_l
 pub(crate) use explain::{ExplanationReport, HostReport, JsonExplanation, explanation_lines};
 pub(crate) use findings::verification_lines;
 pub(crate) use list::{directory_lines, package_lines};
+pub(crate) use mermaid::mermaid_lines;
 pub(crate) use mirror::{mirror_lines, prune_lines};
 pub(crate) use outdated::OutdatedTable;
 pub(crate) use summary::{SummaryFormat, plan_lines};
+pub(crate) use tree::{inverted_tree_lines, tree_lines};
+pub(crate) use upgrade::{change_lines, markdown_lines, print_diff};

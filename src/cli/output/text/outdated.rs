@@ -34,10 +34,13 @@ impl OutdatedTable {
         entries.sort_by_cached_key(|entry| (cells(entry), entry.root.clone()));
         let rows = entries.chunk_by(|a, b| cells(a) == cells(b)).map(Row::new);
         let rows: Vec<Row<'_>> = rows.collect();
-        let is_visible = |row: &&Row<'_>| self.shows_all || row.is_outdated || row.has_new_major;
+        let is_visible = |row: &&Row<'_>| {
+            self.shows_all || row.is_outdated || row.has_new_major || row.is_pinned()
+        };
         let visible: Vec<&Row<'_>> = rows.iter().filter(is_visible).collect();
         let mut text = if visible.is_empty() { Lines::default() } else { self.table(&visible) };
         text.extend(message_lines("", &summary_line(&rows), stdout_width()));
+        text.extend(pinned_line(&rows));
         text
     }
 
@@ -67,6 +70,10 @@ impl<'l> Row<'l> {
         let is_outdated = entries.iter().any(|entry| entry.is_outdated);
         let has_new_major = entries.iter().any(|entry| entry.has_new_major());
         Self { entries, cells: cells(entries[0]), is_outdated, has_new_major }
+    }
+
+    fn is_pinned(&self) -> bool {
+        self.entries.iter().any(|entry| entry.is_pinned())
     }
 
     fn is_module(&self) -> bool {
@@ -119,4 +126,14 @@ fn summary_line(rows: &[Row<'_>]) -> String {
         majors => format!("; {majors} have new major versions"),
     };
     format!("{} can be upgraded within their constraints{majors}", parts.join(", "))
+}
+
+/// Counts the packages whose constraints exclude a newer version of the same major version.
+fn pinned_line(rows: &[Row<'_>]) -> Option<String> {
+    let pinned = rows.iter().filter(|row| row.is_pinned()).map(|row| &row.cells[0]);
+    let count = pinned.collect::<BTreeSet<_>>().len();
+    let verb = if count == 1 { "is" } else { "are" };
+    (count > 0).then(|| {
+        format!("{count} {verb} pinned to an older minor or patch version; see `provender upgrade`")
+    })
 }

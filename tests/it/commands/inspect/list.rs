@@ -55,6 +55,7 @@ fn recursive_shows_what_each_directory_is_taken_for() {
         ("live/app/terragrunt.hcl", unit),
         ("live/app/.terragrunt-cache/a/b/terragrunt.hcl", unit),
         ("live/.terragrunt-stack/db/terragrunt.hcl.json", "{}"),
+        ("live/.terragrunt-stack/db/main.tf", ""),
         ("modules/app/main.tf", &call("module", "../net")),
         ("modules/app/backend.tf", backend),
         ("modules/app/.terraform.lock.hcl", ""),

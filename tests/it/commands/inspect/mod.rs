@@ -1,7 +1,12 @@
-//! The commands that only report: `explain`, `list`, `outdated` and `versions`.
+//! The commands that only report: `explain`, `list`, `outdated`, `tree` and `versions`.
 
 mod explain;
 mod list;
 mod outdated;
 mod outdated_modules;
+#[cfg(unix)]
+mod outdated_tags;
+#[cfg(unix)]
+mod sbom;
+mod tree;
 mod versions;

@@ -1,0 +1,66 @@
+//! Changed versions as lines, as a table for a pull request, and as a diff.
+
+use std::path::Path;
+
+use jiff::Timestamp;
+use similar::TextDiff;
+
+use crate::cli::output::lines::{Lines, sanitize_line};
+use crate::cli::output::printer::Printer;
+use crate::cli::output::{format_list, pluralize};
+use crate::fs;
+use crate::project::{ChangeDetails, EditedFile, VersionChange, VersionChanges};
+
+/// One line for each change.
+pub(crate) fn change_lines(verb: &str, changes: &VersionChanges<'_>) -> Lines {
+    let line = |(change, details): (&VersionChange, &ChangeDetails<'_>)| {
+        let old = change.old.as_ref().map(|old| format!(" from {old}")).unwrap_or_default();
+        let roots = match details.roots.len() {
+            0 => String::new(),
+            count => format!(" in {}", pluralize(count, "root module")),
+        };
+        format!("{verb} `{}`{old} to {}{roots}", change.package, change.new)
+    };
+    changes.0.iter().map(line).collect()
+}
+
+/// A table of the changes; nothing if there are none.
+pub(crate) fn markdown_lines(changes: &VersionChanges<'_>) -> Lines {
+    let row = |(change, details): (&VersionChange, &ChangeDetails<'_>)| {
+        let days = |released| Timestamp::now().duration_since(released).as_hours() / 24;
+        let days = details.released.and_then(|released| usize::try_from(days(released)).ok());
+        let signer = |key: &Option<String>| key.as_deref().map_or("unsigned".to_owned(), code);
+        let signers = details.signers.as_ref();
+        let roots: Vec<String> = details.roots.iter().map(|root| code(root)).collect();
+        let cells = [
+            Some(code(&change.package.to_string())),
+            change.old.as_deref().map(code),
+            Some(code(&change.new)),
+            days.map(|days| pluralize(days, "day")),
+            signers
+                .map(|[old, new]| format!("**changed** from {} to {}", signer(old), signer(new))),
+            Some(if roots.is_empty() { code(".") } else { format_list(&roots) }),
+        ];
+        format!("| {} |", cells.map(Option::unwrap_or_default).join(" | "))
+    };
+    let header =
+        ["| Package | Old | New | Age | Signer | Root modules |", "|---|---|---|---|---|---|"];
+    let header = header.into_iter().filter(|_| !changes.0.is_empty()).map(str::to_owned);
+    header.chain(changes.0.iter().map(row)).collect()
+}
+
+/// Untrusted text as a code span that cannot end early or leave its cell.
+fn code(text: &str) -> String {
+    format!("`{}`", text.replace(['`', '|'], "?"))
+}
+
+/// Prints a unified diff with the file's path relative to `dir`.
+pub(crate) fn print_diff(printer: &Printer, file: &EditedFile, dir: &Path) {
+    let dir = dir.canonicalize().unwrap_or_else(|_| dir.to_owned());
+    let path = sanitize_line(&fs::to_slash_string(&fs::relative_path(&dir, &file.path)));
+    // `Lines` would escape these prefixes.
+    printer.document(&format!("--- a/{path}\n+++ b/{path}\n"));
+    let diff = TextDiff::from_lines(file.old.as_str(), file.new.as_str());
+    let hunks = diff.unified_diff().context_radius(1).to_string();
+    printer.output(hunks.lines().map(|line| line.replace('\t', " ")).collect::<Lines>());
+}

@@ -1,0 +1,160 @@
+//! The dependency graph of a root module: which module requires what, and in which line.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::Arc;
+
+use crate::address::{CallKey, ModuleSource, ProviderAddr};
+use crate::configuration::module_walk::{ModuleWalk, parse_call};
+use crate::configuration::scan::{Declarations, DeclaredProvider, ModuleCall};
+use crate::diagnostic::Location;
+use crate::version::{ModuleConstraints, ModuleVersion, VersionConstraints};
+
+/// Stands for the directory of a downloaded package in paths that users see.
+pub(crate) const PACKAGE_PLACEHOLDER: &str = "<package>";
+
+/// The modules of a root module, with the providers that each requires.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct DependencyGraph {
+    /// Includes the root module, local modules, and called modules that were not read.
+    pub(crate) modules: BTreeMap<CallKey, GraphModule>,
+}
+
+/// The root module, or one call of a module.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct GraphModule {
+    /// `None` for the root module.
+    pub(crate) call: Option<GraphCall>,
+    /// The selected version of a registry module that was read.
+    pub(crate) version: Option<ModuleVersion>,
+    /// Whether its files were available. If not, its providers and calls are unknown.
+    pub(crate) is_read: bool,
+    /// By address: one entry for each constraint, or one with empty constraints.
+    pub(crate) providers: Arc<[DeclaredProvider]>,
+    /// The modules that it calls.
+    pub(crate) calls: Vec<CallKey>,
+}
+
+/// A `module` block, or the source of a Terragrunt unit.
+#[derive(Debug, Clone)]
+pub(crate) struct GraphCall {
+    pub(crate) caller: CallKey,
+    pub(crate) name: String,
+    /// May contain secrets.
+    pub(crate) source: ModuleSource,
+    pub(crate) constraints: Option<ModuleConstraints>,
+    /// The `version` argument, or else the `source` argument.
+    pub(crate) location: Location,
+}
+
+impl ModuleWalk {
+    /// The graph of the modules read so far. It lacks the calls whose source is invalid or unknown,
+    /// which are among the failures.
+    pub(crate) fn graph(&self) -> DependencyGraph {
+        let mut modules: BTreeMap<CallKey, GraphModule> = BTreeMap::new();
+        let mut providers = BTreeMap::new();
+        for (key, module) in &self.modules {
+            let declarations = &module.scan.declarations;
+            let shared = providers.entry(Arc::as_ptr(declarations));
+            let shared = shared.or_insert_with(|| self.declared_providers(declarations));
+            let node = modules.entry(key.clone()).or_default();
+            node.version.clone_from(&module.version);
+            node.is_read = true;
+            node.providers = Arc::clone(shared);
+            let calls = module.scan.module_calls.iter();
+            for (child, call) in calls.filter_map(|call| self.graph_call(key, call)) {
+                modules.entry(key.clone()).or_default().calls.push(child.clone());
+                modules.entry(child).or_default().call = Some(call);
+            }
+        }
+        let root = modules.entry(CallKey::root()).or_default();
+        if let Some(call) = self.unit_source_call() {
+            // The files of the source are those of the root module.
+            let (version, is_read) = (root.version.take(), root.is_read);
+            root.calls.push(CallKey::unit_source());
+            let source =
+                GraphModule { call: Some(call), version, is_read, ..GraphModule::default() };
+            modules.insert(CallKey::unit_source(), source);
+        }
+        DependencyGraph { modules }
+    }
+
+    fn graph_call(&self, caller: &CallKey, call: &ModuleCall) -> Option<(CallKey, GraphCall)> {
+        let name = call.key();
+        let key = caller.call(&name).ok()?;
+        let (source, constraints) = parse_call(call, self.tool).ok()?;
+        let location = self.graph_location(&call.version_location);
+        Some((key, GraphCall { caller: caller.clone(), name, source, constraints, location }))
+    }
+
+    fn declared_providers(&self, declarations: &Declarations) -> Arc<[DeclaredProvider]> {
+        let mut all = declarations.constraints.clone();
+        for (addr, location) in &declarations.locations {
+            if declarations.requirements.get(addr).is_some_and(VersionConstraints::is_empty) {
+                let (addr, location) = (addr.clone(), location.clone());
+                all.push(DeclaredProvider {
+                    addr,
+                    constraints: VersionConstraints::default(),
+                    location,
+                });
+            }
+        }
+        all.sort_by(|a, b| a.addr.cmp(&b.addr));
+        let hide = |it: DeclaredProvider| DeclaredProvider {
+            location: self.graph_location(&it.location),
+            ..it
+        };
+        all.into_iter().map(hide).collect()
+    }
+
+    /// Hides the directory of a downloaded package, which may be temporary.
+    fn graph_location(&self, location: &Location) -> Location {
+        let package = location.file.ancestors().find(|dir| self.package_dirs.contains(*dir));
+        let Some(file) = package.and_then(|dir| location.file.strip_prefix(dir).ok()) else {
+            return location.clone();
+        };
+        Location { file: Path::new(PACKAGE_PLACEHOLDER).join(file).into(), ..location.clone() }
+    }
+}
+
+impl DependencyGraph {
+    /// Every requirement of a provider, with the module that has it.
+    pub(crate) fn providers(&self) -> impl Iterator<Item = (&CallKey, &DeclaredProvider)> {
+        let modules = self.modules.iter();
+        modules.flat_map(|(key, module)| module.providers.iter().map(move |it| (key, it)))
+    }
+
+    /// Every requirement of the provider `addr`.
+    pub(crate) fn dependents<'g>(
+        &'g self,
+        addr: &'g ProviderAddr,
+    ) -> impl Iterator<Item = (&'g CallKey, &'g DeclaredProvider)> {
+        self.providers().filter(move |(_, provider)| provider.addr == *addr)
+    }
+
+    /// Every module but the root module, callers first.
+    pub(crate) fn calls(&self) -> impl Iterator<Item = (&CallKey, &GraphModule, &GraphCall)> {
+        self.modules.iter().filter_map(|(key, module)| Some((key, module, module.call.as_ref()?)))
+    }
+
+    /// Whether a location of the graph is in a downloaded package.
+    pub(crate) fn is_downloaded(location: &Location) -> bool {
+        location.file.starts_with(PACKAGE_PLACEHOLDER)
+    }
+
+    /// Says that the module `key` requires a package with `constraints`, which may be empty.
+    pub(crate) fn explain(&self, key: &str, constraints: &str, location: &Location) -> String {
+        let required =
+            if constraints.is_empty() { "it".to_owned() } else { format!("`{constraints}`") };
+        let line = Location::new(&location.file, location.line);
+        format!("{} requires {required} ({line})", self.module_label(key))
+    }
+
+    fn module_label(&self, key: &str) -> String {
+        let Some(GraphModule { call: Some(call), version, .. }) = self.modules.get(key) else {
+            return "the root module".to_owned();
+        };
+        let version = version.as_ref().map(|it| format!(" {it}")).unwrap_or_default();
+        format!("module `{key}` from `{}`{version}", call.source.redacted())
+    }
+}

@@ -1,0 +1,37 @@
+//! Explains which modules have the constraints that no version satisfies.
+
+use std::collections::BTreeSet;
+
+use crate::address::{ProviderAddr, Tool};
+use crate::configuration::DependencyGraph;
+use crate::diagnostic::{Diagnostic, Problems, hint};
+
+/// The maximum number of constraints that an error lists.
+const MAX_LISTED: usize = 10;
+
+/// Adds the constraints on `addr` to `error`, each with its module, file and line. A single one in
+/// the root module needs no explanation.
+pub(super) fn explain_conflict(
+    error: Diagnostic,
+    graph: &DependencyGraph,
+    addr: &ProviderAddr,
+    tool: Tool,
+) -> Diagnostic {
+    let mut dependents: Vec<_> =
+        graph.dependents(addr).filter(|(_, it)| !it.constraints.is_empty()).collect();
+    if dependents.len() <= 1 && dependents.iter().all(|(key, _)| key.is_empty()) {
+        return error;
+    }
+    // Many modules repeat the same lower bound.
+    let mut seen = BTreeSet::new();
+    dependents.retain(|(_, it)| seen.insert(it.constraints.to_string()));
+    let omitted = dependents.len().checked_sub(MAX_LISTED).filter(|count| *count > 0);
+    let listed = dependents.iter().take(MAX_LISTED);
+    let lines =
+        listed.map(|(key, it)| graph.explain(key, &it.constraints.to_string(), &it.location));
+    let lines = lines.chain(omitted.map(|count| format!("and {count} more")));
+    let problems: Problems = lines.map(|line| (line, None)).collect();
+    let addr = addr.for_display(tool);
+    let invert = hint!("run ", ["tree", "--invert", addr], " to see all modules that require it");
+    error.caused_by(&problems).hint(invert)
+}

@@ -1,0 +1,104 @@
+//! The edges of a dependency graph, in one form for providers and modules.
+
+use std::collections::BTreeMap;
+
+use crate::address::{CallKey, ModuleSource, ProviderAddr};
+use crate::configuration::{DeclaredProvider, DependencyGraph, GraphCall, GraphModule};
+use crate::diagnostic::Location;
+use crate::version::Version;
+
+/// What a root module depends on.
+#[derive(Debug)]
+pub(crate) struct RootTree {
+    /// `None` if the run has only one root module.
+    pub name: Option<String>,
+    pub graph: DependencyGraph,
+    /// Sorted by the module that has them, so callers come first.
+    pub dependencies: Vec<Dependency>,
+}
+
+/// One requirement of a provider, or one call of a module.
+#[derive(Debug)]
+pub(crate) struct Dependency {
+    pub required_by: CallKey,
+    /// Only for modules: the key and the name of the call.
+    pub call: Option<(CallKey, String)>,
+    /// The address of a provider, or the source of a module without secrets.
+    pub address: String,
+    /// The selected version of a provider or a registry module.
+    pub version: Option<String>,
+    /// May be empty.
+    pub constraints: String,
+    pub location: Location,
+    /// Whether it is a module whose own dependencies are unknown.
+    pub is_unread: bool,
+    /// Whether it is the package that `--invert` names.
+    pub is_target: bool,
+    /// Only for that package: its newest version, if that is newer than `version`.
+    pub newer: Option<NewerVersion>,
+}
+
+/// The newest version that the release rules allow.
+#[derive(Debug)]
+pub(crate) struct NewerVersion {
+    pub version: String,
+    /// Whether the constraints of this dependency rule it out.
+    pub is_excluded: bool,
+}
+
+/// The selected versions of the providers of one root module.
+pub(super) type ProviderVersions = BTreeMap<ProviderAddr, Version>;
+
+impl Dependency {
+    pub(super) fn from_provider(
+        required_by: &CallKey,
+        provider: &DeclaredProvider,
+        versions: &ProviderVersions,
+    ) -> Self {
+        Self {
+            required_by: required_by.clone(),
+            call: None,
+            address: provider.addr.to_string(),
+            version: versions.get(&provider.addr).map(ToString::to_string),
+            constraints: provider.constraints.to_string(),
+            location: provider.location.clone(),
+            is_unread: false,
+            is_target: false,
+            newer: None,
+        }
+    }
+
+    pub(super) fn from_call(key: &CallKey, module: &GraphModule, call: &GraphCall) -> Self {
+        Self {
+            required_by: call.caller.clone(),
+            call: Some((key.clone(), call.name.clone())),
+            address: call.source.redacted(),
+            version: module.version.as_ref().map(ToString::to_string),
+            constraints: call.constraints.as_ref().map(ToString::to_string).unwrap_or_default(),
+            location: call.location.clone(),
+            is_unread: !module.is_read,
+            is_target: false,
+            newer: None,
+        }
+    }
+
+    /// The key of a module's call; `None` for a provider.
+    pub(crate) fn key(&self) -> Option<&CallKey> {
+        self.call.as_ref().map(|(key, _)| key)
+    }
+
+    /// Whether the address is a path relative to the caller.
+    pub(crate) fn is_local(&self) -> bool {
+        ModuleSource::is_local(&self.address)
+    }
+}
+
+/// All edges of `graph`.
+pub(super) fn all_dependencies(
+    graph: &DependencyGraph,
+    versions: &ProviderVersions,
+) -> Vec<Dependency> {
+    let providers = graph.providers().map(|(key, it)| Dependency::from_provider(key, it, versions));
+    let calls = graph.calls().map(|(key, module, call)| Dependency::from_call(key, module, call));
+    providers.chain(calls).collect()
+}

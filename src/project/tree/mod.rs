@@ -1,0 +1,11 @@
+//! `tree`: the modules and providers of root modules, with the versions that `install` selects.
+//!
+//! `resolve` reads the graphs, `dependency` lists their edges, and `invert` keeps those that lead
+//! to one package.
+
+mod dependency;
+mod invert;
+mod resolve;
+
+pub(crate) use dependency::{Dependency, RootTree};
+pub(crate) use resolve::{TreeRequest, resolve_trees};

@@ -1,0 +1,98 @@
+//! Changes the numbers in the text of a constraint, and nothing else.
+
+use crate::version::module_version::ModuleVersion;
+
+/// Whether `<` and `<=` terms may be raised.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum UpperBounds {
+    Keep,
+    Raise,
+}
+
+/// The constraint `text` of a provider or module, moved to `target` in the same style. Lower bounds
+/// and exclusions stay, so the result may still not allow `target`.
+pub(crate) fn rewrite_constraint(text: &str, target: &ModuleVersion, upper: UpperBounds) -> String {
+    let rewrite = |term: &str| {
+        let (operator, number, written) = split_term(term)?;
+        Some(term.replacen(number, &new_number(operator, &written, target, upper)?, 1))
+    };
+    let terms = text.split(',').map(|term| rewrite(term).unwrap_or_else(|| term.to_owned()));
+    terms.collect::<Vec<_>>().join(",")
+}
+
+/// The highest version that `text` names as a minimum.
+pub(crate) fn lower_bound(text: &str) -> Option<ModuleVersion> {
+    let terms = text.split(',').filter_map(split_term);
+    let bounds = terms.filter(|(operator, ..)| !operator.starts_with(['<', '!']));
+    bounds.map(|(_, _, version)| version).max_by(ModuleVersion::total_cmp)
+}
+
+/// The operator of a term, and its version as written and parsed. A `v` is part of neither.
+fn split_term(term: &str) -> Option<(&str, &str, ModuleVersion)> {
+    let (operator, number) = term.split_at(term.find(|c: char| c.is_ascii_digit())?);
+    let number = number.trim_end();
+    Some((operator.trim_end_matches('v').trim(), number, number.parse().ok()?))
+}
+
+fn new_number(
+    operator: &str,
+    written: &ModuleVersion,
+    target: &ModuleVersion,
+    upper: UpperBounds,
+) -> Option<String> {
+    let (order, count) = (target.total_cmp(written), written.segment_count());
+    let mut numbers = target.numbers().to_vec();
+    let may_raise = upper == UpperBounds::Raise;
+    let is_exact = match operator {
+        "" | "=" if order.is_ne() => true,
+        "<=" if may_raise && order.is_gt() => true,
+        "~>" if order.is_ne() => false,
+        "<" if may_raise && order.is_ge() => {
+            // `< 6.0` ends at a major version, and `< 5.3` at a minor version.
+            let last = written.numbers().iter().rposition(|number| *number != 0)?;
+            numbers.resize(last + 1, 0);
+            numbers[last] += 1;
+            false
+        }
+        _ => return None,
+    };
+    numbers.resize(count, 0);
+    let text = numbers.iter().map(u64::to_string).collect::<Vec<_>>().join(".");
+    let needs_more =
+        is_exact && text.parse::<ModuleVersion>().ok()?.normalized() != target.normalized();
+    Some(if needs_more { target.to_string() } else { text })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn constraint_keeps_its_style() {
+        use UpperBounds::{Keep, Raise};
+        for (text, target, upper, expected) in [
+            ("5.1.0", "5.10.2", Keep, "5.10.2"),
+            (" =  5.1.0 ,", "5.10.2", Keep, " =  5.10.2 ,"),
+            ("v5.1.0", "5.10.2", Keep, "v5.10.2"),
+            ("5.1", "5.3.0", Keep, "5.3"),
+            ("5.1", "5.3.1", Keep, "5.3.1"),
+            ("5.1.0", "4.0.0", Keep, "4.0.0"),
+            ("5.1.0", "6.0.0-rc1", Keep, "6.0.0-rc1"),
+            ("6.0.0-rc1", "6.0.0", Keep, "6.0.0"),
+            ("~> 5", "6.3.1", Keep, "~> 6"),
+            ("~>5.1", "5.3.1", Keep, "~>5.3"),
+            ("~> 5.1.0", "5.3.1", Keep, "~> 5.3.1"),
+            (">= 5.1", "6.3.1", Raise, ">= 5.1"),
+            ("~> 5.1, != 5.2.0", "5.3.1", Keep, "~> 5.3, != 5.2.0"),
+            (">= 5.1, < 6.0", "6.3.1", Keep, ">= 5.1, < 6.0"),
+            (">= 5.1, < 6.0", "5.3.1", Raise, ">= 5.1, < 6.0"),
+            (">= 5.1, < 6.0", "6.0.0", Raise, ">= 5.1, < 7.0"),
+            ("< 5.3.0", "6.3.1", Raise, "< 6.4.0"),
+            ("<= 5.3", "6.3.1", Raise, "<= 6.3.1"),
+            ("", "6.3.1", Raise, ""),
+        ] {
+            let actual = rewrite_constraint(text, &target.parse().unwrap(), upper);
+            assert_eq!(actual, expected, "{text} to {target}");
+        }
+    }
+}

@@ -1,0 +1,126 @@
+//! Git tags that contain a version, such as `v1.2.3`, `vpc/1.2` or `1.2.3-aws`.
+
+use std::fmt;
+use std::ops::Range;
+
+use crate::version::module_version::ModuleVersion;
+
+/// The words that begin a prerelease. Any other suffix may name one of several modules in a
+/// repository.
+const PRERELEASE_WORDS: [&str; 7] = ["alpha", "beta", "dev", "pre", "preview", "rc", "snapshot"];
+
+/// A tag with a version. Its pattern is the text around the version, and the count of numbers.
+/// `Display` prints the whole tag.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct VersionTag {
+    text: String,
+    /// Where `text` has the numbers and the prerelease.
+    span: Range<usize>,
+    version: ModuleVersion,
+}
+
+impl VersionTag {
+    /// Finds the version in a tag: the first numbers with dots, or else a single number after `v`.
+    pub(crate) fn parse(text: &str) -> Option<Self> {
+        let starts = text.match_indices(|c: char| c.is_ascii_digit()).map(|(start, _)| start);
+        let tags = starts.filter_map(|start| Self::parse_at(text, start));
+        tags.min_by_key(|tag| tag.version.segment_count() == 1)
+    }
+
+    fn parse_at(text: &str, start: usize) -> Option<Self> {
+        let (prefix, rest) = text.split_at(start);
+        let name = prefix.strip_suffix(['v', 'V']).unwrap_or(prefix);
+        if name.ends_with(|c: char| c.is_alphanumeric() || c == '.') {
+            return None;
+        }
+        let suffix = rest.trim_start_matches(|c: char| c.is_ascii_digit() || c == '.');
+        let word = suffix.trim_start_matches('-').split(|c: char| !c.is_alphabetic()).next()?;
+        let is_prerelease = PRERELEASE_WORDS.iter().any(|it| it.eq_ignore_ascii_case(word));
+        let span = start..if is_prerelease { text.len() } else { text.len() - suffix.len() };
+        let version: ModuleVersion = text[span.clone()].parse().ok()?;
+        // A number alone may be a date or the start of a commit id.
+        let is_version = version.segment_count() > 1 || name != prefix;
+        is_version.then(|| Self { text: text.to_owned(), span, version })
+    }
+
+    pub(crate) fn version(&self) -> &ModuleVersion {
+        &self.version
+    }
+
+    /// The characters in which tags of one pattern differ: `1.2.3-rc1` in `vpc/v1.2.3-rc1`.
+    pub(crate) fn version_text(&self) -> &str {
+        &self.text[self.span.clone()]
+    }
+
+    /// The tags of this pattern among a repository's tags `names`, newest first. There are none if
+    /// this is not one of them, since it may be a branch.
+    pub(crate) fn matching(&self, names: &[String]) -> Vec<Self> {
+        let tags = ["", "tags/", "refs/tags/"].into_iter().find_map(|qualifier| {
+            let name = self.text.strip_prefix(qualifier)?;
+            let tags = names.iter().filter_map(move |it| Self::parse(&format!("{qualifier}{it}")));
+            names.iter().any(|it| it == name).then_some(tags)
+        });
+        let tags = tags.into_iter().flatten();
+        let mut tags: Vec<Self> = tags.filter(|it| it.pattern() == self.pattern()).collect();
+        tags.sort_by(|a, b| b.version.total_cmp(&a.version));
+        tags
+    }
+
+    fn pattern(&self) -> (&str, usize, &str) {
+        (&self.text[..self.span.start], self.version.segment_count(), &self.text[self.span.end..])
+    }
+}
+
+impl fmt::Display for VersionTag {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.text)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn version_is_found_in_a_tag() {
+        for (text, expected) in [
+            ("v1.2.3", Some("1.2.3")),
+            ("0.25", Some("0.25")),
+            ("v2", Some("2")),
+            ("route-53/v1.2.3-rc.1", Some("1.2.3-rc.1")),
+            ("api-v2-1.0.0", Some("1.0.0")),
+            ("ec2_1.0.0beta1", Some("1.0.0beta1")),
+            ("1.2.3-prefect", Some("1.2.3")),
+            ("é-1.2", Some("1.2")),
+            ("main", None),
+            ("dev2", None),
+            ("1234567", None),
+            ("2026-01-15", None),
+            ("v1.x", None),
+        ] {
+            let tag = VersionTag::parse(text);
+            assert_eq!(tag.as_ref().map(VersionTag::version_text), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn only_tags_of_the_same_pattern_match() {
+        let names =
+            "v1 v2 v1.9.0 v1.10.0 v2.0.0-rc1 v3.0 4.0.0 a/v1.0.0 b/v5.0.0 v1.0.0-a v6.0.0-b";
+        let names: Vec<String> = names.split(' ').map(str::to_owned).collect();
+        for (current, expected) in [
+            ("v1.9.0", "v2.0.0-rc1 v1.10.0 v1.9.0"),
+            ("v2.0.0-rc1", "v2.0.0-rc1 v1.10.0 v1.9.0"),
+            ("v1", "v2 v1"),
+            ("tags/v1", "tags/v2 tags/v1"),
+            ("refs/tags/4.0.0", "refs/tags/4.0.0"),
+            ("a/v1.0.0", "a/v1.0.0"),
+            ("v1.0.0-a", "v1.0.0-a"),
+            ("v1.0", ""),
+        ] {
+            let tags = VersionTag::parse(current).unwrap().matching(&names);
+            let tags: Vec<String> = tags.iter().map(ToString::to_string).collect();
+            assert_eq!(tags.join(" "), expected, "{current}");
+        }
+    }
+}

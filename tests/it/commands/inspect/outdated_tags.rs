@@ -1,0 +1,54 @@
+//! `outdated` for modules from git repositories.
+
+use insta::assert_snapshot;
+use serde_json::json;
+
+use crate::commands::git_fixture::mirror;
+use crate::commands::module_fixture::{ModuleFixture, git};
+
+#[test]
+fn tags_are_compared_with_those_of_their_pattern_at_the_origin_or_in_a_mirror() {
+    let fixture = ModuleFixture::new();
+    let repository = fixture.repository("net");
+    repository.commit([("main.tf", ""), ("dns/main.tf", "")], "v1.9.0");
+    for tag in ["v1.10.0", "v2.0.0-rc1", "v3.0", "dns/v0.1.0", "dns/v1.0.0"] {
+        git(&repository.work, &["tag", tag]);
+    }
+    git(&repository.work, &["branch", "v2.0"]);
+    repository.publish();
+    let [old, dns, newest, branch] =
+        ["?ref=v1.9.0", "//dns?ref=tags/dns/v0.1.0", "?ref=v3.0", "?ref=v2.0"]
+            .map(|it| repository.source(it));
+    fixture.root("a", [("old", &old), ("dns", &dns), ("newest", &newest), ("branch", &branch)]);
+    let cx = &fixture.fixture.cx;
+
+    let outcome = cx.run(["outdated", "-C", "a", "--check"]).expect_code(0);
+    let requests = fixture.requests();
+    assert_eq!(requests.iter().filter(|it| it.contains("info/refs")).count(), 1, "{requests:?}");
+    let url = "git::http://localhost:[PORT]/net.git";
+    let table = outcome.stdout.replace(url, "URL");
+    let rows = table.lines().map(|it| it.split_whitespace().collect::<Vec<_>>().join(" "));
+    assert_snapshot!(rows.collect::<Vec<_>>().join("\n"), @"
+    address current allowed newest module
+    URL v1.9.0 v1.9.0 v1.10.0, v2.0.0-rc1 (prerelease) old
+    URL//dns tags/dns/v0.1.0 tags/dns/v0.1.0 tags/dns/v1.0.0 dns
+    0 of 2 modules can be upgraded within their constraints; 1 has a new major version
+    1 is pinned to an older minor or patch version; see `provender upgrade`
+    ");
+
+    mirror(&fixture, &[]).expect_code(0);
+    repository.commit([("new.tf", "")], "v1.11.0");
+    fixture.requests();
+    let document =
+        cx.run(["outdated", "-C", "a", "--json", "--from", "../mirror"]).expect_code(0).json();
+    let expected = json!({
+        "kind": "module", "address": url, "key": "old", "constraints": "v1.9.0",
+        "locked": null, "installed": null, "allowed": "v1.9.0", "newest": "v1.10.0",
+        "newer_prerelease": "v2.0.0-rc1", "behind": false,
+    });
+    assert_eq!(document["outdated"][1], expected);
+    assert_eq!(fixture.requests(), [""; 0]);
+
+    let outcome = cx.run(["outdated", "-C", "a", "--offline"]).expect_code(12);
+    assert_eq!(outcome.stderr.matches("cannot list the tags").count(), 1, "{outcome}");
+}

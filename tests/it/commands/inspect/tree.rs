@@ -1,0 +1,175 @@
+//! `tree`, and the same explanation for conflicts in `install` and `lock`.
+
+use insta::assert_snapshot;
+use serde_json::json;
+
+use crate::commands::fixture::{Fixture, HOST, LINUX, module};
+use crate::commands::install::modules::{call, file, scene};
+use crate::support::archive::zip;
+use crate::support::{ProviderSpec, Reply, tree};
+
+/// Publishes these versions of `acme/far/any`, which all require `acme/net` below 2.0.
+fn publish_far(fixture: &Fixture, versions: &[&str]) {
+    let base = "/v1/modules/acme/far/any";
+    let listed: Vec<_> = versions.iter().map(|version| json!({"version": version})).collect();
+    let listed = json!({"modules": [{"versions": listed}]}).to_string();
+    fixture.registry.route(&format!("{base}/versions"), Reply::body(listed));
+    for version in versions {
+        let location = Reply::status(204).header("X-Terraform-Get", "./module.zip");
+        fixture.registry.route(&format!("{base}/{version}/download"), location);
+        let package = zip(&[file("versions.tf", &module([("acme/net", "< 2.0")]))]);
+        fixture.registry.route(&format!("{base}/{version}/module.zip"), Reply::body(package));
+    }
+}
+
+/// A root module with `constraint` on `acme/net`. It calls `./app` twice, which calls `acme/far/any`.
+fn fixture(constraint: &str) -> Fixture {
+    let fixture = scene();
+    fixture.registry.publish(&ProviderSpec::new("acme/net").version("1.0.0").version("2.0.0"));
+    publish_far(&fixture, &["1.0.0", "2.0.0"]);
+    let calls = call("a", "./app") + &call("b", "./app");
+    fixture.cx.write("main.tf", module([("acme/net", constraint)]) + &calls);
+    let far = format!("  source  = \"{HOST}/acme/far/any\"\n  version = \"~> 1.0\"\n");
+    fixture.cx.write("app/main.tf", format!("module \"far\" {{\n{far}}}\n"));
+    fixture
+}
+
+#[test]
+fn fresh_checkout_is_shown_without_changing_it() {
+    let fixture = fixture(">= 1.0");
+    let before = tree::names(&fixture.cx.work_dir());
+    assert_snapshot!(fixture.run(["tree"]), @"
+    code: 0
+    --- stdout
+    .
+    ├── provider registry.example.test/acme/net 1.0.0 (>= 1.0.0)
+    ├── module a: ./app
+    │   └── module far: registry.example.test/acme/far/any 1.0.0 (~> 1.0)
+    │       └── provider registry.example.test/acme/net 1.0.0 (< 2.0.0)
+    └── module b: ./app (*)
+
+    (*) its dependencies are shown above
+    --- stderr
+    ");
+    assert_snapshot!(fixture.run(["tree", "--format", "mermaid"]), @r##"
+    code: 0
+    --- stdout
+    flowchart LR
+      n0[["."]]
+      n1(["registry.example.test/acme/net 1.0.0"])
+      n2["./app"]
+      n3["registry.example.test/acme/far/any 1.0.0"]
+      n0 -->|">= 1.0.0"| n1
+      n0 --> n2
+      n2 -->|"~> 1.0"| n3
+      n3 -->|"#60; 2.0.0"| n1
+    --- stderr
+    "##);
+    assert_eq!(tree::names(&fixture.cx.work_dir()), before);
+}
+
+#[test]
+fn inverted_tree_names_the_constraint_that_holds_a_package_back() {
+    let fixture = fixture(">= 1.0");
+    let (net, far) = (format!("{HOST}/acme/net"), format!("{HOST}/acme/far/any"));
+    fixture.root_in("other", [("acme/dns", "")]);
+    assert_snapshot!(fixture.run(["tree", "--invert", &net]), @"
+    code: 0
+    --- stdout
+    registry.example.test/acme/net 1.0.0 (newest: 2.0.0)
+    ├── the root module requires `>= 1.0.0` (main.tf:3)
+    ├── module `a.far` from `registry.example.test/acme/far/any` 1.0.0 requires `< 2.0.0` (<package>/versions.tf:3), which excludes 2.0.0
+    │   └── module `a` from `./app` requires `~> 1.0` (app/main.tf:3)
+    │       └── the root module requires it (main.tf:10)
+    └── module `b.far` from `registry.example.test/acme/far/any` 1.0.0 requires `< 2.0.0` (<package>/versions.tf:3), which excludes 2.0.0
+        └── module `b` from `./app` requires `~> 1.0` (app/main.tf:3)
+            └── the root module requires it (main.tf:13)
+    --- stderr
+    ");
+    assert_snapshot!(fixture.run(["tree", "--invert", &far, "--recursive"]), @"
+    code: 0
+    --- stdout
+    .: registry.example.test/acme/far/any 1.0.0 (newest: 2.0.0)
+    ├── module `a` from `./app` requires `~> 1.0` (app/main.tf:3), which excludes 2.0.0
+    │   └── the root module requires it (main.tf:10)
+    └── module `b` from `./app` requires `~> 1.0` (app/main.tf:3), which excludes 2.0.0
+        └── the root module requires it (main.tf:13)
+    --- stderr
+    ");
+    let json = fixture.run(["tree", "--invert", &far, "--json"]).expect_code(0).json();
+    let expected = json!({
+        "kind": "module", "address": far, "key": "a.far", "required_by": "a",
+        "constraints": "~> 1.0", "version": "1.0.0", "file": "[TEMP]/place/app/main.tf", "line": 3,
+        "newest": "2.0.0", "excludes_newest": true,
+    });
+    assert_eq!(json["dependencies"][2], expected);
+    assert_snapshot!(fixture.run(["tree", "--invert", "acme/typo"]), @"
+    code: 12
+    --- stdout
+    --- stderr
+    error: the configuration does not require `acme/typo`
+
+    hint: run `provender tree` to see what it requires
+    ");
+}
+
+#[test]
+fn installed_and_locked_versions_are_shown_without_network() {
+    let fixture = fixture(">= 1.0");
+    let expected = fixture.run(["tree"]).expect_code(0).stdout;
+    fixture.install([]).expect_code(0);
+    publish_far(&fixture, &["1.0.0", "1.1.0"]);
+    fixture.registry.clear_requests();
+    assert_eq!(fixture.run(["tree"]).expect_code(0).stdout, expected);
+    assert!(fixture.registry.request_lines().is_empty());
+    // The module lock counts, even before its versions are installed.
+    fixture.run(["lock", "--upgrade", "--platform", LINUX]).expect_code(0);
+    let upgraded = expected.replace("far/any 1.0.0", "far/any 1.1.0");
+    assert_ne!(upgraded, expected);
+    assert_eq!(fixture.run(["tree", "--offline"]).expect_code(0).stdout, upgraded);
+}
+
+#[test]
+fn conflict_names_each_constraint_with_its_module_and_line() {
+    let fixture = fixture(">= 2.0");
+    let locked = fixture.run(["lock", "--platform", LINUX]);
+    assert_snapshot!(locked, @"
+    code: 12
+    --- stdout
+    locked 2 modules, 1 failure
+    wrote `.provender.lock.hcl`
+    --- stderr
+    locked module `a.far` from `registry.example.test/acme/far/any` 1.0.0
+    locked module `b.far` from `registry.example.test/acme/far/any` 1.0.0
+    error: no version of `registry.example.test/acme/net` matches `>= 2.0.0, < 2.0.0`
+      the root module requires `>= 2.0.0` (main.tf:3)
+      module `a.far` from `registry.example.test/acme/far/any` 1.0.0 requires `< 2.0.0` (<package>/versions.tf:3)
+
+    hint: the newest version is 2.0.0; run `provender versions registry.example.test/acme/net` to list all versions
+    hint: run `provender tree --invert registry.example.test/acme/net` to see all modules that require it
+    ");
+    let explanation = locked.stderr.split_once("error:").unwrap().1;
+    for outcome in [fixture.install([]), fixture.run(["tree"])] {
+        assert!(outcome.stderr.contains(explanation), "{outcome}");
+    }
+}
+
+#[test]
+fn locked_version_is_explained_when_a_new_module_excludes_it() {
+    let fixture = fixture(">= 1.0");
+    let with_modules = fixture.cx.read("main.tf");
+    fixture.root([("acme/net", ">= 1.0")]);
+    fixture.install([]).expect_code(0);
+    fixture.cx.write("main.tf", with_modules);
+    assert_snapshot!(fixture.install(["-q"]), @"
+    code: 11
+    --- stdout
+    --- stderr
+    error: the lock file selects `registry.example.test/acme/net` 2.0.0, but the configuration requires `>= 1.0.0, < 2.0.0`
+      the root module requires `>= 1.0.0` (main.tf:3)
+      module `a.far` from `registry.example.test/acme/far/any` 1.0.0 requires `< 2.0.0` (<package>/versions.tf:3)
+
+    hint: run `provender lock --upgrade registry.example.test/acme/net` to select another version, or change the constraint
+    hint: run `provender tree --invert registry.example.test/acme/net` to see all modules that require it
+    ");
+}

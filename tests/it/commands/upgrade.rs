@@ -1,0 +1,272 @@
+//! `upgrade`, and the summary for pull requests.
+
+use std::fs;
+use std::time::Duration;
+
+use insta::assert_snapshot;
+
+use crate::commands::fixture::{Fixture, HOST, LINUX, module};
+use crate::commands::install::modules::{call, file, scene};
+use crate::support::archive::zip;
+use crate::support::signing::Signer;
+use crate::support::{Outcome, ProviderSpec, Reply, Signing};
+
+const LOCK: &str = ".terraform.lock.hcl";
+
+fn upgrade(fixture: &Fixture, more: &[&str]) -> Outcome {
+    fixture.cx.run(["upgrade", "-j1", "--platform", LINUX].iter().chain(more))
+}
+
+fn net() -> ProviderSpec {
+    ProviderSpec::new("acme/net").version("1.0.0").version("1.1.0").version("1.2.0")
+}
+
+fn is_locked(fixture: &Fixture, dir: &str, version: &str) -> bool {
+    fixture.cx.read(&format!("{dir}/{LOCK}")).contains(&format!("version     = \"{version}\""))
+}
+
+/// A registry with `acme/net`, and with `acme/far/any`, whose 1.1.0 has this constraint for it.
+fn with_module(constraint: &str) -> Fixture {
+    let fixture = scene();
+    fixture.registry.publish(&net());
+    let base = "/v1/modules/acme/far/any";
+    let versions = r#"{"modules":[{"versions":[{"version":"1.0.0"},{"version":"1.1.0"}]}]}"#;
+    fixture.registry.route(&format!("{base}/versions"), Reply::body(versions));
+    let location = Reply::status(204).header("X-Terraform-Get", "./module.zip");
+    fixture.registry.route(&format!("{base}/1.1.0/download"), location);
+    let members = [file("main.tf", &module([("acme/net", constraint)]))];
+    fixture.registry.route(&format!("{base}/1.1.0/module.zip"), Reply::body(zip(&members)));
+    fixture
+}
+
+fn far(version: &str) -> String {
+    format!("module \"far\" {{\n  source  = \"{HOST}/acme/far/any\"\n  version = {version}\n}}\n")
+}
+
+#[test]
+fn only_the_characters_of_versions_change() {
+    let fixture = with_module("< 1.2");
+    let text = |net: &str, module_version: &str| {
+        let text =
+            module([("acme/net", net)]) + &far(&format!("\"{module_version}\"\t# \"1.0.0\""));
+        format!("\u{feff}# é 1.0.0\n{text}").replace('\n', "\r\n")
+    };
+    fixture.cx.write("main.tf", text("=1.0.0", "~> 1.0"));
+    assert_snapshot!(upgrade(&fixture, &["--dry-run"]), @r#"
+    code: 0
+    --- stdout
+    --- a/main.tf
+    +++ b/main.tf
+    @@ -5,3 +5,3 @@
+           source  = "registry.example.test/acme/net"
+    -      version = "=1.0.0"
+    +      version = "=1.1.0"
+         }
+    @@ -11,3 +11,3 @@
+       source  = "registry.example.test/acme/far/any"
+    -  version = "~> 1.0" # "1.0.0"
+    +  version = "~> 1.1" # "1.0.0"
+     }
+    --- stderr
+    would upgrade `registry.example.test/acme/net` from 1.0.0 to 1.1.0
+    would upgrade `registry.example.test/acme/far/any` from 1.0.0 to 1.1.0
+    would edit 1 file
+    "#);
+    assert_eq!(fixture.cx.read("main.tf"), text("=1.0.0", "~> 1.0"));
+    assert_eq!(fixture.lock_file(), None);
+    assert_snapshot!(upgrade(&fixture, &[]), @"
+    code: 0
+    --- stdout
+    upgraded `registry.example.test/acme/net` from 1.0.0 to 1.1.0
+    upgraded `registry.example.test/acme/far/any` from 1.0.0 to 1.1.0
+    edited 1 file
+    locked 1 package (1.3 KiB) and 1 module
+    wrote `.terraform.lock.hcl`
+    wrote `.provender.lock.hcl`
+    --- stderr
+    locked module `far` from `registry.example.test/acme/far/any` 1.1.0
+    locked `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
+    ");
+    assert_eq!(fixture.cx.read("main.tf"), text("=1.1.0", "~> 1.1"));
+    fixture.run(["lock", "--check", "--platform", LINUX]).expect_code(0);
+    let again = upgrade(&fixture, &["--json"]).expect_code(0).json();
+    assert_eq!(again["upgrades"], serde_json::json!([]));
+}
+
+#[test]
+fn lock_stays_within_the_major_version_or_takes_the_named_one() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.run(["lock", "--platform", LINUX]).expect_code(0);
+    fixture.root([("acme/net", ">= 1.0")]);
+    let named = format!("{HOST}/acme/net@1.0.0");
+    for (arguments, expected) in [(&[][..], "1.1.0"), (&["--major"], "2.0.0"), (&[&named], "1.0.0")]
+    {
+        upgrade(&fixture, arguments).expect_code(0);
+        assert!(is_locked(&fixture, ".", expected), "{arguments:?}");
+    }
+    assert_eq!(fixture.cx.read("main.tf"), module([("acme/net", ">= 1.0")]));
+    upgrade(&fixture, &[&format!("{HOST}/acme/typo")]).expect_code(12);
+}
+
+#[test]
+fn denied_and_young_releases_are_skipped() {
+    let days = |count: u64| Duration::from_secs(count * 24 * 3600 + 60);
+    let versions = [("1.0.0", 40), ("1.1.0", 30), ("1.2.0", 20), ("1.3.0", 1)];
+    let add = |spec: ProviderSpec, (version, age)| spec.version(version).age(days(age));
+    let fixture =
+        Fixture::with_providers([versions.into_iter().fold(ProviderSpec::new("acme/net"), add)]);
+    fixture.root([("acme/net", "1.0.0")]);
+    let rules = format!("min_age = \"7d\"\ndeny \"{HOST}/acme/net@1.2.0\" {{}}\n");
+    fixture.cx.write("provender.hcl", rules);
+    assert_snapshot!(upgrade(&fixture, &["--format", "markdown", "-q"]), @"
+    code: 0
+    --- stdout
+    | Package | Old | New | Age | Signer | Root modules |
+    |---|---|---|---|---|---|
+    | `registry.example.test/acme/net` | `1.0.0` | `1.1.0` | 30 days |  | `.` |
+    --- stderr
+    ");
+    assert_eq!(fixture.cx.read("main.tf"), module([("acme/net", "1.1.0")]));
+}
+
+#[test]
+fn shared_file_gets_a_version_that_all_root_modules_accept() {
+    let fixture = Fixture::with_providers([net()]);
+    fixture.root_in("shared", [("acme/net", "~> 1.0")]);
+    let root = |constraint| module([("acme/net", constraint)]) + &call("shared", "../shared");
+    fixture.cx.write("a/main.tf", root("1.0.0"));
+    fixture.cx.write("b/main.tf", root("< 1.2"));
+    upgrade(&fixture, &["--recursive"]).expect_code(0);
+    assert_eq!(fixture.cx.read("shared/main.tf"), module([("acme/net", "~> 1.1")]));
+    assert_eq!(fixture.cx.read("a/main.tf"), root("1.2.0"));
+    assert!(is_locked(&fixture, "a", "1.2.0") && is_locked(&fixture, "b", "1.1.0"));
+}
+
+#[test]
+fn root_module_that_cannot_be_locked_keeps_all_its_files() {
+    let broken = ProviderSpec::new("acme/dns").version("1.0.0").version("1.1.0").tampered();
+    let fixture = Fixture::with_providers([net(), broken]);
+    fixture.root_in("shared", [("acme/net", "~> 1.0")]);
+    let root = |address, version| module([(address, version)]) + &call("shared", "../shared");
+    fixture.cx.write("a/main.tf", root("acme/net", "1.0.0"));
+    fixture.cx.write("b/main.tf", root("acme/dns", "1.0.0"));
+    let outcome = upgrade(&fixture, &["--recursive"]);
+    assert!(
+        outcome.stderr.contains("cannot lock `registry.example.test/acme/dns` 1.1.0"),
+        "{outcome}"
+    );
+    assert_eq!(fixture.cx.read("shared/main.tf"), module([("acme/net", "~> 1.0")]));
+    assert_eq!(fixture.cx.read("b/main.tf"), root("acme/dns", "1.0.0"));
+    assert!(fs::metadata(fixture.cx.work_dir().join("b").join(LOCK)).is_err());
+    assert_eq!(fixture.cx.read("a/main.tf"), root("acme/net", "1.2.0"));
+    assert!(is_locked(&fixture, "a", "1.2.0"));
+}
+
+#[test]
+fn conflict_with_a_new_module_changes_nothing() {
+    let fixture = with_module(">= 1.1");
+    let text = module([("acme/net", "1.0.0")]) + &far("\"1.0.0\"");
+    fixture.cx.write("main.tf", &text);
+    assert_snapshot!(upgrade(&fixture, &["module.far"]), @"
+    code: 12
+    --- stdout
+    edited 0 files
+    1 failure
+    --- stderr
+    error: no version of `registry.example.test/acme/net` satisfies all modules
+      the root module requires `1.0.0` (main.tf:3)
+      module `far` from `registry.example.test/acme/far/any` 1.1.0 requires `>= 1.1.0` (<package>/main.tf:3)
+
+    hint: upgrade without addresses, or edit the constraints by hand
+    ");
+    assert_eq!((fixture.cx.read("main.tf"), fixture.lock_file()), (text, None));
+}
+
+#[test]
+fn json_is_edited_but_computed_and_outside_versions_are_reported() {
+    let fixture = with_module("");
+    let json = |version: &str| {
+        let net = format!(r#"{{"source":"{HOST}/acme/net","version":"{version}"}}"#);
+        format!(r#"{{"//":"~> 1.0","terraform":{{"required_providers":{{"net":{net}}}}}}}"#)
+    };
+    fixture.cx.write("repo/.git/HEAD", "");
+    fixture.cx.write("repo/versions.tf.json", json("~> 1.0"));
+    let main = far("local.v") + "locals { v = \"1.0.0\" }\n" + &call("outside", "../outside");
+    fixture.cx.write("repo/main.tf", &main);
+    fixture.root_in("outside", [("acme/net", "~> 1.1.0")]);
+    assert_snapshot!(upgrade(&fixture, &["-C", "repo", "--tool", "tofu"]).expect_code(0).stderr, @"
+    warning: cannot edit `repo/main.tf:3:3` for `registry.example.test/acme/far/any` 1.1.0, because it is not a plain string
+    warning: cannot edit `outside/main.tf:3:5` for `registry.example.test/acme/net` 1.2.0, because it is not a file of the repository
+    locked module `far` from `registry.example.test/acme/far/any` 1.0.0
+    locked `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
+    ");
+    assert_eq!(fixture.cx.read("repo/versions.tf.json"), json("~> 1.1"));
+    assert_eq!(fixture.cx.read("repo/main.tf"), main);
+    assert_eq!(fixture.cx.read("outside/main.tf"), module([("acme/net", "~> 1.1.0")]));
+}
+
+#[cfg(unix)]
+#[test]
+fn git_tags_are_upgraded_in_calls_and_units() {
+    let modules = crate::commands::module_fixture::ModuleFixture::new();
+    let (fixture, repository) = (&modules.fixture, modules.repository("vpc"));
+    for tag in ["v1.0.0", "v1.10.0", "v2.0.0"] {
+        repository.commit([("main.tf", &format!("# {tag}\n"))], tag);
+    }
+    let url = &repository.url;
+    let files = |tag: &str| {
+        let source = format!("terraform {{\n  source = \"${{local.url}}?ref={tag}\"\n}}\n");
+        let unit = format!("locals {{\n  url = \"{url}\"\n}}\n{source}");
+        let root =
+            call("vpc", &format!("{url}?ref={tag}")) + &call("head", &format!("{url}?ref=main"));
+        [
+            ("unit/terragrunt.hcl", unit),
+            ("root/main.tf", root + "terraform {\n  backend \"local\" {}\n}\n"),
+        ]
+    };
+    for (path, text) in files("v1.0.0") {
+        fixture.cx.write(path, text);
+    }
+    for (arguments, tag) in
+        [(&["--recursive"][..], "v1.10.0"), (&["--recursive", "--major", url], "v2.0.0")]
+    {
+        upgrade(fixture, arguments).expect_code(0);
+        for (path, text) in files(tag) {
+            assert_eq!(fixture.cx.read(path), text);
+        }
+        assert!(fixture.cx.read("unit/.provender.lock.hcl").contains(tag));
+    }
+}
+
+#[test]
+fn registry_source_of_a_unit_is_upgraded() {
+    let fixture = with_module("");
+    let unit = |version| {
+        format!("terraform {{\n  source = \"tfr://{HOST}/acme/far/any?version={version}\"\n}}\n")
+    };
+    fixture.cx.write("terragrunt.hcl", unit("1.0.0"));
+    upgrade(&fixture, &[]).expect_code(0);
+    assert_eq!(fixture.cx.read("terragrunt.hcl"), unit("1.1.0"));
+}
+
+#[test]
+fn lock_upgrade_reports_another_signer() {
+    let net = ProviderSpec::new("acme/net").version("1.0.0");
+    let fixture = Fixture::with_providers([net
+        .version("1.1.0")
+        .signing(Signing::UntrustedKey)
+        .edit_download(|json| {
+            json["signing_keys"]["gpg_public_keys"][0]["ascii_armor"] =
+                Signer::untrusted().armor().into()
+        })]);
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.run(["lock", "--platform", LINUX]).expect_code(0);
+    fixture.root([("acme/net", "~> 1.0")]);
+    let outcome = fixture.run(["lock", "--platform", LINUX, "--upgrade", "--format", "markdown"]);
+    assert_snapshot!(outcome.expect_code(0).stdout, @"
+    | Package | Old | New | Age | Signer | Root modules |
+    |---|---|---|---|---|---|
+    | `registry.example.test/acme/net` | `1.0.0` | `1.1.0` | 0 days | **changed** from `[KEY]` to `[STRANGER]` | `.` |
+    ");
+}
