@@ -258,7 +258,7 @@ fn lock_upgrade_reports_another_signer() {
         .signing(Signing::UntrustedKey)
         .edit_download(|json| {
             json["signing_keys"]["gpg_public_keys"][0]["ascii_armor"] =
-                Signer::untrusted().armor().into()
+                Signer::untrusted().armor().into();
         })]);
     fixture.root([("acme/net", "1.0.0")]);
     fixture.run(["lock", "--platform", LINUX]).expect_code(0);
