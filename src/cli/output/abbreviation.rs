@@ -170,7 +170,7 @@ mod tests {
     #[test]
     fn text_whose_meaning_would_change_stays() {
         for text in [
-            "`/work/a`, `/w 2/a`, `/x/w/a`, `file:///w/a`",
+            "`/web/a`, `/w 2/a`, `/x/w/a`, `file:///w/a`",
             "run `git config --add safe.directory /w/a`, or set `path = \"/w/a\"`",
             "`registry.opentofu.org/a/b`",
             "`registry.terraform.io/a/b` is also used for `registry.opentofu.org/a/b`",
