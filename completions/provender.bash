@@ -251,7 +251,7 @@ _provender() {
 
     case "${cmd}" in
         provender)
-            opts="-C -j -q -v -h -V --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help"
+            opts="-C -j -q -v -h -V --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 1 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -289,6 +289,10 @@ _provender() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --link-mode)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --ca-file)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -317,7 +321,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__auth)
-            opts="-C -j -q -v -h -V --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version login logout status token install-helper help"
+            opts="-C -j -q -v -h -V --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version login logout status token install-helper help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -352,6 +356,10 @@ _provender() {
                     return 0
                     ;;
                 --cache-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --link-mode)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -481,7 +489,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__auth__subcmd__install__subcmd__helper)
-            opts="-C -j -q -v -h -V --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -519,6 +527,10 @@ _provender() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --link-mode)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --ca-file)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -547,7 +559,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__auth__subcmd__login)
-            opts="-C -j -q -v -h -V --no-browser --token-stdin --timeout --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --no-browser --token-stdin --timeout --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -589,6 +601,10 @@ _provender() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --link-mode)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --ca-file)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -617,7 +633,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__auth__subcmd__logout)
-            opts="-C -j -q -v -h -V --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -652,6 +668,10 @@ _provender() {
                     return 0
                     ;;
                 --cache-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --link-mode)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -683,7 +703,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__auth__subcmd__status)
-            opts="-C -j -q -v -h -V --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -718,6 +738,10 @@ _provender() {
                     return 0
                     ;;
                 --cache-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --link-mode)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -749,7 +773,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__auth__subcmd__token)
-            opts="-C -j -q -v -h -V --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -787,6 +811,10 @@ _provender() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --link-mode)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --ca-file)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -815,7 +843,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__cache)
-            opts="-C -j -q -v -h -V --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version info verify gc help"
+            opts="-C -j -q -v -h -V --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version info verify gc help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -853,6 +881,10 @@ _provender() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --link-mode)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --ca-file)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -881,7 +913,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__cache__subcmd__gc)
-            opts="-C -j -q -v -h -V --max-size --unused-for --dry-run --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --max-size --unused-for --dry-run --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -924,6 +956,10 @@ _provender() {
                     return 0
                     ;;
                 --cache-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --link-mode)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -1025,7 +1061,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__cache__subcmd__info)
-            opts="-C -j -q -v -h -V --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1060,6 +1096,10 @@ _provender() {
                     return 0
                     ;;
                 --cache-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --link-mode)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -1091,7 +1131,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__cache__subcmd__verify)
-            opts="-C -j -q -v -h -V --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1129,6 +1169,10 @@ _provender() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --link-mode)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --ca-file)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -1157,7 +1201,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__completions)
-            opts="-C -j -q -v -h -V --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version bash elvish fish powershell zsh"
+            opts="-C -j -q -v -h -V --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version bash elvish fish powershell zsh"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1195,6 +1239,10 @@ _provender() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --link-mode)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --ca-file)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -1223,7 +1271,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__exec)
-            opts="-C -j -q -v -h -V --stand-ins --from --expired-keys --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --stand-ins --from --expired-keys --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1273,6 +1321,10 @@ _provender() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --link-mode)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --ca-file)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -1301,7 +1353,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__explain)
-            opts="-C -j -q -v -h -V --platform --from --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --platform --from --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1344,6 +1396,10 @@ _provender() {
                     return 0
                     ;;
                 --cache-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --link-mode)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -1837,7 +1893,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__install)
-            opts="-C -j -q -v -h -V --dir --platform --upgrade --locked --recursive --exclude --providers-only --modules-only --from --expired-keys --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --dir --platform --upgrade --locked --recursive --exclude --providers-only --modules-only --from --expired-keys --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1907,6 +1963,10 @@ _provender() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --link-mode)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --ca-file)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -1935,7 +1995,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__list)
-            opts="-C -j -q -v -h -V --mirror --recursive --format --exclude --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --mirror --recursive --format --exclude --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1985,6 +2045,10 @@ _provender() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --link-mode)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --ca-file)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -2013,7 +2077,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__lock)
-            opts="-C -j -q -v -h -V --platform --upgrade --format --check --recursive --exclude --missing-platform --providers-only --modules-only --from --expired-keys --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --platform --upgrade --format --check --recursive --exclude --missing-platform --providers-only --modules-only --from --expired-keys --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2087,6 +2151,10 @@ _provender() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --link-mode)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --ca-file)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -2115,7 +2183,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__login)
-            opts="-C -j -q -v -h -V --no-browser --token-stdin --timeout --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --no-browser --token-stdin --timeout --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2157,6 +2225,10 @@ _provender() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --link-mode)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --ca-file)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -2185,7 +2257,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__logout)
-            opts="-C -j -q -v -h -V --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2220,6 +2292,10 @@ _provender() {
                     return 0
                     ;;
                 --cache-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --link-mode)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -2251,7 +2327,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__man)
-            opts="-C -j -q -v -h -V --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2289,6 +2365,10 @@ _provender() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --link-mode)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --ca-file)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -2317,7 +2397,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__mirror)
-            opts="-C -j -q -v -h -V --to --root --recursive --lock --latest --all-versions --exclude --platform --include-prereleases --from --missing-platform --require-signature --accept-new-keys --replace --keys --expired-keys --var --var-file --allow-env --check --no-dependencies --providers-only --dry-run --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version receipt export import settings"
+            opts="-C -j -q -v -h -V --to --root --recursive --lock --latest --all-versions --exclude --platform --include-prereleases --from --missing-platform --require-signature --accept-new-keys --replace --keys --expired-keys --var --var-file --allow-env --check --no-dependencies --providers-only --dry-run --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version receipt export import settings"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2407,6 +2487,10 @@ _provender() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --link-mode)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --ca-file)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -2435,7 +2519,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__mirror__subcmd__export)
-            opts="-C -j -q -v -h -V --since --include-misses --mirror --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --since --include-misses --mirror --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2481,6 +2565,10 @@ _provender() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --link-mode)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --ca-file)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -2509,7 +2597,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__mirror__subcmd__import)
-            opts="-C -j -q -v -h -V --digest --to --replace --expired-keys --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --digest --to --replace --expired-keys --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2559,6 +2647,10 @@ _provender() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --link-mode)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --ca-file)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -2587,7 +2679,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__mirror__subcmd__receipt)
-            opts="-C -j -q -v -h -V --mirror --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --mirror --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2626,6 +2718,10 @@ _provender() {
                     return 0
                     ;;
                 --cache-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --link-mode)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -2657,7 +2753,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__mirror__subcmd__settings)
-            opts="-C -j -q -v -h -V --mirror --nginx --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --mirror --nginx --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2699,6 +2795,10 @@ _provender() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --link-mode)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --ca-file)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -2727,7 +2827,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__outdated)
-            opts="-C -j -q -v -h -V --check --all --recursive --exclude --from --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --check --all --recursive --exclude --from --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2785,6 +2885,10 @@ _provender() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --link-mode)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --ca-file)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -2813,7 +2917,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__prune)
-            opts="-C -j -q -v -h -V --mirror --lock --recursive --exclude --var --var-file --allow-env --wanted-within --grace --apply --all --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --mirror --lock --recursive --exclude --var --var-file --allow-env --wanted-within --grace --apply --all --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2883,6 +2987,10 @@ _provender() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --link-mode)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --ca-file)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -2911,7 +3019,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__serve)
-            opts="-C -j -q -v -h -V --listen --tls-cert --tls-key --pull-through --upstream --list-ttl --token-file --signing-secret-file --public-url --access-log --keys --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --listen --tls-cert --tls-key --pull-through --upstream --list-ttl --token-file --signing-secret-file --public-url --access-log --keys --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2989,6 +3097,10 @@ _provender() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --link-mode)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --ca-file)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -3017,7 +3129,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__tree)
-            opts="-i -C -j -q -v -h -V --invert --format --recursive --exclude --from --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-i -C -j -q -v -h -V --invert --format --recursive --exclude --from --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -3087,6 +3199,10 @@ _provender() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --link-mode)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --ca-file)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -3115,7 +3231,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__upgrade)
-            opts="-C -j -q -v -h -V --major --dry-run --recursive --format --platform --missing-platform --exclude --from --expired-keys --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --major --dry-run --recursive --format --platform --missing-platform --exclude --from --expired-keys --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -3189,6 +3305,10 @@ _provender() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --link-mode)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --ca-file)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -3217,7 +3337,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__verify)
-            opts="-C -j -q -v -h -V --lock --mirror --registry --recursive --exclude --platform --quick --require-signature --keys --fix --expired-keys --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --lock --mirror --registry --recursive --exclude --platform --quick --require-signature --keys --fix --expired-keys --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -3291,6 +3411,10 @@ _provender() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --link-mode)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --ca-file)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -3319,7 +3443,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__versions)
-            opts="-C -j -q -v -h -V --from --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --from --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -3358,6 +3482,10 @@ _provender() {
                     return 0
                     ;;
                 --cache-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --link-mode)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;

@@ -1,6 +1,6 @@
 # Print an optspec for argparse to handle cmd's options that are independent of any subcommand.
 function __fish_provender_global_optspecs
-    string join \n C/chdir= config= min-age= tool= j/jobs= offline cache-dir= no-cache ca-file= client-cert= client-key= allow-host= trust-filenames q/quiet v/verbose json color= no-progress h/help V/version
+    string join \n C/chdir= config= min-age= tool= j/jobs= offline cache-dir= no-cache link-mode= ca-file= client-cert= client-key= allow-host= trust-filenames q/quiet v/verbose json color= no-progress h/help V/version
 end
 
 function __fish_provender_needs_command
@@ -32,6 +32,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_needs_command" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_needs_command" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_needs_command" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_needs_command" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_needs_command" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_needs_command" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -86,6 +87,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand install" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand install" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand install" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand install" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand install" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand install" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -120,6 +122,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand exec" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand exec" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand exec" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand exec" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand exec" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand exec" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -160,6 +163,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -199,6 +203,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -225,6 +230,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -255,6 +261,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -281,6 +288,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -314,6 +322,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand prune" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand prune" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand prune" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand prune" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand prune" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand prune" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -352,6 +361,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand serve" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand serve" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand serve" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand serve" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand serve" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand serve" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -390,6 +400,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand lock" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand lock" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand lock" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand lock" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -424,6 +435,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand outdated" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand outdated" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -464,6 +476,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -499,6 +512,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand tree" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand tree" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand tree" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand tree" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand tree" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand tree" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -528,6 +542,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand list" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand list" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand list" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand list" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand list" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand list" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -564,6 +579,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand verify" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand verify" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand verify" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand verify" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand verify" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand verify" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -594,6 +610,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand versions" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand versions" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand versions" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand versions" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand versions" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand versions" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -620,6 +637,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand explain" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand explain" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand explain" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand explain" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand explain" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand explain" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -644,6 +662,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -672,6 +691,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -696,6 +716,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -722,6 +743,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -752,6 +774,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand login" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand login" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand login" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand login" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand login" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand login" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -778,6 +801,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand logout" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand logout" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand logout" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand logout" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand logout" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand logout" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -802,6 +826,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -833,6 +858,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -859,6 +885,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -883,6 +910,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -907,6 +935,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -931,6 +960,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -961,6 +991,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand completions" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand completions" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand completions" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand completions" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand completions" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand completions" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
@@ -985,6 +1016,7 @@ tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand man" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand man" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand man" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand man" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand man" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand man" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F

@@ -9,6 +9,7 @@ TYPE01, TYPE02, ... `mib` is the size of the executable; with 0 it is a few byte
 of versions, no package.
 Executables are cut from that of terraform, so that they compress as providers do: to between a third and a quarter.
 """
+import base64
 import hashlib
 import json
 import os
@@ -86,6 +87,13 @@ def write_archive(path, executable, pieces):
                     entry.write(piece)
 
 
+def h1_of(path):
+    with zipfile.ZipFile(path) as archive:
+        digests = ((hashlib.file_digest(archive.open(name), "sha256"), name) for name in sorted(archive.namelist()))
+        summary = "".join(f"{digest.hexdigest()}  {name}\n" for digest, name in digests)
+    return "h1:" + base64.b64encode(hashlib.sha256(summary.encode()).digest()).decode()
+
+
 def digest_of(path):
     with open(path, "rb") as file:
         return hashlib.file_digest(file, "sha256").hexdigest()
@@ -119,17 +127,20 @@ class Registry:
         sums = files / f"terraform-provider-{ty}_{version}_SHA256SUMS"
         sums.write_text("".join(f"{digest}  {name}\n" for name, digest in digests.values()))
         self.signer.sign(sums)
+        # As in OpenTofu's registry. Clients take the `h1:` hashes only if they know this registry by that name.
+        packages = {platform: {"hashes": [f"zh:{digest}", h1_of(files / name)], "package_size": (files / name).stat().st_size}
+                    for platform, (name, digest) in digests.items()}
         for platform, (name, digest) in digests.items():
-            self.describe(base / version / "download", platform, f"/{place}", name, digest, sums.name)
+            self.describe(base / version / "download", platform, f"/{place}", name, digest, sums.name, packages)
 
-    def describe(self, base, platform, place, name, digest, sums):
+    def describe(self, base, platform, place, name, digest, sums, packages):
         os_, arch = platform.split("_")
         (base / os_).mkdir(parents=True, exist_ok=True)
         key = {"key_id": self.signer.key_id, "ascii_armor": self.signer.armor, "trust_signature": "", "source": ""}
         (base / os_ / arch).write_text(json.dumps({
             "protocols": ["5.0"], "os": os_, "arch": arch, "filename": name, "download_url": f"{place}/{name}",
             "shasums_url": f"{place}/{sums}", "shasums_signature_url": f"{place}/{sums}.sig", "shasum": digest,
-            "signing_keys": {"gpg_public_keys": [key]}}))
+            "packages": packages, "signing_keys": {"gpg_public_keys": [key]}}))
 
 
 def types_of(provider):

@@ -6,26 +6,36 @@ import sys
 
 
 def main():
+    for job, medians in read_medians(sys.argv[1]).items():
+        print(job)
+        for tool, (seconds, cpu, kib) in medians.items():
+            print(f"  {tool:16} {seconds:7.3f} s {cpu:7.3f} s CPU {kib / 1024:5.0f} MiB  {compared(tool, medians)}".rstrip())
+
+
+def read_medians(path):
+    """Seconds, CPU seconds and KiB, by job and tool."""
     jobs = collections.defaultdict(lambda: collections.defaultdict(list))
-    with open(sys.argv[1], encoding="utf-8") as results:
+    with open(path, encoding="utf-8") as results:
         for line in results:
             job, tool, *figures = line.rstrip("\n").split("\t")
             jobs[job][tool].append([float(figure) for figure in figures])
-    for job, tools in jobs.items():
-        print(job)
-        medians = {tool: [statistics.median(values) for values in zip(*runs)] for tool, runs in tools.items()}
-        for tool, (seconds, cpu, kib) in medians.items():
-            print(f"  {tool:16} {seconds:7.3f} s {cpu:7.3f} s CPU {kib / 1024:5.0f} MiB  {compared(tool, medians)}".rstrip())
+    return {job: {tool: [statistics.median(values) for values in zip(*runs)] for tool, runs in tools.items()}
+            for job, tools in jobs.items()}
+
+
+def fastest_peer(medians):
+    """None if no other tool can do the job."""
+    peers = [tool for tool in medians if tool != "floor" and not tool.startswith("provender")]
+    return min(peers, key=lambda tool: medians[tool][0], default=None)
 
 
 def compared(tool, medians):
     """How many times faster a build of provender is than the fastest other tool, and than the first build."""
     if not tool.startswith("provender"):
         return ""
-    others = {name: figures[0] for name, figures in medians.items() if not name.startswith("provender")}
-    rivals = [min(others, key=others.get)] if others else []
-    rivals += [] if tool == "provender1" else ["provender1"]
+    rivals = [rival for rival in (fastest_peer(medians), "provender1") if rival not in (None, tool)]
     return ", ".join(f"{medians[rival][0] / medians[tool][0]:.2f} x {rival}" for rival in rivals)
 
 
-main()
+if __name__ == "__main__":
+    main()

@@ -35,6 +35,7 @@ async fn fill(dir: &TempDir) -> Result<(Mirror, Snapshot), Box<dyn Error>> {
                 sha256,
                 size: ARCHIVE.len() as u64,
                 h1: PackageHash::h1(sha256),
+                h1_reported: false,
                 verdict: Verdict::Checksum,
             };
             release.packages.insert(id.platform, package);

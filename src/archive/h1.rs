@@ -175,18 +175,7 @@ pub(crate) fn relative_name(root: &Path, file: &Path) -> Option<Vec<u8>> {
         if !name.is_empty() {
             name.push(b'/');
         }
-        name.extend_from_slice(component_bytes(component.as_os_str())?);
+        name.extend_from_slice(crate::fs::name_to_bytes(component.as_os_str())?);
     }
     (!name.contains(&b'\n')).then_some(name)
-}
-
-#[cfg(unix)]
-#[expect(clippy::unnecessary_wraps, reason = "elsewhere a name may not be text")]
-pub(crate) fn component_bytes(component: &std::ffi::OsStr) -> Option<&[u8]> {
-    Some(std::os::unix::ffi::OsStrExt::as_bytes(component))
-}
-
-#[cfg(not(unix))]
-pub(crate) fn component_bytes(component: &std::ffi::OsStr) -> Option<&[u8]> {
-    component.to_str().map(str::as_bytes)
 }

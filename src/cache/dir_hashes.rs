@@ -6,11 +6,9 @@
 //! links share it. The key also covers directories, since thousands of them are a reason to refuse
 //! a package.
 
-use std::collections::HashMap;
-use std::fs;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
-use std::sync::Once;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Once, OnceLock};
 
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -70,13 +68,25 @@ impl DirHashCache {
 
     /// Stores the hash of `dir` under its fingerprint `key`. A failure is only logged.
     pub(crate) fn insert(&self, dir: &Path, key: Sha256Digest, h1: &PackageHash) {
-        let path = fs::canonicalize(dir).unwrap_or_else(|_| dir.to_owned());
+        let path = crate::fs::canonicalize(dir).unwrap_or_else(|_| dir.to_owned());
         // Paths that are not text cannot be stored, and the cache may be read-only.
         let Ok(text) = serde_json::to_string(&DirHashEntry { path, h1: h1.to_string() }) else {
             return;
         };
         if let Err(error) = crate::fs::write_atomically(&self.entry_path(key), text.as_bytes()) {
             tracing::debug!("{error}: {}", error.source);
+        }
+    }
+
+    /// Stores the hash that `dir` has while its files have these fingerprints.
+    pub(crate) fn insert_files(
+        &self,
+        dir: &Path,
+        files: &BTreeMap<String, FileFingerprint>,
+        h1: &PackageHash,
+    ) {
+        if let Ok(dirs) = crate::fs::list_dirs_recursively(dir) {
+            self.insert(dir, entry_key(files, &dirs), h1);
         }
     }
 
@@ -112,7 +122,11 @@ fn fingerprint_dir(dir: &Path) -> Result<Option<Sha256Digest>, DiskError> {
     let (files, dirs) =
         (crate::fs::fingerprint_files(dir)?, crate::fs::list_dirs_recursively(dir)?);
     let is_reliable = files.values().all(FileFingerprint::is_reliable);
-    Ok(is_reliable.then(|| Sha256Digest::compute(format!("{files:?}{dirs:?}").as_bytes())))
+    Ok(is_reliable.then(|| entry_key(&files, &dirs)))
+}
+
+fn entry_key(files: &BTreeMap<String, FileFingerprint>, dirs: &BTreeSet<String>) -> Sha256Digest {
+    Sha256Digest::compute(format!("{files:?}{dirs:?}").as_bytes())
 }
 
 fn has_fingerprint(dir: &Path, expected: Sha256Digest) -> bool {
@@ -128,6 +142,8 @@ pub(crate) fn fingerprint_new_dir(dir: &Path) -> Option<Sha256Digest> {
 
 #[cfg(all(test, unix))]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     #[test]

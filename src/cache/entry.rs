@@ -11,6 +11,7 @@ use crate::address::PackageId;
 use crate::archive::hash_directory;
 use crate::cache::error::CacheError;
 use crate::cache::layout::CacheLayout;
+use crate::cache::link_mode::LinkMode;
 use crate::cache::packages::PackageCache;
 use crate::cache::record::CacheRecord;
 use crate::fs;
@@ -83,6 +84,10 @@ impl CacheEntry {
 
     pub fn digest(&self) -> Sha256Digest {
         self.digest
+    }
+
+    pub(crate) fn link_mode(&self) -> LinkMode {
+        self.cache.link_mode()
     }
 
     /// The archive, if it exists and matches its digest. A damaged archive is deleted together with
@@ -297,7 +302,7 @@ impl CacheEntry {
         let is_real_dir = !dir.unchecked().is_symlink();
         is_real_dir
             && fs::fingerprint_files(dir.unchecked())
-                .is_ok_and(|files| record.files.as_ref() == Some(&files))
+                .is_ok_and(|files| record.files == Some(as_hard_linked(files)))
     }
 
     /// Unpacks the archive to a temporary directory, then moves both into place.
@@ -309,9 +314,12 @@ impl CacheEntry {
         let unpacked = self.layout().unpacked(self.digest);
         let staged = TempDir::create_beside(&unpacked)?;
         let contents = package.unpack(staged.path())?;
-        let files = fs::backdate_and_fingerprint(staged.path())?;
+        let files = as_hard_linked(fs::backdate_and_fingerprint(staged.path())?);
         let archive = self.persist_archive(file)?;
         staged.persist(&unpacked)?;
+        if let Some(dir_hashes) = self.cache.dir_hashes() {
+            dir_hashes.insert_files(unpacked.unchecked(), &files, &contents.h1_directory);
+        }
         Ok(CacheRecord {
             digest: self.digest,
             archive,
@@ -387,6 +395,16 @@ impl CachedPackage {
     pub fn h1_directory(&self) -> &PackageHash {
         &self.h1_directory
     }
+}
+
+/// The fingerprints that the files have while they are installed by hard links.
+fn as_hard_linked(
+    mut files: BTreeMap<String, FileFingerprint>,
+) -> BTreeMap<String, FileFingerprint> {
+    for file in files.values_mut() {
+        file.changed_ns = 0;
+    }
+    files
 }
 
 fn hash_dir(dir: &Path) -> Option<String> {

@@ -2,8 +2,7 @@
 //!
 //! - `packages` has `PackageCache` and its trust rules; `layout` lists its files.
 //! - Providers: `entry` reads and changes one archive under a lock, `record` is its JSON record,
-//!   and
-//!   `queries` looks up hashes and signatures.
+//!   `queries` looks up hashes and signatures, and `link_mode` says how files are installed.
 //! - Modules: `modules` stores their files, `module_record` is their JSON record, and
 //!   `module_releases` maps registry versions to them.
 //! - `dir_hashes` caches the `h1:` hashes of installed directories.
@@ -15,6 +14,7 @@ mod entry;
 mod error;
 mod gc;
 mod layout;
+mod link_mode;
 mod module_record;
 mod module_releases;
 mod modules;
@@ -30,6 +30,7 @@ pub use entry::CacheCorruption;
 pub(crate) use entry::{CacheEntry, CachedPackage};
 pub(crate) use error::CacheError;
 pub(crate) use gc::{CacheGcOutcome, CacheGcRequest, collect_cache_garbage, trim_cache};
+pub use link_mode::LinkMode;
 pub(crate) use module_releases::{CachedRelease, ModuleReleaseIndex};
 pub(crate) use modules::ModuleCache;
 pub use modules::{CachedModule, ModuleCacheKey};

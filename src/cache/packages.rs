@@ -4,9 +4,8 @@
 //! It is trusted like the rest of the machine, whoever owns it. Threats and mitigations:
 //! - every user can write to the cache, or it is in the checkout: only its bytes are used, after
 //!   they have been copied and hashed. New caches are accessible only to their owner;
-//! - a project's files are changed in place: they are copies, so the cache does not change;
-//! - a program writes to unpacked files in the cache: their fingerprints are compared at each use,
-//!   and a directory that differs is unpacked from the archive again;
+//! - a program writes to unpacked files in the cache, or to hard links to them: their fingerprints
+//!   are compared at each use, and a directory that differs is unpacked from the archive again;
 //! - a damaged archive: noticed by its fingerprint, confirmed by its digest, dropped and downloaded
 //!   again;
 //! - a mirror's claim about a package reaches projects that use the registry: each verification is
@@ -31,6 +30,7 @@ use crate::address::{PackageId, Platform, ProviderAddr};
 use crate::cache::dir_hashes::DirHashCache;
 use crate::cache::error::CacheError;
 use crate::cache::layout::{CacheLayout, parse_digest};
+use crate::cache::link_mode::LinkMode;
 use crate::cache::record::CacheRecord;
 use crate::fs::{DiskError, RootedPath, TempDir, TempFile};
 use crate::hash::Sha256Digest;
@@ -50,6 +50,7 @@ pub struct PackageCache {
     layout: CacheLayout,
     dir_hashes: DirHashCache,
     trust: CacheTrust,
+    link_mode: LinkMode,
     /// The keys whose signatures no longer count.
     revocations: RevokedKeys,
     /// Whether packages from OpenTofu's registry count without a signature.
@@ -119,6 +120,7 @@ impl PackageCache {
             dir_hashes: DirHashCache::new(layout.installed()),
             layout,
             trust,
+            link_mode: LinkMode::default(),
             revocations: RevokedKeys::default(),
             enforcement: GpgEnforcement::default(),
             has_grown: Arc::default(),
@@ -135,6 +137,15 @@ impl PackageCache {
     #[must_use]
     pub fn in_checkout(self) -> Self {
         Self { trust: CacheTrust::Untrusted, ..self }
+    }
+
+    #[must_use]
+    pub fn with_link_mode(self, link_mode: LinkMode) -> Self {
+        Self { link_mode, ..self }
+    }
+
+    pub(crate) fn link_mode(&self) -> LinkMode {
+        self.link_mode
     }
 
     /// Sets which keys are revoked and whether signatures are enforced. Packages that do not meet

@@ -137,6 +137,7 @@ const ENVIRONMENT: &[(&str, &str)] = &[
     ("PROVENDER_MIRROR", "The mirror, if no `--from`, `--to` or `--mirror` names one."),
     ("PROVENDER_MIN_AGE", "The minimum age of releases: same as `--min-age`."),
     ("PROVENDER_CACHE_DIR", "The directory of the package cache: same as `--cache-dir`."),
+    ("PROVENDER_LINK_MODE", "How providers are installed from the cache: same as `--link-mode`."),
     (
         "TF_CLI_CONFIG_FILE, TERRAFORM_CONFIG",
         "The CLI configuration file, which replaces all others. The second variable is used if the first is unset.",

@@ -108,7 +108,7 @@ impl RootModule {
         let is_in_package = |dir: PathBuf| {
             self.repository.is_denied(&dir) || dir.ancestors().any(is_unpacked_provider)
         };
-        if self.dir.canonicalize().is_ok_and(is_in_package) {
+        if fs::canonicalize(&self.dir).is_ok_and(is_in_package) {
             self.repository = ReadRoot::new(&self.dir).with_denied_from(self.repository);
             self.is_first_party = false;
         }
@@ -276,7 +276,7 @@ fn resolve_data_dir(
         let root: PathBuf = dir.components().chain(parents.components()).collect();
         return RootedPath::new(root).join(rest);
     }
-    let is_top = |dir: &&Path| dir.canonicalize().is_ok_and(|dir| Some(&*dir) == repository);
+    let is_top = |dir: &&Path| fs::canonicalize(dir).is_ok_and(|dir| Some(&*dir) == repository);
     match configured.ancestors().find(is_top) {
         Some(top) => RootedPath::new(top).join(configured.strip_prefix(top).unwrap_or(&configured)),
         None => RootedPath::new(dir.join(configured)),
@@ -288,8 +288,8 @@ fn resolve_data_dir(
 /// `dir`.
 fn denied_data_dirs(dir: &Path, own_data_dir: &Path, environment: &Environment) -> Vec<PathBuf> {
     let configured = data_dir(environment);
-    let contains_root = own_data_dir.canonicalize().is_ok_and(|own_data_dir| {
-        dir.canonicalize().is_ok_and(|dir| dir.starts_with(own_data_dir))
+    let contains_root = fs::canonicalize(own_data_dir).is_ok_and(|own_data_dir| {
+        fs::canonicalize(dir).is_ok_and(|dir| dir.starts_with(own_data_dir))
     });
     let (_, rest) = split_parent_dirs(&configured);
     let rest = Some(rest).filter(|it| it.is_relative() && it != Path::new("."));

@@ -174,7 +174,7 @@ fn unit_hints(dir: &Path) -> ToolHints {
 /// repository.
 fn version_file_hints(dir: &Path) -> ToolHints {
     let top = find_repository_root(dir, None);
-    let dir = dir.canonicalize().unwrap_or_else(|_| dir.to_owned());
+    let dir = fs::canonicalize(dir).unwrap_or_else(|_| dir.to_owned());
     let top = top.unwrap_or_else(|| dir.clone());
     let ancestors = dir.ancestors().take_while(|dir| dir.starts_with(&top));
     let mut hints = ancestors.map(version_file_hints_in_dir);

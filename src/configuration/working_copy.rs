@@ -27,7 +27,7 @@ fn find_by_hash(copy: &Path, near: &Path) -> Option<PathBuf> {
         let hash = URL_SAFE_NO_PAD.encode(Sha1::digest(dir.as_os_str().as_encoded_bytes()));
         copy.iter().any(|name| name == hash.as_str())
     };
-    let top = find_repository_root(near, None).or_else(|| near.canonicalize().ok())?;
+    let top = find_repository_root(near, None).or_else(|| fs::canonicalize(near).ok())?;
     if is_unit(&top) {
         return Some(top);
     }

@@ -1,5 +1,6 @@
 //! Runs file I/O and CPU-bound work on Tokio's blocking pool.
 
+use std::any::Any;
 use std::sync::LazyLock;
 use std::thread::available_parallelism;
 
@@ -14,6 +15,13 @@ where
     T: Send + 'static,
     F: FnOnce() -> T + Send + 'static,
 {
+    let result = run_erased(Box::new(move || Box::new(work()))).await;
+    *result.downcast().expect("it is what `work` has returned")
+}
+
+/// Not generic, because the compiler would otherwise generate Tokio's task code for each of our
+/// 150 callers.
+async fn run_erased(work: Box<dyn FnOnce() -> Box<dyn Any + Send> + Send>) -> Box<dyn Any + Send> {
     let span = Span::current();
     match spawn_blocking(move || span.in_scope(work)).await {
         Ok(result) => result,

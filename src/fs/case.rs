@@ -8,7 +8,7 @@ use crate::fs::list::file_names;
 /// nothing: it looks up the directory, or its nearest parent whose name has letters, with the case
 /// swapped.
 pub(crate) fn is_case_insensitive(dir: &Path) -> bool {
-    let Ok(real) = dir.canonicalize() else {
+    let Ok(real) = crate::fs::canonicalize(dir) else {
         return false;
     };
     let other_case = |name: &str| -> String { name.chars().map(swap_case).collect() };
@@ -27,11 +27,10 @@ fn swap_case(c: char) -> char {
     if c.is_ascii_uppercase() { c.to_ascii_lowercase() } else { c.to_ascii_uppercase() }
 }
 
-#[cfg(test)]
+#[cfg(all(test, target_os = "linux"))]
 mod tests {
     use super::*;
 
-    #[cfg(target_os = "linux")]
     #[test]
     fn directories_that_differ_in_case_are_distinct() {
         let dir = tempfile::tempdir().unwrap();

@@ -64,17 +64,22 @@ impl CopyOptions {
     /// Hard links, for files of one owner that change together. Refuses symlinks.
     pub(crate) const HARD_LINKED: Self = Self::new(&[CopyMethod::HardLink], Symlinks::Refuse);
 
+    /// The cheapest method that works. Refuses symlinks.
+    pub(crate) const SHARED: Self =
+        Self::new(&[CopyMethod::Reflink, CopyMethod::HardLink, CopyMethod::Copy], Symlinks::Refuse);
+
+    /// Hard links, or copies on another file system. Refuses symlinks.
+    pub(crate) const HARD_LINKED_OR_COPIED: Self =
+        Self::new(&[CopyMethod::HardLink, CopyMethod::Copy], Symlinks::Refuse);
+
     /// Plain copies. A symlink to a file becomes a file with the same content. It must not lead out
     /// of the tree, because it could lead to a secret (promise 5).
     pub(crate) const RESOLVED: Self = Self::new(&[CopyMethod::Copy], Symlinks::Resolve);
 
     /// A module's directory as the tools copy it for a second use (facts/modules 3.3): with
     /// symlinks, and without names that start with a dot. Uses the cheapest method that works.
-    pub(crate) const VISIBLE_SHARED: Self = Self {
-        methods: &[CopyMethod::Reflink, CopyMethod::HardLink, CopyMethod::Copy],
-        symlinks: Symlinks::Preserve,
-        skip_hidden: true,
-    };
+    pub(crate) const VISIBLE_SHARED: Self =
+        Self { symlinks: Symlinks::Preserve, skip_hidden: true, ..Self::SHARED };
 
     const fn new(methods: &'static [CopyMethod], symlinks: Symlinks) -> Self {
         Self { methods, symlinks, skip_hidden: false }
@@ -89,7 +94,9 @@ pub(crate) fn copy_tree(
     options: CopyOptions,
 ) -> Result<CopyMethod, DiskError> {
     let from = match options.symlinks {
-        Symlinks::Resolve => fs::canonicalize(from).map_err(DiskError::wrap("access", from))?,
+        Symlinks::Resolve => {
+            crate::fs::canonicalize(from).map_err(DiskError::wrap("access", from))?
+        }
         Symlinks::Refuse | Symlinks::Preserve => from.to_owned(),
     };
     Copier { from: &from, options, hasher: None, open_dirs: None }.run(to)
@@ -199,7 +206,7 @@ fn copy_link(from: &Path, to: &Path) -> Result<(), DiskError> {
 
 /// The regular file below the canonical directory `root` that `link` leads to.
 fn resolve_file_within(root: &Path, link: &Path) -> io::Result<PathBuf> {
-    let real = fs::canonicalize(link)?;
+    let real = crate::fs::canonicalize(link)?;
     if !real.starts_with(root) {
         return Err(io::Error::other(SymlinkInPathError));
     }

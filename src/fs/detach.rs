@@ -24,8 +24,9 @@ const MAX_BYTES: u64 = 2 << 30;
 /// Links to other parts of the tree become copies of their targets. Links that stay in `subtree`
 /// are kept, and so are broken links that stay in the tree.
 pub(crate) fn detach_subtree(tree: &Path, subtree: &RootedPath) -> Result<(), Diagnostic> {
-    let canonicalize =
-        |dir: &Path| dir.canonicalize().map_err(DiskError::wrap("read the directory", dir));
+    let canonicalize = |dir: &Path| {
+        crate::fs::canonicalize(dir).map_err(DiskError::wrap("read the directory", dir))
+    };
     let (tree, subtree) = (canonicalize(tree)?, canonicalize(subtree.checked()?)?);
     let mut detacher =
         Detacher { tree: &tree, subtree: &subtree, copies: 0, bytes: 0, dir_stack: Vec::new() };
@@ -60,7 +61,7 @@ impl Detacher<'_> {
         if stays_in(self.subtree) {
             return Ok(());
         }
-        let Ok(target) = link.canonicalize() else {
+        let Ok(target) = crate::fs::canonicalize(link) else {
             return if stays_in(self.tree) { Ok(()) } else { Err(self.link_error(link)) };
         };
         // A directory that contains the link cannot be copied to the link's path.
@@ -87,7 +88,7 @@ impl Detacher<'_> {
         self.dir_stack.push(from);
         for entry in children {
             // Skips broken links.
-            let Ok(target) = entry.canonicalize() else {
+            let Ok(target) = crate::fs::canonicalize(&entry) else {
                 self.add_to_totals(
                     entry.symlink_metadata().map_or(1, |link| lookup_cost(&link)),
                     0,

@@ -6,7 +6,7 @@
 //! never opens one of them twice.
 
 use std::collections::BTreeSet;
-use std::fs::{self, File};
+use std::fs::File;
 use std::path::{Path, PathBuf};
 
 use parking_lot::{Mutex, MutexGuard};
@@ -50,7 +50,7 @@ struct PathClaim(PathBuf);
 impl PathClaim {
     fn try_new(path: &Path) -> Option<Self> {
         // Use the same name for the file, whatever path leads to it.
-        let dir = fs::canonicalize(parent_or_current_dir(path));
+        let dir = crate::fs::canonicalize(parent_or_current_dir(path));
         let name = match (dir, path.file_name()) {
             (Ok(dir), Some(name)) => dir.join(name),
             _ => path.to_owned(),
@@ -104,7 +104,7 @@ mod tests {
         let path = RootedPath::new(root.path()).join("lock");
         let inode = || path.unchecked().metadata().unwrap().ino();
         let kinds = |inode: u64| -> Vec<String> {
-            let locks = fs::read_to_string("/proc/locks").unwrap();
+            let locks = std::fs::read_to_string("/proc/locks").unwrap();
             let words = locks.lines().map(|line| line.split_whitespace());
             let file_locks = words.filter(|words| {
                 let file_id = words.clone().nth(5).unwrap_or_default();

@@ -24,21 +24,33 @@ const BACKDATE_BY: Duration = Duration::from_secs(10);
 const CLOCK_TICK: Duration = Duration::from_millis(20);
 
 /// The size, times and inode of a regular file. Files with the same fingerprint have the same
-/// content. On systems with `changed_ns`, this is true even if a program has set the other times.
+/// content. With `changed_ns`, this is true even if a program has set the other times.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct FileFingerprint {
     /// In bytes.
     pub size: u64,
     /// When the content last changed, in nanoseconds since 1970.
     pub mtime_ns: i64,
-    /// The inode number; 0 if the system has none.
+    /// The inode number, or on Windows the time of creation.
     pub inode: u64,
     /// The permissions, which all hard links share; 0 if the system has none.
     pub mode: u32,
     /// When anything about the file last changed, including its names, in nanoseconds since 1970.
-    /// Programs cannot set this time. 0 if the system has none.
+    /// Programs cannot set this time. 0 if the system has none, and for a file with several hard
+    /// links: each new link would change it.
     #[serde(default)]
     pub changed_ns: i64,
+}
+
+/// The numbers that identify a file and its state; 0 where the system has none.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Identity {
+    /// The number of the file on its file system.
+    pub(super) inode: u64,
+    pub(super) mode: u32,
+    /// When anything about the file last changed, in nanoseconds since 1970; 0 if it has several
+    /// hard links.
+    pub(super) changed_ns: i64,
 }
 
 impl FileFingerprint {
@@ -48,15 +60,15 @@ impl FileFingerprint {
         read_metadata().map_err(DiskError::wrap("access", path))
     }
 
-    /// Whether the file is old enough that a later change must have another fingerprint. Never true
-    /// on systems that do not report change times.
+    /// Whether the file is old enough that a later change must have another fingerprint.
     pub fn is_reliable(&self) -> bool {
-        self.inode != 0 && self.changed_ns != 0 && self.age().is_ok_and(|age| age >= CLOCK_TICK)
+        self.inode != 0 && self.age().is_ok_and(|age| age >= CLOCK_TICK)
     }
 
     /// The time since the last change.
     fn age(&self) -> Result<Duration, SystemTimeError> {
-        let changed = Duration::from_nanos(u64::try_from(self.changed_ns).unwrap_or_default());
+        let nanos = if self.changed_ns == 0 { self.mtime_ns } else { self.changed_ns };
+        let changed = Duration::from_nanos(u64::try_from(nanos).unwrap_or_default());
         SystemTime::now().duration_since(UNIX_EPOCH + changed)
     }
 
@@ -66,7 +78,7 @@ impl FileFingerprint {
         }
         let age = metadata.modified()?.duration_since(UNIX_EPOCH);
         let nanos = age.map_or(0, |age| age.as_nanos());
-        let system::Identity { inode, mode, changed_ns } = system::identity(metadata);
+        let Identity { inode, mode, changed_ns } = system::identity(metadata);
         Ok(Self {
             size: metadata.len(),
             mtime_ns: i64::try_from(nanos).unwrap_or(i64::MAX),

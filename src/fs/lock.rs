@@ -97,7 +97,7 @@ impl InUseMarker {
     /// Locks the file; `false` if another process is deleting it as stale. On file systems
     /// without locks, its age decides whether it is stale.
     pub(super) fn mark(&mut self, file: &File, path: &Path) -> bool {
-        match file.try_lock() {
+        match system::try_lock_temp(file) {
             Ok(()) => path.symlink_metadata().is_ok(),
             Err(TryLockError::WouldBlock) => {
                 self.lost_races += 1;

@@ -2,7 +2,7 @@
 //!
 //! Write through a [`RootedPath`] (`write`, `temp`, `directory`), and read untrusted directories
 //! through a [`ReadRoot`]. `walk` and `copy_tree` are the directory walk and the tree copy.
-//! `system` has the code that differs between operating systems.
+//! `unix` and `windows` have the code that differs between operating systems; one of them is `system`.
 //!
 //! File operations block; async callers use `run_blocking`.
 //!
@@ -53,14 +53,22 @@ mod rooted_path;
 mod safe_path;
 mod space;
 mod stale;
-mod system;
 mod temp;
 mod temp_name;
 mod tree_digest;
 mod tree_entry;
+#[cfg(unix)]
+mod unix;
 mod wait;
 mod walk;
+#[cfg(windows)]
+mod windows;
 mod write;
+
+#[cfg(unix)]
+use unix as system;
+#[cfg(windows)]
+use windows as system;
 
 pub(crate) use blocking::{run_blocking, run_cpu_bound};
 pub(crate) use case::is_case_insensitive;
@@ -101,6 +109,7 @@ pub use safe_path::SafePath;
 pub(crate) use safe_path::UnsafePathReason;
 pub(crate) use space::require_space;
 pub(crate) use stale::{remove_stale_temps, remove_stale_temps_below};
+pub(crate) use system::{canonicalize, is_owner_executable, name_to_bytes, read_at};
 pub use temp::TempFile;
 pub(crate) use temp_name::{is_temp_file, is_temp_name};
 pub(crate) use tree_digest::{TreeDigest, hash_tree};

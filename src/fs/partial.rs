@@ -57,7 +57,8 @@ impl TempFile {
     }
 
     fn from_partial(file: File, path: PathBuf) -> Result<Self, DiskError> {
-        let temp_path = TempPath::try_from_path(&path).map_err(DiskError::wrap("open", &path))?;
+        let temp_path = TempPath::try_from_path(system::extended_length(&path))
+            .map_err(DiskError::wrap("open", &path))?;
         let mut inner = NamedTempFile::from_parts(file, temp_path);
         inner.disable_cleanup(true);
         let has_content = inner.as_file().metadata().is_ok_and(|metadata| metadata.len() > 0);
@@ -80,17 +81,19 @@ fn open_and_lock(path: &Path) -> io::Result<LockOutcome> {
     let mut options = OpenOptions::new();
     options.read(true).write(true).create_new(true);
     system::set_world_readable(&mut options);
+    system::deny_other_writers(&mut options);
     let file = match options.open(path) {
         Err(error) if error.kind() == io::ErrorKind::AlreadyExists => match reopen(path) {
             Ok(Some(file)) => file,
             Ok(None) => return Ok(LockOutcome::Unusable),
             // Its writer has just moved it into place.
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(LockOutcome::Busy),
+            Err(error) if system::is_sharing_violation(&error) => return Ok(LockOutcome::Busy),
             Err(error) => return Err(error),
         },
         result => result?,
     };
-    Ok(match file.try_lock() {
+    Ok(match system::try_lock_temp(&file) {
         // Before the file was locked, its writer may have moved it into place.
         Ok(()) if !system::is_same_file(&file, path) => LockOutcome::Busy,
         Ok(()) => LockOutcome::Locked(file),
@@ -105,7 +108,9 @@ fn reopen(path: &Path) -> io::Result<Option<File>> {
     if !path.symlink_metadata()?.is_file() {
         return Ok(None);
     }
-    match OpenOptions::new().read(true).write(true).open(path) {
+    let mut options = OpenOptions::new();
+    system::deny_other_writers(options.read(true).write(true));
+    match options.open(path) {
         Ok(file) => Ok(Some(file)),
         Err(error) if error.kind() == io::ErrorKind::PermissionDenied => Ok(None),
         Err(error) => Err(error),

@@ -11,7 +11,7 @@ use crate::fs::system;
 pub(crate) fn create_private_dir_all(path: &Path) -> Result<(), DiskError> {
     let mut builder = DirBuilder::new();
     builder.recursive(true);
-    owner_only(&mut builder);
+    system::set_owner_only(&mut builder);
     builder.create(path).map_err(DiskError::wrap("create the directory", path))
 }
 
@@ -20,15 +20,6 @@ pub(crate) fn is_world_writable(dir: &Path) -> bool {
     const OTHERS_WRITE: u32 = 0o002;
     dir.metadata().is_ok_and(|metadata| system::identity(&metadata).mode & OTHERS_WRITE != 0)
 }
-
-#[cfg(unix)]
-fn owner_only(builder: &mut DirBuilder) {
-    std::os::unix::fs::DirBuilderExt::mode(builder, 0o700);
-}
-
-/// On other systems, directories in a user's profile inherit private access lists.
-#[cfg(not(unix))]
-fn owner_only(_builder: &mut DirBuilder) {}
 
 #[cfg(unix)]
 #[cfg(test)]

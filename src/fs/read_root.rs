@@ -64,7 +64,7 @@ impl ReadRoot {
     /// A root at the directory `dir`, which may itself be a link.
     pub fn new(dir: &Path) -> Self {
         // A missing directory has no contents to protect.
-        let dir = dir.canonicalize().unwrap_or_else(|_| dir.to_owned());
+        let dir = crate::fs::canonicalize(dir).unwrap_or_else(|_| dir.to_owned());
         Self { dir, denied: Vec::new(), package: None, is_checkout: false, is_external: false }
     }
 

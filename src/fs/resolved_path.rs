@@ -114,7 +114,7 @@ pub(crate) fn real_path(path: &Path) -> io::Result<PathBuf> {
 pub(crate) fn resolve_links(base: &Path, path: &str) -> io::Result<String> {
     let target = to_slash_string(&ResolvedPath::resolve_stepwise(base, Path::new(path))?.target);
     // Text cannot hold every name, and may then be the name of another file.
-    if base.join(&target).canonicalize()? != base.join(path).canonicalize()? {
+    if crate::fs::canonicalize(base.join(&target))? != crate::fs::canonicalize(base.join(path))? {
         return Err(io::ErrorKind::InvalidFilename.into());
     }
     Ok(if target.is_empty() { ".".to_owned() } else { target })

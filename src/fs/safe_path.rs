@@ -3,7 +3,6 @@
 //! This is the only check of the names in archives. Any name that the system can store passes, as
 //! in `terraform` and `tofu` (facts/providers 3.14).
 
-use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
@@ -66,7 +65,8 @@ impl SafePath {
             return Err(UnsafePathReason::TooLong);
         }
         let is_reserved = |part: &&[u8]| {
-            file_name(part).is_none_or(|name| system::is_special_name(&name.to_string_lossy()))
+            system::name_from_bytes(part)
+                .is_none_or(|name| system::is_special_name(&name.to_string_lossy()))
         };
         if parts.iter().any(is_reserved) {
             return Err(UnsafePathReason::Reserved);
@@ -88,21 +88,9 @@ impl SafePath {
     pub fn to_path(&self, root: &Path) -> PathBuf {
         let parts = self.0.split(|byte| *byte == b'/').filter(|part| !part.is_empty());
         let mut path = root.to_owned();
-        path.extend(parts.filter_map(file_name));
+        path.extend(parts.filter_map(system::name_from_bytes));
         path
     }
-}
-
-/// The name of a file: any bytes on Unix, UTF-8 elsewhere.
-#[cfg(unix)]
-#[expect(clippy::unnecessary_wraps, reason = "elsewhere a name has to be text")]
-fn file_name(bytes: &[u8]) -> Option<&OsStr> {
-    Some(std::os::unix::ffi::OsStrExt::from_bytes(bytes))
-}
-
-#[cfg(not(unix))]
-fn file_name(bytes: &[u8]) -> Option<&OsStr> {
-    str::from_utf8(bytes).ok().map(OsStr::new)
 }
 
 impl FromStr for SafePath {

@@ -91,8 +91,12 @@ fn claim_if_stale(entry: &DirEntry, age: Duration) -> Option<FileLock> {
 fn lock(path: &Path) -> Result<File, TryLockError> {
     let mut options = OpenOptions::new();
     system::set_no_follow(options.read(true));
-    let file = options.open(path).map_err(TryLockError::Error)?;
-    file.try_lock()?;
+    system::deny_other_writers(&mut options);
+    let file = match options.open(path) {
+        Err(error) if system::is_sharing_violation(&error) => Err(TryLockError::WouldBlock),
+        opened => opened.map_err(TryLockError::Error),
+    }?;
+    system::try_lock_temp(&file)?;
     Ok(file)
 }
 
@@ -148,7 +152,6 @@ mod tests {
         assert!(!path("below/.provender-left.tmp").exists());
     }
 
-    #[cfg(unix)]
     #[test]
     fn leaves_temporaries_that_are_in_use() {
         let root = tempfile::tempdir().unwrap();

@@ -15,8 +15,16 @@ use crate::fs::normalize::parent_or_current_dir;
 use crate::fs::partial_guard::PartialFileGuard;
 use crate::fs::rooted_path::RootedPath;
 use crate::fs::system;
-use crate::fs::system::ReadableBy;
 use crate::fs::temp_name::temp_builder;
+
+/// Who can read a new file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum ReadableBy {
+    /// Everyone whom the umask allows: mode 0644.
+    All,
+    /// Only the owner: mode 0600.
+    Owner,
+}
 
 /// A file that is being written. Dropping it removes it; [`TempFile::persist`] moves it into place.
 ///
@@ -60,7 +68,7 @@ impl TempFile {
         system::set_mode(&mut builder, readable_by);
         let mut marker = InUseMarker::default();
         loop {
-            let created = builder.tempfile_in(dir);
+            let created = builder.tempfile_in(system::extended_length(dir));
             let inner = created.map_err(DiskError::wrap("create a temporary file in", dir))?;
             if marker.mark(inner.as_file(), inner.path()) {
                 return Ok(Self::new(inner, None));
@@ -118,7 +126,7 @@ impl TempFile {
         let (path, dir) = (target.unchecked(), parent_or_current_dir(target.unchecked()));
         target.check_no_symlink_parents()?;
         self.file().sync_all().map_err(DiskError::wrap("write", path))?;
-        if let Err(failure) = self.inner.persist_noclobber(path) {
+        if let Err(failure) = self.inner.persist_noclobber(system::extended_length(path)) {
             self.inner = failure.file;
             if path.is_file() && !path.is_symlink() {
                 self.discard();
@@ -136,7 +144,7 @@ impl TempFile {
     /// Like [`Self::persist`], for a file that need not survive a crash.
     pub(crate) fn persist_unsynced(self, target: &RootedPath) -> Result<(), DiskError> {
         target.check_no_symlink_parents()?;
-        let renamed = self.inner.persist(target.unchecked()).map(drop);
+        let renamed = self.inner.persist(system::extended_length(target.unchecked())).map(drop);
         renamed.map_err(|error| DiskError::wrap("replace", target.unchecked())(error.error))
     }
 
@@ -151,7 +159,7 @@ impl TempFile {
             files.iter().map(|(_, target)| parent_or_current_dir(target.unchecked())).collect();
         for (file, target) in files {
             file.inner
-                .persist(target.unchecked())
+                .persist(system::extended_length(target.unchecked()))
                 .map_err(|error| DiskError::wrap("replace", target.unchecked())(error.error))?;
             if let Some(partial_guard) = file.partial_guard {
                 partial_guard.disarm();

@@ -48,7 +48,6 @@ pub(crate) fn write_atomically_private(path: &RootedPath, bytes: &[u8]) -> Resul
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::path::Path;
 
     #[test]
     fn replaces_old_content() {
@@ -65,7 +64,7 @@ mod tests {
         use std::os::unix::fs::PermissionsExt;
 
         let root = tempfile::tempdir().unwrap();
-        let mode = |path: &Path| path.metadata().unwrap().permissions().mode() & 0o777;
+        let mode = |path: &std::path::Path| path.metadata().unwrap().permissions().mode() & 0o777;
         let (public, private) = (
             RootedPath::new(root.path()).join("public"),
             RootedPath::new(root.path()).join("private"),

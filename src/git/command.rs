@@ -27,7 +27,9 @@ use crate::process::ProcessTree;
 use crate::secret::Secret;
 
 /// Settings for every call. Nothing is synced to disk, since lost data can be fetched again.
-const BASE_CONFIG: [&str; 15] = [
+const BASE_CONFIG: [&str; 16] = [
+    // Git for Windows otherwise stops at 260 characters.
+    "core.longpaths=true",
     "safe.bareRepository=explicit",
     "core.hooksPath=/dev/null",
     "core.fsmonitor=false",

@@ -67,7 +67,7 @@ impl TrustStore {
         let mut files: Vec<_> = files.chain(bundle.cloned()).collect();
         // Most entries of these directories are links to the same files.
         for file in &mut files {
-            *file = file.canonicalize().unwrap_or_else(|_| file.clone());
+            *file = crate::fs::canonicalize(&file).unwrap_or_else(|_| file.clone());
         }
         files.sort();
         files.dedup();

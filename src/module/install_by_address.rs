@@ -106,7 +106,7 @@ fn move_module(
     subdir: &PackageDir,
     dir: &Path,
 ) -> Result<(), ModuleFetchError> {
-    let real = |path: &Path| path.canonicalize().map_err(DiskError::wrap("read", path));
+    let real = |path: &Path| fs::canonicalize(path).map_err(DiskError::wrap("read", path));
     let package = package.checked()?;
     // The directory may be a link in the package.
     let module = real(&subdir.to_path(package))?;

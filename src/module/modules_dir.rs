@@ -221,7 +221,7 @@ impl ModulesDir {
 
 /// Locks a file that stands for the directory `root`.
 fn try_lock(locks_dir: &Path, root: &Path) -> Result<Option<FileLock>, DiskError> {
-    let root = root.canonicalize().map_err(DiskError::wrap("read", root))?;
+    let root = fs::canonicalize(root).map_err(DiskError::wrap("read", root))?;
     let mut name = fs::sha256_path_text(&root).to_string();
     name.truncate(LOCK_NAME_CHARS);
     fs::create_private_dir_all(locks_dir)?;

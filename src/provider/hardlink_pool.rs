@@ -1,6 +1,6 @@
-//! Packages that one run installs for several root modules of a repository. The first copy comes
-//! from the package cache, and the others are hard links to it: they belong together, as with the
-//! plugin cache of `terraform` and `tofu`.
+//! Packages that one run installs for several root modules of a repository. The first comes from
+//! the package cache, and the others are hard links to it. So there is at most one copy, even if the
+//! cache is on another file system.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;

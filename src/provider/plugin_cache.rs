@@ -4,8 +4,8 @@
 //! `terraform` and `tofu` also write to it, in place. Risks and mitigations:
 //! - an entry that is damaged, incomplete, planted, or of another package: the caller uses it only
 //!   if a lock file has the hash of its files, or if the user accepts any entry;
-//! - a tool writes to the files of an entry: they are copies, so neither the package cache nor
-//!   another install directory changes;
+//! - a tool writes to the files of an entry: if they are hard links to the package cache, that cache
+//!   notices it and unpacks its archive again;
 //! - a provider runs from an entry that is being replaced: the new files are prepared next to it
 //!   and moved into place as a whole, and an entry with the right files stays;
 //! - several processes fill the same entry: each moves a complete package into place, and holds the
@@ -13,7 +13,6 @@
 //! - an install directory that is the plugin cache itself under another name: never linked to
 //!   itself.
 
-use std::fs;
 use std::path::Path;
 
 use crate::address::{PackageId, Tool};
@@ -157,7 +156,7 @@ impl PluginCache {
 
 /// Whether both paths lead to the same directory.
 fn is_same_dir(one: &Path, other: &Path) -> bool {
-    match (fs::canonicalize(one), fs::canonicalize(other)) {
+    match (crate::fs::canonicalize(one), crate::fs::canonicalize(other)) {
         (Ok(one), Ok(other)) => one == other,
         _ => false,
     }

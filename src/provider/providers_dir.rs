@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use crate::address::{PackageId, ProviderAddr};
 use crate::archive::hash_directory;
-use crate::cache::{CacheEntry, CacheError, CachedPackage, PackageCache};
+use crate::cache::{CacheEntry, CacheError, CachedPackage, LinkMode, PackageCache};
 use crate::fs;
 use crate::fs::{CopyOptions, DiskError, RootedPath, TempDir};
 use crate::hash::PackageHash;
@@ -19,13 +19,13 @@ use crate::provider::providers_dir_scan::ProvidersDirScan;
 #[derive(Debug, Clone)]
 pub struct ProvidersDir {
     root: RootedPath,
-    symlinks: SymlinkPolicy,
+    links: LinkPolicy,
     hardlink_pool: Option<HardlinkPool>,
 }
 
-/// Whether packages may be links to the unpacked packages of a filesystem mirror.
+/// Whether packages may be links to those of a filesystem mirror or of the package cache.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum SymlinkPolicy {
+enum LinkPolicy {
     /// Yes, as in `terraform` and `tofu`, because a lock file verifies the packages.
     Allow,
     /// No, each package is copied.
@@ -49,8 +49,8 @@ enum StagedContent {
     Staged(TempDir),
     /// The link with the name [`STAGED_LINK_NAME`] in a temporary directory.
     Link(TempDir),
-    /// A copy of these files in the package cache, whose entry stays locked.
-    Cached { files: PathBuf, _entry: Arc<CacheEntry> },
+    /// These files in the package cache, whose entry stays locked.
+    Cached { files: PathBuf, entry: Arc<CacheEntry> },
 }
 
 /// The temporary name of a link.
@@ -60,12 +60,12 @@ impl ProvidersDir {
     /// A providers directory whose packages are checked with a lock file. `root` need not
     /// exist.
     pub fn new(root: RootedPath) -> Self {
-        Self { root, symlinks: SymlinkPolicy::Allow, hardlink_pool: None }
+        Self { root, links: LinkPolicy::Allow, hardlink_pool: None }
     }
 
     /// Creates a filesystem mirror in `root`, which does not depend on other mirrors.
     pub fn for_mirror(root: RootedPath) -> Self {
-        Self { root, symlinks: SymlinkPolicy::Copy, hardlink_pool: None }
+        Self { root, links: LinkPolicy::Copy, hardlink_pool: None }
     }
 
     /// Hard-links the files of packages to those of other root modules.
@@ -188,7 +188,7 @@ impl ProvidersDir {
         // With `-plugin-dir=.terraform/providers`, a link would replace its own target.
         let parent = |dir: &Path| dir.parent().and_then(|it| fs::real_path(it).ok());
         let is_installed = parent(package.path()) == parent(self.dir(package.id()).unchecked());
-        let is_linked = self.symlinks == SymlinkPolicy::Allow
+        let is_linked = self.links == LinkPolicy::Allow
             && !is_installed
             && staged.path().join(STAGED_LINK_NAME).symlink_to_dir(package.path()).is_ok();
         if is_linked {
@@ -209,7 +209,7 @@ impl ProvidersDir {
         match cached.unpacked {
             None => self.stage(package),
             Some(files) => {
-                let content = StagedContent::Cached { files, _entry: entry };
+                let content = StagedContent::Cached { files, entry };
                 Ok(self.staged_package(package.id(), cached.h1_directory, content))
             }
         }
@@ -237,13 +237,18 @@ impl ProvidersDir {
 }
 
 impl StagedPackage {
-    /// Copies the files to the empty directory `to`.
+    /// Copies or links the files to the empty directory `to`.
     pub(crate) fn copy_to(&self, to: &RootedPath) -> Result<(), CacheError> {
-        let files: &Path = match &self.content {
-            StagedContent::Staged(dir) | StagedContent::Link(dir) => dir.path().unchecked(),
-            StagedContent::Cached { files, .. } => files,
+        let (files, link_mode): (&Path, _) = match (&self.content, self.providers_dir.links) {
+            (StagedContent::Staged(dir) | StagedContent::Link(dir), _) => {
+                (dir.path().unchecked(), LinkMode::Copy)
+            }
+            (StagedContent::Cached { files, .. }, LinkPolicy::Copy) => (files, LinkMode::Copy),
+            (StagedContent::Cached { files, entry }, LinkPolicy::Allow) => {
+                (files, entry.link_mode())
+            }
         };
-        let copy_method = fs::copy_tree(files, to, CopyOptions::REFLINKED)?;
+        let copy_method = fs::copy_tree(files, to, link_mode.copy_options())?;
         tracing::info!("installed the files of {} by {copy_method}", self.id);
         Ok(())
     }

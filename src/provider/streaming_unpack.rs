@@ -22,11 +22,12 @@ const TAIL_BYTES: u64 = 64 << 10;
 /// How many packages are read during their download at once. Each needs about 600 KiB of memory.
 static READER_PERMITS: Semaphore = Semaphore::const_new(24);
 
-/// Whether the caller needs the files of a package, or only their hashes.
+/// What the caller needs of a package's contents.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum UnpackMode {
     Files,
     HashesOnly,
+    Nothing,
 }
 
 /// Reads one package during its download, before it is verified.
@@ -61,6 +62,7 @@ impl StreamingUnpack {
     pub(crate) fn start(&self, range_source: RangeSource, offset: u64) {
         let mut unpack_task = self.unpack_task.lock();
         if unpack_task.is_some()
+            || self.unpack_mode == UnpackMode::Nothing
             || range_source.total().saturating_sub(offset) < MIN_STREAMING_BYTES
         {
             return;
@@ -110,7 +112,7 @@ fn unpack(
     let path = archive.path.clone();
     let dir = match unpack_mode {
         UnpackMode::Files => Some(TempDir::create_beside(&RootedPath::new(&path)).ok()?),
-        UnpackMode::HashesOnly => None,
+        UnpackMode::HashesOnly | UnpackMode::Nothing => None,
     };
     let result = archive.read(ty, dir);
     result

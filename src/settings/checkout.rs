@@ -27,8 +27,8 @@ pub(crate) struct Checkout {
 impl Checkout {
     /// For a command that works in these directories. `home` is the user's home directory.
     pub(crate) fn from_working_dirs(dirs: &[&Path], home: Option<&Path>) -> Self {
-        let home = home.and_then(|home| home.canonicalize().ok());
-        let dirs = dirs.iter().filter_map(|dir| dir.canonicalize().ok());
+        let home = home.and_then(|home| crate::fs::canonicalize(home).ok());
+        let dirs = dirs.iter().filter_map(|dir| crate::fs::canonicalize(dir).ok());
         let mut checkout = Self { home, is_home_a_repository: false, non_git_roots: Vec::new() };
         for dir in dirs {
             match find_repository_root(&dir, None) {
@@ -58,7 +58,7 @@ impl Checkout {
         };
         // With a final separator, a link would look like its target.
         for ancestor in path.components().collect::<PathBuf>().ancestors() {
-            let real = match ancestor.canonicalize() {
+            let real = match crate::fs::canonicalize(ancestor) {
                 Ok(real) => real,
                 // Once the missing directory is created, the rest of the path can lead anywhere.
                 Err(_) if ancestor.ends_with("..") => return true,
@@ -80,8 +80,9 @@ impl Checkout {
 /// The nearest directory at or above `dir` that contains `.git`, as a canonical path. `home` is
 /// skipped, because some users keep their home directory in git.
 pub(crate) fn find_repository_root(dir: &Path, home: Option<&Path>) -> Option<PathBuf> {
-    let home = home.and_then(|home| home.canonicalize().ok());
-    nearest_repository_root(&dir.canonicalize().ok()?, home.as_deref()).map(Path::to_owned)
+    let home = home.and_then(|home| crate::fs::canonicalize(home).ok());
+    nearest_repository_root(&crate::fs::canonicalize(dir).ok()?, home.as_deref())
+        .map(Path::to_owned)
 }
 
 /// Like [`find_repository_root`], for paths without links.
@@ -92,7 +93,7 @@ fn nearest_repository_root<'a>(dir: &'a Path, home: Option<&Path>) -> Option<&'a
 /// A path that is meaningful on other machines: the name of the repository's directory, followed by
 /// the path inside it.
 pub(crate) fn display_path_in_repository(path: &Path) -> String {
-    let path = path.canonicalize().unwrap_or_else(|_| path.to_owned());
+    let path = crate::fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
     let dir = if path.is_dir() { &path } else { path.parent().unwrap_or(&path) };
     let root = find_repository_root(dir, None).unwrap_or_else(|| dir.to_owned());
     let relative = path.strip_prefix(root.parent().unwrap_or(&root));

@@ -142,6 +142,9 @@ pub const PROVENDER_MIN_AGE: &str = "PROVENDER_MIN_AGE";
 /// The directory of the package cache, like `--cache-dir`. Ignored if empty.
 pub const PROVENDER_CACHE_DIR: &str = "PROVENDER_CACHE_DIR";
 
+/// How providers are installed from the cache, like `--link-mode`. Ignored if empty.
+pub const PROVENDER_LINK_MODE: &str = "PROVENDER_LINK_MODE";
+
 /// Whether to accept archives whose names do not match their packages, like `--trust-filenames`.
 /// Any value except an empty one and `0` means yes.
 pub const PROVENDER_TRUST_FILENAMES: &str = "PROVENDER_TRUST_FILENAMES";

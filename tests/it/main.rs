@@ -3,6 +3,10 @@
 //! Select some by their path: `cargo test --test it commands::install`.
 
 #![expect(clippy::disallowed_methods, reason = "tests start programs and read their settings")]
+#![cfg_attr(
+    windows,
+    expect(dead_code, unused_imports, reason = "some tests need Unix, and so do their fixtures")
+)]
 
 pub mod support;
 

@@ -10,7 +10,6 @@
 //!   refused.
 
 use std::collections::BTreeMap;
-use std::fs::File;
 use std::io::{self, Seek, Write};
 use std::path::{Component, Path, PathBuf};
 
@@ -88,7 +87,7 @@ fn add_file<W: Write + Seek>(
     path: &Path,
 ) -> Result<(), Diagnostic> {
     let mut file = open_file(path).map_err(DiskError::wrap("open", path))?;
-    let mode = if is_executable(file.get_ref()) { 0o755 } else { 0o644 };
+    let mode = if crate::fs::is_owner_executable(file.get_ref()) { 0o755 } else { 0o644 };
     let size = file.get_ref().metadata().map_err(DiskError::wrap("read", path))?.len();
     // Deflate can make a file larger.
     let options = file_options(mode).large_file(size > ZIP64_BYTES_THR / 2);
@@ -200,7 +199,7 @@ impl FileCollector {
     /// The real path of a link's target, unless any step leaves the package. A link that leaves and
     /// comes back would lead elsewhere once the package is moved (promise 4).
     fn resolve_link(&self, link: &Path) -> Option<PathBuf> {
-        let mut real = link.parent()?.canonicalize().ok()?;
+        let mut real = crate::fs::canonicalize(link.parent()?).ok()?;
         for component in link.read_link().ok()?.components() {
             match component {
                 Component::Prefix(_) | Component::RootDir => return None,
@@ -235,7 +234,7 @@ impl FileCollector {
 }
 
 fn canonicalize(dir: &Path) -> Result<PathBuf, DiskError> {
-    dir.canonicalize().map_err(DiskError::wrap("read", dir))
+    crate::fs::canonicalize(dir).map_err(DiskError::wrap("read", dir))
 }
 
 fn validate_name(name: &str, path: &Path) -> Result<String, Diagnostic> {
@@ -248,19 +247,6 @@ fn validate_name(name: &str, path: &Path) -> Result<String, Diagnostic> {
         return Err(ExitCode::Verification.error(message));
     }
     Ok(name.to_owned())
-}
-
-#[cfg(unix)]
-fn is_executable(file: &File) -> bool {
-    use std::os::unix::fs::PermissionsExt as _;
-    let metadata = file.metadata();
-    metadata.is_ok_and(|metadata| metadata.permissions().mode() & 0o100 != 0)
-}
-
-/// Executable bits exist only on Unix.
-#[cfg(not(unix))]
-fn is_executable(_: &File) -> bool {
-    false
 }
 
 #[cfg(test)]

@@ -1,7 +1,6 @@
 //! Valid module archives, and one for each attack listed in `unpack`.
 
 use std::io::Write as _;
-use std::path::Path;
 
 use crate::archive::module::error::ModuleArchiveError;
 use crate::archive::module::format::ModuleFormat;
@@ -59,7 +58,7 @@ fn unpack_tar_gz(
 const FILE: tar::EntryType = tar::EntryType::Regular;
 
 #[cfg(unix)]
-fn mode(path: &Path) -> u32 {
+fn mode(path: &std::path::Path) -> u32 {
     use std::os::unix::fs::PermissionsExt as _;
     path.symlink_metadata().unwrap().permissions().mode()
 }

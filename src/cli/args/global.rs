@@ -7,6 +7,7 @@ use std::time::Duration;
 use clap::{Args, ValueEnum};
 
 use crate::address::Tool;
+use crate::cache::LinkMode;
 use crate::http::AllowedHost;
 use crate::settings::parse_age;
 
@@ -59,6 +60,14 @@ pub struct GlobalArgs {
     /// Do not read or write the package cache
     #[arg(long, global = true, conflicts_with = "cache_dir")]
     pub no_cache: bool,
+
+    /// How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]
+    ///
+    /// `auto` clones files where the file system can, and otherwise makes hard links. `hardlink`
+    /// makes hard links. `copy` never does, so that nobody can change the cache through a root
+    /// module. Across file systems, each mode copies.
+    #[arg(long, value_name = "MODE", global = true, hide_short_help = true)]
+    pub link_mode: Option<LinkMode>,
 
     /// Trust these CA certificates in addition to the system's; repeatable
     ///

@@ -3,8 +3,9 @@
 use std::cell::OnceCell;
 use std::path::{Path, PathBuf};
 
-use crate::cache::{PackageCache, trim_cache};
+use crate::cache::{LinkMode, PackageCache, trim_cache};
 use crate::cli::args::GlobalArgs;
+use crate::diagnostic::{Diagnostic, ResultExt};
 use crate::settings::{Checkout, Environment, default_cache_dir, environment};
 
 #[derive(Clone)]
@@ -15,6 +16,7 @@ pub(crate) struct SessionCache {
     is_in_checkout: bool,
     /// Whether the user named the directory.
     is_explicit: bool,
+    link_mode: LinkMode,
     /// Set when the cache is first opened for writing.
     writable: OnceCell<Option<PackageCache>>,
 }
@@ -27,7 +29,7 @@ impl SessionCache {
         dir: &Path,
         working_dir: &Path,
         checkout: &Checkout,
-    ) -> Self {
+    ) -> Result<Self, Diagnostic> {
         let variable = environment.non_empty(environment::PROVENDER_CACHE_DIR);
         let from_option = args.cache_dir.as_ref().map(|path| dir.join(path));
         let from_env = || variable.map(|path| working_dir.join(path));
@@ -38,7 +40,14 @@ impl SessionCache {
         let is_in_checkout = cache_dir.as_ref().is_some_and(|it| checkout.contains(it));
         // A pull request could bring a link of this name.
         let cache_dir = cache_dir.filter(|it| !is_in_checkout || !it.is_symlink());
-        Self { dir: cache_dir, is_in_checkout, is_explicit, writable: OnceCell::new() }
+        let link_mode = link_mode(args, environment)?;
+        Ok(Self {
+            dir: cache_dir,
+            is_in_checkout,
+            is_explicit,
+            link_mode,
+            writable: OnceCell::new(),
+        })
     }
 
     /// The directory, which may not exist yet.
@@ -48,10 +57,11 @@ impl SessionCache {
 
     /// The cache if it exists.
     pub(crate) fn open_existing(&self) -> Option<PackageCache> {
-        PackageCache::open_existing(self.dir()?).map(|cache| self.with_trust_level(cache))
+        PackageCache::open_existing(self.dir()?).map(|cache| self.configure(cache))
     }
 
-    fn with_trust_level(&self, cache: PackageCache) -> PackageCache {
+    fn configure(&self, cache: PackageCache) -> PackageCache {
+        let cache = cache.with_link_mode(self.link_mode);
         if self.is_in_checkout { cache.in_checkout() } else { cache }
     }
 
@@ -61,7 +71,7 @@ impl SessionCache {
         let opened = self.writable.get_or_init(|| {
             let opened = PackageCache::open(self.dir()?);
             opened
-                .map(|cache| self.with_trust_level(cache))
+                .map(|cache| self.configure(cache))
                 .inspect_err(|error| {
                     let cause = std::error::Error::source(error);
                     let cause = cause.map(|cause| format!(": {cause}")).unwrap_or_default();
@@ -84,5 +94,16 @@ impl SessionCache {
         {
             tracing::info!("cannot trim the package cache: {error}");
         }
+    }
+}
+
+/// Uses `--link-mode`, then `PROVENDER_LINK_MODE`.
+fn link_mode(args: &GlobalArgs, environment: &Environment) -> Result<LinkMode, Diagnostic> {
+    match (args.link_mode, environment.non_empty(environment::PROVENDER_LINK_MODE)) {
+        (Some(link_mode), _) => Ok(link_mode),
+        (None, Some(text)) => text
+            .parse::<LinkMode>()
+            .context("invalid value in the environment variable `PROVENDER_LINK_MODE`"),
+        (None, None) => Ok(LinkMode::default()),
     }
 }

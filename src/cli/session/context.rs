@@ -128,7 +128,7 @@ impl<'e> Session<'e> {
             &[&dir, &working_dir, &root],
             home_dir(environment).as_deref(),
         );
-        let cache = SessionCache::new(args, environment, &dir, &working_dir, &checkout);
+        let cache = SessionCache::new(args, environment, &dir, &working_dir, &checkout)?;
         let variables = resolve_variables(options.variables, &dir)?;
         let remote_mirrors = RemoteMirrors::new(environment, choice.tool, &working_dir);
         Ok(Self {

@@ -273,7 +273,7 @@ impl PackageSources {
 
 /// Whether two paths lead to the same directory, following links. False if one of them is missing.
 fn is_same_dir(one: &Path, other: &Path) -> bool {
-    match (one.canonicalize(), other.canonicalize()) {
+    match (crate::fs::canonicalize(one), crate::fs::canonicalize(other)) {
         (Ok(one), Ok(other)) => one == other,
         (Ok(_) | Err(_), Ok(_) | Err(_)) => false,
     }

@@ -76,7 +76,8 @@ impl ProjectSettings {
         let Some(project_file) = &self.project_file else {
             return Vec::new();
         };
-        let canonical = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.to_owned());
+        let canonical =
+            |path: &Path| crate::fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
         let (dir, project_dir) =
             (canonical(dir), project_file.path.parent().map(canonical).unwrap_or_default());
         // A file that the user named may be anywhere.

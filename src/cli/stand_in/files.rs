@@ -53,11 +53,11 @@ impl ToolSearchPath {
 
     /// The real `tool`. Skips links to this program that the user has made.
     pub(in crate::cli) fn find(&self, tool: Tool) -> Option<PathBuf> {
-        let own = std::env::current_exe().and_then(|it| it.canonicalize()).ok();
+        let own = std::env::current_exe().and_then(|it| fs::canonicalize(&it)).ok();
         let is_tool = |file: &PathBuf| {
             file.is_file()
                 && fs::is_executable(file).unwrap_or(false)
-                && file.canonicalize().ok() != own
+                && fs::canonicalize(file).ok() != own
         };
         self.0.iter().map(|dir| Path::new(".").join(dir).join(file_name(tool))).find(is_tool)
     }

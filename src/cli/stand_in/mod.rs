@@ -66,7 +66,8 @@ fn stand_in(
     command.args(args).env(environment::PATH, search_path.join(None)?);
     if let Some(call) = ToolCall::parse(args, environment) {
         // Some systems have `terraform` as a link to `tofu`.
-        let tool = program.canonicalize().ok().and_then(|it| tool_named(&it)).unwrap_or(tool);
+        let tool =
+            crate::fs::canonicalize(&program).ok().and_then(|it| tool_named(&it)).unwrap_or(tool);
         match prepare(tool, &call, environment)? {
             NextStep::RunTool(more_args) => command.args(more_args),
             NextStep::Exit(code) => return Ok(code),
@@ -79,7 +80,7 @@ fn stand_in(
 fn prepare(tool: Tool, call: &ToolCall, environment: &Environment) -> Result<NextStep, Diagnostic> {
     let invocation = Invocation::from_environment(environment)?;
     let Cli { mut global, command } = invocation.parse()?;
-    let Ok(dir) = Path::new(".").join(&call.dir).canonicalize() else {
+    let Ok(dir) = crate::fs::canonicalize(Path::new(".").join(&call.dir)) else {
         return Ok(NextStep::RunTool(Vec::new()));
     };
     global.json = false;

@@ -42,7 +42,7 @@ impl<'c> CallGraph<'c> {
     pub(super) fn new(candidates: &[&'c Candidate]) -> Self {
         let indices = candidates.iter().enumerate();
         let indices: BTreeMap<&Path, usize> = indices.map(|(n, it)| (&*it.real, n)).collect();
-        let find = |dir: &PathBuf| indices.get(&*dir.canonicalize().ok()?).copied();
+        let find = |dir: &PathBuf| indices.get(&*crate::fs::canonicalize(dir).ok()?).copied();
         let node = |(index, candidate): (usize, &&'c Candidate)| {
             let called = |sources: &BTreeSet<String>, unit_source: Option<&PathBuf>| {
                 // Like the tools, cleans the path lexically: `./link/../b` is `./b`, wherever the

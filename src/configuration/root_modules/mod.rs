@@ -161,7 +161,7 @@ struct Walk<'s> {
 
 impl<'s> Walk<'s> {
     fn new(search: &'s RootModuleSearch, limit: usize) -> Self {
-        let real = search.top.canonicalize();
+        let real = crate::fs::canonicalize(&search.top);
         let real_top = real.unwrap_or_else(|_| search.top.clone());
         let top = QueuedDir { relative: PathBuf::new(), real: real_top.clone(), link: None };
         Self {

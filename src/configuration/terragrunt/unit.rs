@@ -119,7 +119,7 @@ impl Unit {
         block: &Expressions,
     ) -> Result<Option<Scope<'s>>, EvalError> {
         let path = own.include_path(label, block, 0)?;
-        self.includes.extend(own.find(&path)?.and_then(|it| it.canonicalize().ok()));
+        self.includes.extend(own.find(&path)?.and_then(|it| fs::canonicalize(&it).ok()));
         let strategy = own.text(&format!("include.{label}"), block, "merge_strategy", 0)?;
         if strategy.as_deref() == Some("no_merge") {
             return Ok(None);

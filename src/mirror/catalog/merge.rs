@@ -101,11 +101,15 @@ fn add_release(old: &mut ProviderRelease, mut new: ProviderRelease) -> Option<St
     conflict.or(contradiction)
 }
 
-/// A package that was verified before keeps its verdict, unless the new one comes with checksums.
+/// A package that was verified before keeps its verdict, unless the new one comes with checksums. A
+/// computed `h1:` is never replaced by a reported one.
 fn add_packages(old: &mut ProviderRelease, new: ProviderRelease) {
-    for (platform, package) in new.packages {
-        let is_stored = old.packages.get(&platform).is_some_and(|it| it.sha256 == package.sha256);
-        if !is_stored || new.checksums.is_some() {
+    for (platform, mut package) in new.packages {
+        let stored = old.packages.get(&platform).filter(|it| it.sha256 == package.sha256);
+        if let Some(stored) = stored.filter(|it| package.h1_reported && !it.h1_reported) {
+            (package.h1, package.h1_reported) = (stored.h1.clone(), false);
+        }
+        if stored.is_none() || new.checksums.is_some() {
             old.packages.insert(platform, package);
         }
     }
@@ -172,6 +176,7 @@ mod tests {
                 sha256: digest(word),
                 size: 1,
                 h1: from_value(json!("h1:a")).unwrap(),
+                h1_reported: false,
                 verdict: Verdict::Checksum,
             };
             (format!("linux_{}", &word[..1]).parse().unwrap(), package)

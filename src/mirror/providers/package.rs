@@ -22,7 +22,7 @@ use crate::provider::{
     SourceError, SourceTrust, UnpackMode, VerifiedDownload, WorkerSlot, claim_download_file, today,
 };
 use crate::report::{Action, PackageOutcome, Stage};
-use crate::signature::{Signer, SigningKey, Verdict, verify_detached};
+use crate::signature::{GpgEnforcement, Signer, SigningKey, Verdict, verify_detached};
 
 /// The outcome for a package, and what its catalog has to learn.
 type Mirrored = (PackageOutcome, Option<Addition>);
@@ -49,7 +49,9 @@ impl Run<'_> {
             let is_known = job.state == FileState::Cataloged;
             finished(stored?, if is_known { Action::Kept } else { Action::Mirrored })
         } else {
-            let download = fetcher.fetch(meta, &staging, partial, slot, UnpackMode::HashesOnly);
+            let unpack_mode =
+                self.reported_h1(meta).map_or(UnpackMode::HashesOnly, |_| UnpackMode::Nothing);
+            let download = fetcher.fetch(meta, &staging, partial, slot, unpack_mode);
             finished(self.store(job, meta, download.await?).await?, Action::Mirrored)
         };
         // Another mirror cannot confirm a key.
@@ -184,7 +186,7 @@ impl Run<'_> {
         Ok(Addition { written: Some(file.path), ..addition })
     }
 
-    /// Checks the contents of an archive, and that it does not contradict the catalog.
+    /// Finds the `h1:` hashes of an archive, and checks that it does not contradict the catalog.
     async fn inspect(
         &self,
         job: &Job,
@@ -192,22 +194,26 @@ impl Run<'_> {
         package: VerifiedPackage,
     ) -> Result<Addition, Diagnostic> {
         let ProviderMirror { source, options, .. } = self.context;
-        let inspect = move || (package.content_hashes_or_inspect(), package);
-        let (contents, package) = run_cpu_bound(inspect).await;
-        let contents = contents?;
-        let zh = PackageHash::zh(package.digest());
-        let hashes = [zh, contents.h1_zip.clone(), contents.h1_directory];
+        let (digest, size, verdict) = (package.digest(), package.size(), package.verdict().clone());
+        let reported = self.reported_h1(meta);
+        let (h1, h1_directory) = if let Some(h1) = reported {
+            (h1.clone(), h1.clone())
+        } else {
+            let contents = run_cpu_bound(move || package.content_hashes_or_inspect()).await?;
+            (contents.h1_zip, contents.h1_directory)
+        };
+        let hashes = [PackageHash::zh(digest), h1.clone(), h1_directory];
         self.locked.compare(&job.id, &hashes, options.tool);
         source.policy().check_package(meta, &hashes)?;
-        let addition = addition(
-            meta,
-            package.digest(),
-            package.size(),
-            contents.h1_zip,
-            package.verdict().clone(),
-        );
+        let mut addition = addition(meta, digest, size, h1, verdict);
+        addition.package.h1_reported = reported.is_some();
         addition.check(&job.provider.catalog, options.overwrite)?;
         Ok(addition)
+    }
+
+    /// The `h1:` that `tofu` would take from the registry, so that the package need not be unpacked.
+    fn reported_h1<'m>(&self, meta: &'m PackageMeta) -> Option<&'m PackageHash> {
+        meta.reported_h1().filter(|_| self.context.fetcher.enforcement == GpgEnforcement::Lenient)
     }
 }
 
@@ -260,7 +266,7 @@ fn addition(
     } else {
         id.archive_name()
     };
-    let package = ProviderPackage { filename, sha256, size, h1, verdict };
+    let package = ProviderPackage { filename, sha256, size, h1, h1_reported: false, verdict };
     let signer = meta.shasums().and_then(|it| it.verified.signer());
     let key = meta.shasums().zip(signer).and_then(|(sums, signer)| pinned_key(sums, signer));
     let checksums = meta.shasums().map(|sums| Checksums {

@@ -189,7 +189,12 @@ impl<'a> CatalogCheck<'a> {
             (Some(Ok(contents)), Some(package)) if contents.h1_zip != package.h1 => {
                 let finding = self.package_finding(FindingKind::Mismatch, &file);
                 let finding = finding.actual(&contents.h1_zip).expected(&package.h1);
-                self.fail(&file, finding.because("the catalog has another `h1` hash"));
+                let why = if package.h1_reported {
+                    "its registry reported another `h1` hash"
+                } else {
+                    "the catalog has another `h1` hash"
+                };
+                self.fail(&file, finding.because(why));
                 self.repair.hashes.push((file, contents.h1_zip));
             }
             (_, package) => self.record(&file, package.and_then(|it| self.verdict(&file, it))),

@@ -173,5 +173,5 @@ fn set_h1(catalog: &mut Catalog, file: &PackageFile, h1: &PackageHash) -> Option
         return None;
     };
     let package = release.packages.get_mut(file.platform.as_ref()?)?;
-    (package.sha256 == file.sha256).then(|| package.h1 = h1.clone())
+    (package.sha256 == file.sha256).then(|| (package.h1, package.h1_reported) = (h1.clone(), false))
 }

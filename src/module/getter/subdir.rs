@@ -116,7 +116,6 @@ fn check_inside(root: &Path, dir: PackageDir) -> Result<PackageDir, ModuleFetchE
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::diagnostic::Diagnostic;
 
     #[test]
     fn patterns_must_match_exactly_one() {
@@ -175,7 +174,8 @@ mod tests {
         std::os::unix::fs::symlink("in", root.join("near")).unwrap();
         for subdir in ["up", "u*"] {
             let result = find_subdir(&root, &subdir.parse().unwrap());
-            assert_eq!(Diagnostic::from(result.unwrap_err()).exit_code(), ExitCode::Verification);
+            let error = crate::diagnostic::Diagnostic::from(result.unwrap_err());
+            assert_eq!(error.exit_code(), ExitCode::Verification);
         }
         let literal = |subdir: &str| Subdir::Literal(subdir.parse().unwrap()).find(&root);
         assert!(literal("up").is_err());

@@ -6,7 +6,6 @@
 //! root and the packages themselves may be links.
 
 use std::path::{Path, PathBuf};
-use std::{fs, io};
 
 use crate::address::{Hostname, Platform, ProviderAddr, parse_packed_name};
 use crate::fs::{DiskError, RootedPath, TargetKind, TreeEntry, dir_entries};
@@ -33,7 +32,8 @@ pub(crate) fn find_packages(
     root: &Path,
     addr: &ProviderAddr,
 ) -> Result<Vec<LocalPackage>, DiskError> {
-    let root = real_path(root).map_err(DiskError::wrap("search the filesystem mirror", root))?;
+    let root = crate::fs::canonicalize(root)
+        .map_err(DiskError::wrap("search the filesystem mirror", root))?;
     let root = &RootedPath::new(root);
     let host = |name: &str| name.parse::<Hostname>().is_ok_and(|host| host == *addr.hostname());
     let namespace = |host: &str, name: &str| {
@@ -52,15 +52,6 @@ pub(crate) fn find_packages(
         }
     }
     Ok(packages)
-}
-
-/// Resolves the root, which may be a link.
-fn real_path(root: &Path) -> io::Result<PathBuf> {
-    if cfg!(windows) {
-        // Many programs do not understand the canonical form of Windows paths.
-        return fs::metadata(root).map(|_| root.to_owned());
-    }
-    fs::canonicalize(root)
 }
 
 /// The packages in a provider's directory, in both layouts.

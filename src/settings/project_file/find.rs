@@ -44,7 +44,7 @@ impl LoadedProjectFile {
     /// Reads the nearest file in `dir` or above, up to the top of the repository. Outside of a
     /// repository, only `dir` counts. `home` is the user's home directory.
     pub(crate) fn discover(dir: &Path, home: Option<&Path>) -> Result<Option<Self>, Diagnostic> {
-        let dir = dir.canonicalize().unwrap_or_else(|_| dir.to_owned());
+        let dir = crate::fs::canonicalize(dir).unwrap_or_else(|_| dir.to_owned());
         let repository_root = find_repository_root(&dir, home).unwrap_or_else(|| dir.clone());
         let ancestors = dir.ancestors().take_while(|dir| dir.starts_with(&repository_root));
         let mut files = ancestors.map(|dir| dir.join(PROJECT_FILE_NAME));

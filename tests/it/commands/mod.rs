@@ -4,10 +4,8 @@
 //! with an inline snapshot. Then it checks files and the registry's request log.
 
 mod fixture;
-#[cfg(unix)]
 mod git_fixture;
 mod login_fixture;
-#[cfg(unix)]
 mod module_fixture;
 #[cfg(unix)]
 mod private_server_fixture;

@@ -47,8 +47,7 @@ fn fill(root: &Path, files: &Value) {
         fs::create_dir_all(path.parent().expect("it lies below the root")).expect("it can be made");
         if let Some(target) = file[1][1].as_str() {
             let target = target.replace("FS", root.to_str().expect("text"));
-            #[cfg(unix)]
-            std::os::unix::fs::symlink(target, path).expect("a link can be made");
+            crate::support::symlink(target, path).expect("a link can be made");
         } else if file[1] == "dir" {
             fs::create_dir_all(path).expect("it can be made");
         } else if path.extension().is_some_and(|it| it.eq_ignore_ascii_case("zip")) {

@@ -77,9 +77,8 @@ impl TestContext {
         let (hidden, kept): (Vec<_>, Vec<_>) =
             env::split_paths(&path).partition(|dir| has(dir, "terraform") || has(dir, "tofu"));
         // `git` may be in the same directories.
-        #[cfg(unix)]
         for dir in hidden.iter().filter(|dir| has(dir, "git")) {
-            drop(std::os::unix::fs::symlink(dir.join("git"), self.path("bin/git")));
+            drop(super::symlink(dir.join("git"), self.path("bin/git")));
         }
         let dirs = std::iter::once(self.path("bin")).chain(kept);
         env::join_paths(dirs).expect("they come from such a list")

@@ -73,3 +73,17 @@ pub use registry::{Dialect, TestRegistry, UrlStyle};
 pub use reply::Reply;
 pub use request::Request;
 pub use server::TestServer;
+
+/// Creates a symbolic link. On Windows, that needs the developer mode.
+pub fn symlink(
+    target: impl AsRef<std::path::Path>,
+    link: impl AsRef<std::path::Path>,
+) -> std::io::Result<()> {
+    #[cfg(unix)]
+    use std::os::unix::fs::{symlink as symlink_dir, symlink as symlink_file};
+    #[cfg(windows)]
+    use std::os::windows::fs::{symlink_dir, symlink_file};
+
+    let is_dir = link.as_ref().parent().is_some_and(|dir| dir.join(&target).is_dir());
+    if is_dir { symlink_dir(target, link) } else { symlink_file(target, link) }
+}

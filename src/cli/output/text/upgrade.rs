@@ -56,7 +56,7 @@ fn code(text: &str) -> String {
 
 /// Prints a unified diff with the file's path relative to `dir`.
 pub(crate) fn print_diff(printer: &Printer, file: &EditedFile, dir: &Path) {
-    let dir = dir.canonicalize().unwrap_or_else(|_| dir.to_owned());
+    let dir = fs::canonicalize(dir).unwrap_or_else(|_| dir.to_owned());
     let path = sanitize_line(&fs::to_slash_string(&fs::relative_path(&dir, &file.path)));
     // `Lines` would escape these prefixes.
     printer.document(&format!("--- a/{path}\n+++ b/{path}\n"));

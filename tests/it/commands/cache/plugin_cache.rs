@@ -118,7 +118,6 @@ fn package_goes_into_the_plugin_cache_and_the_root_module_links_to_it() {
     assert_eq!(fixture.cx.read("a/.terraform.lock.hcl"), expected);
     let executable = entry(&fixture).join(EXECUTABLE).metadata().unwrap();
     assert_eq!(executable.mode() & 0o777, 0o755);
-    assert_eq!(executable.nlink(), 1, "tools write into it");
 }
 
 #[test]

@@ -94,7 +94,7 @@ fn one_matching_hash_suffices_and_the_lock_file_is_as_after_a_download() {
 fn link_method_is_reported_with_verbose() {
     let fixture = with_warm_cache();
     let outcome = fixture.install_in("b", ["-v"]).expect_code(0);
-    let ways = ["reflink", "copy"];
+    let ways = ["reflink", "hard link"];
     let told = |way: &&str| {
         let line = format!("installed the files of `{HOST}/acme/net` 1.0.0 for `{LINUX}` by {way}");
         outcome.stderr.contains(&line)
@@ -104,12 +104,38 @@ fn link_method_is_reported_with_verbose() {
     assert!(kind.is_file());
 }
 
+#[cfg(unix)]
 #[test]
-fn installed_files_are_distinct_from_cached_files() {
+fn link_mode_decides_whether_installed_files_are_the_cached_files() {
     let fixture = with_warm_cache();
-    let installed = fixture.installed_in("a", "1.0.0", EXECUTABLE);
-    let (_, unpacked) = fixture.cached("1.0.0");
-    assert!(!is_same_file(&installed, &unpacked.join(EXECUTABLE)));
+    let installed = fixture.installed_in("b", "1.0.0", EXECUTABLE);
+    let cached = fixture.cached("1.0.0").1.join(EXECUTABLE);
+    for (mode, is_linked) in [("hardlink", true), ("copy", false), ("hardlink", true)] {
+        fixture.install_in("b", ["--link-mode", mode]).expect_code(0);
+        assert_eq!(is_same_file(&installed, &cached), is_linked, "{mode}");
+        fixture.uninstall_in("b");
+    }
+}
+
+#[test]
+fn write_through_a_hard_link_does_not_reach_later_installs() {
+    let fixture = with_warm_cache();
+    let installed = fixture.installed_in("b", "1.0.0", EXECUTABLE);
+    fixture.install_in("b", ["--link-mode", "hardlink"]).expect_code(0);
+    let original = fs::read(&installed).unwrap();
+    assert!(
+        !installed.metadata().unwrap().permissions().readonly(),
+        "`terraform init` writes to it"
+    );
+    fs::write(&installed, vec![0; original.len()]).unwrap();
+    fixture.install_in("b", ["--offline"]).expect_code(0);
+    assert!(fs::read(&installed).unwrap() == original);
+    fixture.run(["cache", "verify"]).expect_code(0);
+}
+
+#[test]
+fn installed_provider_is_kept_without_a_request() {
+    let fixture = with_warm_cache();
     assert_snapshot!(fixture.install_in("a", []), @"
     code: 0
     --- stdout

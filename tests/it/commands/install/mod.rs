@@ -10,7 +10,6 @@ mod locked;
 mod locked_checks;
 #[cfg(unix)]
 mod module_concurrency;
-#[cfg(unix)]
 pub(super) mod modules;
 mod native_syntax;
 mod plugin_dir;

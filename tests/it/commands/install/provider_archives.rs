@@ -3,7 +3,7 @@
 use insta::assert_snapshot;
 
 use crate::commands::fixture::{Fixture, LINUX, without_random_names};
-use crate::support::archive::{ArchiveEntry, release_entries, zip};
+use crate::support::archive::{ArchiveEntry, zip};
 use crate::support::{Outcome, ProviderSpec, tree};
 
 pub(crate) const NET: &str = "registry.example.test/acme/net@1.0.0";
@@ -86,7 +86,7 @@ fn archive_without_the_executable() {
 #[cfg(target_os = "linux")]
 #[test]
 fn odd_entries_are_installed_kept_and_verified() {
-    let mut members = release_entries("net", "1.0.0", "5", 64);
+    let mut members = crate::support::archive::release_entries("net", "1.0.0", "5", 64);
     let names = ["./LICENSE.txt", "license.txt", "docs\\a.md", "Icon\r", "caf@@@@"];
     members.extend(names.map(|name| entry(name, 0o644, b"x")));
     // The zip writer only takes UTF-8.

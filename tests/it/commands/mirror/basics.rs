@@ -97,7 +97,7 @@ fn link_in_place_of_an_archive_is_replaced() {
     let archive = fixture.mirrored("net").join("terraform-provider-net_2.0.0_linux_amd64.zip");
     let elsewhere = fixture.cx.path("elsewhere.zip");
     fs::rename(&archive, &elsewhere).unwrap();
-    std::os::unix::fs::symlink(&elsewhere, &archive).unwrap();
+    crate::support::symlink(&elsewhere, &archive).unwrap();
     fixture.mirror([NET]).expect_code(0);
     assert!(archive.symlink_metadata().unwrap().is_file());
 }

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::support::signing::Signer;
-use crate::support::{ProviderSpec, TestServer, tree};
+use crate::support::{Dialect, ProviderSpec, TestRegistry, TestServer, tree};
 
 const NET: &str = "registry.example.test/acme/net";
 
@@ -266,4 +266,29 @@ fn check_restores_documents_that_no_longer_verify() {
     fs::remove_file(&signature).unwrap();
     fixture.mirror([NET]).expect_code(0);
     assert_eq!(fs::read(&signature).unwrap(), good[0]);
+}
+
+#[test]
+fn h1_from_the_opentofu_registry_is_marked_and_verify_computes_it() {
+    let net = ProviderSpec::new("acme/net").version("1.0.0");
+    let builder = TestRegistry::builder().dialect(Dialect::OpenTofu);
+    let mut fixture = Fixture::from_builder(builder.provider(net));
+    let h1 = fixture.registry.h1("acme/net", "1.0.0", LINUX);
+    let catalog = |host: &str| format!("mirror/catalogs/providers/{host}/acme/net.json");
+    for (host, is_reported) in [("registry.opentofu.org", true), ("other.example.test", false)] {
+        fixture.cx.config(&fixture.registry.host_block(host));
+        fixture.mirror([format!("{host}/acme/net").as_str()]).expect_code(0);
+        let text = fixture.cx.read(&catalog(host));
+        assert_eq!((text.contains(&h1), text.contains("h1_reported")), (true, is_reported));
+    }
+    fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
+
+    let catalog = catalog("registry.opentofu.org");
+    let wrong = format!("h1:{}", STANDARD.encode([0; 32]));
+    fixture.cx.write(&catalog, fixture.cx.read(&catalog).replace(&h1, &wrong));
+    let outcome = fixture.run(["verify", "--mirror", "mirror"]).expect_code(10);
+    assert!(outcome.to_string().contains("its registry reported another `h1` hash"), "{outcome}");
+    fixture.run(["verify", "--mirror", "mirror", "--fix"]).expect_code(0);
+    let text = fixture.cx.read(&catalog);
+    assert!(text.contains(&h1) && !text.contains("h1_reported"), "{text}");
 }

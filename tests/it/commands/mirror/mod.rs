@@ -18,7 +18,6 @@ mod location;
 mod module_lock;
 #[cfg(unix)]
 mod module_policy;
-#[cfg(unix)]
 pub(super) mod modules;
 #[cfg(unix)]
 mod oci;

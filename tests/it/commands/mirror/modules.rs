@@ -1,7 +1,6 @@
 //! `mirror` for modules.
 
 use std::fs;
-use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -299,8 +298,8 @@ fn links_that_lead_out_of_a_module_are_not_followed_and_reported() {
     let fixture = scene();
     let url = repository(&fixture, "net", &[("main.tf", "")]);
     let dir = fixture.cx.path("net");
-    symlink("/etc/passwd", dir.join("evil")).unwrap();
-    symlink("main.tf", dir.join("same.tf")).unwrap();
+    crate::support::symlink("/etc/passwd", dir.join("evil")).unwrap();
+    crate::support::symlink("main.tf", dir.join("same.tf")).unwrap();
     commit(&dir);
     publish(&fixture, "acme/link/any", &["1.0.0"], &[]);
     // Registries may not name the disk; a web server of the repository stands between.

@@ -2,6 +2,7 @@
 
 #[cfg(unix)]
 mod after_install;
+#[cfg(unix)]
 mod installed;
 mod locks;
 pub(super) mod mirror;

@@ -1,0 +1,360 @@
+//! File system calls for Linux, macOS and other Unix systems. `windows` has the same functions.
+
+use std::borrow::Cow;
+use std::ffi::OsStr;
+use std::fs::{DirBuilder, File, Metadata, OpenOptions, Permissions, TryLockError};
+use std::io;
+use std::os::fd::OwnedFd;
+use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::{
+    DirBuilderExt, FileExt, MetadataExt, OpenOptionsExt, PermissionsExt, symlink,
+};
+use std::path::{Path, PathBuf};
+
+use crate::fs::fingerprint::Identity;
+use crate::fs::temp::ReadableBy;
+
+/// Sets the mode of a new temporary file. The umask still applies.
+pub(super) fn set_mode(builder: &mut tempfile::Builder<'_, '_>, readable_by: ReadableBy) {
+    let mode = match readable_by {
+        ReadableBy::All => 0o644,
+        ReadableBy::Owner => 0o600,
+    };
+    builder.permissions(Permissions::from_mode(mode));
+}
+
+/// Makes a new temporary directory inaccessible to others.
+pub(super) fn set_private_dir_mode(builder: &mut tempfile::Builder<'_, '_>) {
+    builder.permissions(Permissions::from_mode(0o700));
+}
+
+/// The bytes that a file takes on disk, which are few if most of it is a hole.
+pub(super) fn allocated_bytes(metadata: &Metadata) -> u64 {
+    metadata.blocks() * 512
+}
+
+/// Syncs the entries of `dir` to disk, so that a rename survives a power failure.
+///
+/// File systems that cannot sync a directory return "invalid" or "unsupported". These errors are
+/// ignored, since there is no alternative.
+pub(super) fn sync_dir(dir: &Path) -> io::Result<()> {
+    match File::open(dir)?.sync_all() {
+        Err(error)
+            if error.kind() == io::ErrorKind::InvalidInput
+                || error.kind() == io::ErrorKind::Unsupported =>
+        {
+            Ok(())
+        }
+        other => other,
+    }
+}
+
+/// Creates the link `link` to `target`, of the same kind as the link `model`.
+pub(super) fn symlink_like(target: &Path, _model: &Path, link: &Path) -> io::Result<()> {
+    symlink(target, link)
+}
+
+/// Two open directories, so that thousands of hard links between them need no path lookups.
+pub(super) struct DirPair {
+    from: OwnedFd,
+    to: OwnedFd,
+}
+
+impl DirPair {
+    pub(super) fn open(from: &Path, to: &Path) -> io::Result<Self> {
+        Ok(Self { from: File::open(from)?.into(), to: File::open(to)?.into() })
+    }
+
+    /// Creates a hard link to the file `name` of the first directory in the second directory.
+    pub(super) fn link(&self, name: &OsStr) -> io::Result<()> {
+        use rustix::fs::{AtFlags, linkat};
+
+        Ok(linkat(&self.from, name, &self.to, name, AtFlags::empty())?)
+    }
+}
+
+/// Swaps two directory entries atomically; `false` if the system or file system does not support
+/// it.
+#[cfg(any(target_os = "linux", target_os = "macos"))]
+pub(super) fn swap(one: &Path, other: &Path) -> io::Result<bool> {
+    use rustix::fs::{CWD, RenameFlags, renameat_with};
+    use rustix::io::Errno;
+
+    match renameat_with(CWD, one, CWD, other, RenameFlags::EXCHANGE) {
+        Ok(()) => Ok(true),
+        Err(Errno::INVAL | Errno::NOSYS | Errno::NOTSUP) => Ok(false),
+        Err(error) => Err(error.into()),
+    }
+}
+
+/// Not supported on this system.
+#[cfg(not(any(target_os = "linux", target_os = "macos")))]
+#[expect(clippy::unnecessary_wraps, reason = "it can fail on other systems")]
+pub(super) fn swap(_one: &Path, _other: &Path) -> io::Result<bool> {
+    Ok(false)
+}
+
+/// The inode, the mode and the time of the last change.
+pub(super) fn identity(metadata: &Metadata) -> Identity {
+    let seconds = metadata.ctime().saturating_mul(1_000_000_000);
+    Identity {
+        inode: metadata.ino(),
+        mode: metadata.mode(),
+        changed_ns: if metadata.nlink() > 1 {
+            0
+        } else {
+            seconds.saturating_add(metadata.ctime_nsec())
+        },
+    }
+}
+
+/// Whether the open file is a regular file and is still the one at `path`.
+pub(super) fn is_same_file(file: &File, path: &Path) -> bool {
+    let (Ok(opened), Ok(metadata)) = (file.metadata(), path.symlink_metadata()) else {
+        return false;
+    };
+    opened.is_file() && (opened.dev(), opened.ino()) == (metadata.dev(), metadata.ino())
+}
+
+/// Makes a new file readable by everyone.
+pub(super) fn set_world_readable(options: &mut OpenOptions) {
+    options.mode(0o644);
+}
+
+/// Makes opening fail if the path is a symbolic link, and not block if it is a pipe.
+pub(super) fn set_no_follow(options: &mut OpenOptions) {
+    let flags = rustix::fs::OFlags::NOFOLLOW | rustix::fs::OFlags::NONBLOCK;
+    options.custom_flags(flags.bits().cast_signed());
+}
+
+/// Makes a new file executable by everyone whom the umask allows.
+pub(super) fn set_executable(options: &mut OpenOptions) {
+    options.mode(0o777);
+}
+
+/// The bytes available on the file system of `dir`, if known.
+pub(super) fn available_space(dir: &Path) -> Option<u64> {
+    let metadata = rustix::fs::statvfs(dir).ok()?;
+    // File systems that do not count blocks report a total of 0.
+    (metadata.f_blocks > 0).then(|| metadata.f_bavail.saturating_mul(metadata.f_frsize))
+}
+
+/// Reads at `offset` as far as the page cache has the bytes. `None` if it has none, or on an error,
+/// which an ordinary read reports.
+#[cfg(target_os = "linux")]
+pub(super) fn read_cached(file: &File, buffer: &mut [u8], offset: u64) -> Option<usize> {
+    use rustix::io::{ReadWriteFlags, preadv2};
+
+    let read = preadv2(file, &mut [io::IoSliceMut::new(buffer)], offset, ReadWriteFlags::NOWAIT);
+    // Linux 5.9 and 5.10 can return 0 before the end of the file.
+    read.ok().filter(|len| *len > 0)
+}
+
+/// Other systems cannot promise that a read does not wait for the disk.
+#[cfg(not(target_os = "linux"))]
+pub(super) fn read_cached(_: &File, _buffer: &mut [u8], _offset: u64) -> Option<usize> {
+    None
+}
+
+/// Makes the empty file `to` share the blocks of `from`; `false` if the system or file system does
+/// not support it.
+#[cfg(target_os = "linux")]
+pub(super) fn share_blocks(from: &File, to: &File) -> bool {
+    rustix::fs::ioctl_ficlone(to, from).is_ok()
+}
+
+/// Other systems clone only whole files by name, or none at all.
+#[cfg(not(target_os = "linux"))]
+pub(super) fn share_blocks(_from: &File, _to: &File) -> bool {
+    false
+}
+
+/// Creates the file `to` with the mode of `from` and shared blocks. If the system or file system
+/// does not support this, returns `false` and creates no file.
+#[cfg(target_os = "linux")]
+pub(super) fn reflink(from: &Path, to: &Path) -> io::Result<bool> {
+    let source = File::open(from)?;
+    let target = create_like(&source.metadata()?, to)?;
+    if share_blocks(&source, &target) {
+        return Ok(true);
+    }
+    drop(target);
+    std::fs::remove_file(to)?;
+    Ok(false)
+}
+
+/// Creates the file `to` with the mode of `from` and shared blocks. If the file system does not
+/// support this, returns `false` and creates no file.
+#[cfg(target_os = "macos")]
+pub(super) fn reflink(from: &Path, to: &Path) -> io::Result<bool> {
+    use rustix::fs::{CWD, CloneFlags, fclonefileat};
+
+    let source = File::open(from)?;
+    Ok(fclonefileat(&source, CWD, to, CloneFlags::empty()).is_ok())
+}
+
+/// This is not supported, or there is no safe function for it.
+#[cfg(not(any(target_os = "linux", target_os = "macos")))]
+#[expect(clippy::unnecessary_wraps, reason = "it can fail on other systems")]
+pub(super) fn reflink(_from: &Path, _to: &Path) -> io::Result<bool> {
+    Ok(false)
+}
+
+/// Creates a link to a directory.
+pub(super) fn symlink_dir(target: &Path, link: &Path) -> io::Result<()> {
+    symlink(target, link)
+}
+
+pub(super) fn is_executable(path: &Path) -> io::Result<bool> {
+    Ok(path.metadata()?.permissions().mode() & 0o111 != 0)
+}
+
+/// Makes a file executable for everyone who can read it.
+pub(super) fn make_executable(path: &Path) -> io::Result<()> {
+    let mut permissions = path.metadata()?.permissions();
+    let mode = permissions.mode();
+    permissions.set_mode(mode | ((mode & 0o444) >> 2));
+    std::fs::set_permissions(path, permissions)
+}
+
+/// Creates a file with the mode of `original`, as far as the umask allows. Needs no `chmod`, which
+/// some mounts refuse.
+pub(super) fn create_like(original: &Metadata, path: &Path) -> io::Result<File> {
+    File::options().write(true).create_new(true).mode(original.mode() & 0o777).open(path)
+}
+
+/// Creates a directory with the mode of `original`, as far as the umask allows. Its owner can
+/// always fill it.
+pub(super) fn create_dir_like(original: &Metadata, path: &Path) -> io::Result<()> {
+    DirBuilder::new().mode(original.mode() & 0o777 | 0o700).create(path)
+}
+
+/// Tries to lock a whole file for this process, with the `fcntl` locks that other programs use.
+pub(super) fn try_fcntl_lock(file: &File) -> Result<(), TryLockError> {
+    use rustix::fs::{FlockOperation, fcntl_lock};
+    use rustix::io::Errno;
+
+    match fcntl_lock(file, FlockOperation::NonBlockingLockExclusive) {
+        Ok(()) => Ok(()),
+        Err(Errno::AGAIN | Errno::ACCESS) => Err(TryLockError::WouldBlock),
+        Err(error) => Err(TryLockError::Error(error.into())),
+    }
+}
+
+/// The root of the file system that contains `path`.
+pub(super) fn mount_point(path: &Path) -> &Path {
+    let device = |path: &Path| path.metadata().ok().map(|metadata| metadata.dev());
+    let path_device = device(path);
+    path.ancestors().take_while(|it| device(it) == path_device).last().unwrap_or(path)
+}
+
+/// The absolute path, with all links followed. The standard library resolves one component at a
+/// time, which takes seconds for a long chain of links. Linux can do it in one step.
+#[cfg(target_os = "linux")]
+#[expect(clippy::disallowed_methods, reason = "this is the replacement")]
+pub(crate) fn canonicalize(path: impl AsRef<Path>) -> io::Result<PathBuf> {
+    use std::os::fd::AsRawFd;
+
+    use rustix::fs::{Mode, OFlags, open};
+
+    let path = path.as_ref();
+    let file = open(path, OFlags::PATH | OFlags::CLOEXEC, Mode::empty())?;
+    let target = std::fs::read_link(format!("/proc/self/fd/{}", file.as_raw_fd()));
+    // Not every container has `/proc`, and a pipe has no path there.
+    target.ok().filter(|it| it.is_absolute()).map_or_else(|| path.canonicalize(), Ok)
+}
+
+#[cfg(not(target_os = "linux"))]
+#[expect(clippy::disallowed_methods, reason = "this is the replacement")]
+pub(crate) fn canonicalize(path: impl AsRef<Path>) -> io::Result<PathBuf> {
+    path.as_ref().canonicalize()
+}
+
+/// Makes new directories inaccessible to others.
+pub(super) fn set_owner_only(builder: &mut DirBuilder) {
+    builder.mode(0o700);
+}
+
+/// Whether the owner of an open file can run it.
+pub(crate) fn is_owner_executable(file: &File) -> bool {
+    file.metadata().is_ok_and(|metadata| metadata.mode() & 0o100 != 0)
+}
+
+/// Reads at `offset`. The position of the file is undefined afterwards.
+pub(crate) fn read_at(file: &File, buffer: &mut [u8], offset: u64) -> io::Result<usize> {
+    file.read_at(buffer, offset)
+}
+
+/// Marks an open temporary file or directory as being in use, until it is closed.
+pub(super) fn try_lock_temp(file: &File) -> Result<(), TryLockError> {
+    file.try_lock()
+}
+
+/// [`try_lock_temp`] does this.
+pub(super) fn deny_other_writers(_options: &mut OpenOptions) {}
+
+/// Any number of processes can open a file.
+pub(super) fn is_sharing_violation(_error: &io::Error) -> bool {
+    false
+}
+
+/// Whether the process or the system ran out of file handles.
+pub(super) fn is_too_many_open_files(error: &io::Error) -> bool {
+    use rustix::io::Errno;
+
+    matches!(Errno::from_io_error(error), Some(Errno::MFILE | Errno::NFILE))
+}
+
+/// Whether the error means that the file system does not support locks, as on a network file system
+/// without a lock service.
+pub(super) fn is_locking_unsupported(error: &io::Error) -> bool {
+    use rustix::io::Errno;
+
+    error.kind() == io::ErrorKind::Unsupported || Errno::from_io_error(error) == Some(Errno::NOLCK)
+}
+
+/// Each name is that of a file.
+pub(super) fn is_special_name(_name: &str) -> bool {
+    false
+}
+
+/// A file name may have any bytes.
+#[expect(clippy::unnecessary_wraps, reason = "on Windows, a name has to be text")]
+pub(super) fn name_from_bytes(bytes: &[u8]) -> Option<&OsStr> {
+    Some(OsStr::from_bytes(bytes))
+}
+
+#[expect(clippy::unnecessary_wraps, reason = "on Windows, a name has to be text")]
+pub(crate) fn name_to_bytes(name: &OsStr) -> Option<&[u8]> {
+    Some(name.as_bytes())
+}
+
+/// Long paths need no special form.
+pub(super) fn extended_length(path: &Path) -> Cow<'_, Path> {
+    Cow::Borrowed(path)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn files_in_different_directories_are_of_one_file_system() {
+        let root = tempfile::tempdir().unwrap();
+        let below = root.path().join("below");
+        std::fs::create_dir(&below).unwrap();
+        assert_eq!(mount_point(&below), mount_point(root.path()));
+        assert!(root.path().starts_with(mount_point(&below)));
+    }
+
+    #[test]
+    fn swap_exchanges_two_directories() {
+        let root = tempfile::tempdir().unwrap();
+        let (one, other) = (root.path().join("one"), root.path().join("other"));
+        std::fs::create_dir(&one).unwrap();
+        std::fs::write(&other, "file").unwrap();
+        if swap(&one, &other).unwrap() {
+            assert!(one.is_file() && other.is_dir());
+        }
+    }
+}

@@ -1,0 +1,251 @@
+//! File system calls for Windows. `unix` has the same functions, and describes them.
+//!
+//! - Files have no modes. They inherit the access list of their directory, and user profiles are
+//!   private.
+//! - A lock keeps all other handles from reading a file, even those of the same process. So only
+//!   lock files are locked. A temporary file is in use while it is open for writing.
+//! - A symbolic link needs a privilege or the developer mode. Without one, providers are copied or
+//!   hard-linked. Hard links need none.
+//! - The standard library handles paths of more than 260 characters. Other crates need
+//!   [`extended_length`].
+
+#![expect(clippy::unnecessary_wraps, reason = "the signatures are those of `unix`")]
+
+use std::borrow::Cow;
+use std::ffi::OsStr;
+use std::fs::{self, DirBuilder, File, Metadata, OpenOptions, TryLockError};
+use std::io;
+use std::os::windows::fs::{FileExt, MetadataExt, OpenOptionsExt, symlink_file};
+use std::path::{Component, Path, PathBuf, Prefix};
+
+use crate::fs::fingerprint::Identity;
+use crate::fs::temp::ReadableBy;
+
+const FILE_SHARE_READ: u32 = 1;
+const FILE_SHARE_DELETE: u32 = 4;
+const ERROR_TOO_MANY_OPEN_FILES: i32 = 4;
+const ERROR_SHARING_VIOLATION: i32 = 32;
+
+/// Below a shorter path, there is room for a temporary name within the limit of 260 characters.
+const MAX_PLAIN_PATH_LEN: usize = 200;
+
+pub(super) fn set_mode(_builder: &mut tempfile::Builder<'_, '_>, _readable_by: ReadableBy) {}
+
+pub(super) fn set_private_dir_mode(_builder: &mut tempfile::Builder<'_, '_>) {}
+
+pub(super) fn set_owner_only(_builder: &mut DirBuilder) {}
+
+pub(super) fn set_world_readable(_options: &mut OpenOptions) {}
+
+pub(super) fn set_executable(_options: &mut OpenOptions) {}
+
+pub(super) fn set_no_follow(_options: &mut OpenOptions) {}
+
+pub(super) fn is_executable(path: &Path) -> io::Result<bool> {
+    path.metadata().map(|_| true)
+}
+
+pub(crate) fn is_owner_executable(_file: &File) -> bool {
+    false
+}
+
+pub(super) fn make_executable(path: &Path) -> io::Result<()> {
+    path.metadata().map(drop)
+}
+
+pub(super) fn create_like(_original: &Metadata, path: &Path) -> io::Result<File> {
+    File::create_new(path)
+}
+
+pub(super) fn create_dir_like(_original: &Metadata, path: &Path) -> io::Result<()> {
+    fs::create_dir(path)
+}
+
+/// No file counts as sparse.
+pub(super) fn allocated_bytes(metadata: &Metadata) -> u64 {
+    metadata.len()
+}
+
+/// There is no safe function for this.
+pub(super) fn available_space(_dir: &Path) -> Option<u64> {
+    None
+}
+
+/// Directories cannot be opened for syncing. The file system journals renames.
+pub(super) fn sync_dir(_dir: &Path) -> io::Result<()> {
+    Ok(())
+}
+
+/// Links to files and to directories are of two kinds.
+pub(super) fn symlink_like(target: &Path, model: &Path, link: &Path) -> io::Result<()> {
+    if model.is_dir() { symlink_dir(target, link) } else { symlink_file(target, link) }
+}
+
+pub(super) fn symlink_dir(target: &Path, link: &Path) -> io::Result<()> {
+    std::os::windows::fs::symlink_dir(target, link)
+}
+
+/// Two directories, by path.
+pub(super) struct DirPair {
+    from: PathBuf,
+    to: PathBuf,
+}
+
+impl DirPair {
+    pub(super) fn open(from: &Path, to: &Path) -> io::Result<Self> {
+        Ok(Self { from: from.to_owned(), to: to.to_owned() })
+    }
+
+    pub(super) fn link(&self, name: &OsStr) -> io::Result<()> {
+        fs::hard_link(self.from.join(name), self.to.join(name))
+    }
+}
+
+pub(super) fn swap(_one: &Path, _other: &Path) -> io::Result<bool> {
+    Ok(false)
+}
+
+pub(super) fn share_blocks(_from: &File, _to: &File) -> bool {
+    false
+}
+
+pub(super) fn reflink(_from: &Path, _to: &Path) -> io::Result<bool> {
+    Ok(false)
+}
+
+/// The standard library has no stable file index. The time of creation, in steps of 100 ns, tells
+/// files apart instead.
+pub(super) fn identity(metadata: &Metadata) -> Identity {
+    Identity { inode: metadata.creation_time(), mode: 0, changed_ns: 0 }
+}
+
+/// The writer of a partial download keeps it open while it renames it, so nobody else has opened it
+/// before then.
+pub(super) fn is_same_file(_file: &File, path: &Path) -> bool {
+    path.symlink_metadata().is_ok_and(|metadata| metadata.is_file())
+}
+
+pub(super) fn read_cached(_file: &File, _buffer: &mut [u8], _offset: u64) -> Option<usize> {
+    None
+}
+
+pub(crate) fn read_at(file: &File, buffer: &mut [u8], offset: u64) -> io::Result<usize> {
+    file.seek_read(buffer, offset)
+}
+
+/// [`deny_other_writers`] does this.
+pub(super) fn try_lock_temp(_file: &File) -> Result<(), TryLockError> {
+    Ok(())
+}
+
+/// Makes opening fail while the file is open for writing, and keeps writers out afterwards.
+pub(super) fn deny_other_writers(options: &mut OpenOptions) {
+    options.share_mode(FILE_SHARE_READ | FILE_SHARE_DELETE);
+}
+
+/// Whether opening has failed because of [`deny_other_writers`].
+pub(super) fn is_sharing_violation(error: &io::Error) -> bool {
+    error.raw_os_error() == Some(ERROR_SHARING_VIOLATION)
+}
+
+/// There is only one kind of lock.
+pub(super) fn try_fcntl_lock(file: &File) -> Result<(), TryLockError> {
+    file.try_lock()
+}
+
+pub(super) fn is_too_many_open_files(error: &io::Error) -> bool {
+    error.raw_os_error() == Some(ERROR_TOO_MANY_OPEN_FILES)
+}
+
+pub(super) fn is_locking_unsupported(error: &io::Error) -> bool {
+    error.kind() == io::ErrorKind::Unsupported
+}
+
+pub(super) fn mount_point(path: &Path) -> &Path {
+    path.ancestors().last().unwrap_or(path)
+}
+
+/// Whether a component of a path means something other than a file with that name:
+/// devices (`nul`, `com1.txt`), alternate streams (`a:b`), reserved characters, and
+/// names whose end Windows strips.
+pub(super) fn is_special_name(name: &str) -> bool {
+    const DEVICES: [&str; 6] = ["con", "prn", "aux", "nul", "conin$", "conout$"];
+    let stem = name.split('.').next().unwrap_or(name).trim_end().to_ascii_lowercase();
+    let numbered = ["com", "lpt"].iter().any(|device| {
+        stem.strip_prefix(device).is_some_and(|rest| {
+            let mut rest = rest.chars();
+            matches!((rest.next(), rest.next()), (Some('0'..='9' | '¹' | '²' | '³'), None))
+        })
+    });
+    numbered
+        || DEVICES.contains(&stem.as_str())
+        || name.contains(|c: char| matches!(c, ':' | '<' | '>' | '"' | '|' | '?' | '*') || c < ' ')
+        || name.ends_with(['.', ' '])
+}
+
+/// A file name has to be text.
+pub(super) fn name_from_bytes(bytes: &[u8]) -> Option<&OsStr> {
+    str::from_utf8(bytes).ok().map(OsStr::new)
+}
+
+pub(crate) fn name_to_bytes(name: &OsStr) -> Option<&[u8]> {
+    name.to_str().map(str::as_bytes)
+}
+
+/// Without the prefix `\\?\` of the standard library: `git` does not understand it, and such a path
+/// does not start with the plain path of its parent.
+#[expect(clippy::disallowed_methods, reason = "this is the replacement")]
+pub(crate) fn canonicalize(path: impl AsRef<Path>) -> io::Result<PathBuf> {
+    let path = path.as_ref().canonicalize()?;
+    let Some(text) = path.to_str() else { return Ok(path) };
+    Ok(match prefix(&path) {
+        Some(Prefix::VerbatimDisk(_)) => text.replacen(r"\\?\", "", 1).into(),
+        Some(Prefix::VerbatimUNC(..)) => text.replacen(r"\\?\UNC\", r"\\", 1).into(),
+        _ => path,
+    })
+}
+
+/// A long path in the form `\\?\C:\…`, which has no limit of 260 characters.
+pub(super) fn extended_length(path: &Path) -> Cow<'_, Path> {
+    let absolute = std::path::absolute(path).unwrap_or_default();
+    let Some(text) = absolute.to_str().filter(|it| it.len() > MAX_PLAIN_PATH_LEN) else {
+        return Cow::Borrowed(path);
+    };
+    Cow::Owned(match prefix(&absolute) {
+        Some(Prefix::Disk(_)) => format!(r"\\?\{text}").into(),
+        Some(Prefix::UNC(..)) => text.replacen(r"\\", r"\\?\UNC\", 1).into(),
+        _ => absolute,
+    })
+}
+
+fn prefix(path: &Path) -> Option<Prefix<'_>> {
+    let Some(Component::Prefix(prefix)) = path.components().next() else { return None };
+    Some(prefix.kind())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn devices_and_streams_are_special() {
+        for name in ["NUL", "con.txt", "COM1", "lpt9.zip", "a:b", "end.", "end ", "a?", "com¹"] {
+            assert!(is_special_name(name), "{name}");
+        }
+        for name in ["console", "com", "com12", "nulls.txt", ".hidden", "lptx"] {
+            assert!(!is_special_name(name), "{name}");
+        }
+    }
+
+    #[test]
+    fn only_long_paths_get_a_prefix() {
+        let name = "a".repeat(MAX_PLAIN_PATH_LEN);
+        for (path, expected) in [
+            (r"C:\short".to_owned(), r"C:\short".to_owned()),
+            (format!("C:/dir/{name}"), format!(r"\\?\C:\dir\{name}")),
+            (format!(r"\\host\share\{name}"), format!(r"\\?\UNC\host\share\{name}")),
+        ] {
+            assert_eq!(extended_length(Path::new(&path)).to_str(), Some(&*expected));
+        }
+    }
+}
