@@ -1995,7 +1995,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__list)
-            opts="-C -j -q -v -h -V --mirror --recursive --format --exclude --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --mirror --recursive --format --exclude --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2010,6 +2010,18 @@ _provender() {
                     return 0
                     ;;
                 --exclude)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --var)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --var-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --allow-env)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;

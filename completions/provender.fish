@@ -534,6 +534,9 @@ complete -c provender -n "__fish_provender_using_subcommand list" -l mirror -d '
 complete -c provender -n "__fish_provender_using_subcommand list" -l format -d 'The form of the output; `cyclonedx` is an SBOM of the lock files' -r -f -a "text\t''
 cyclonedx\t''"
 complete -c provender -n "__fish_provender_using_subcommand list" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand list" -l var -d 'Set a variable that is used in module sources; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand list" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand list" -l allow-env -d 'Let `get_env` in Terragrunt units read this variable; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand list" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand list" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand list" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use clap::{Parser, Subcommand};
 
-use crate::cli::args::GlobalArgs;
+use crate::cli::args::{ExcludeArgs, GlobalArgs, VariableArgs};
 use crate::cli::commands::{
     AuthArgs, CacheArgs, CompletionsArgs, ExecArgs, ExplainArgs, InstallArgs, ListArgs, LockArgs,
     LoginArgs, LogoutArgs, ManArgs, MirrorArgs, OutdatedArgs, PruneArgs, ServeArgs, TreeArgs,
@@ -174,75 +174,52 @@ pub enum Command {
     Man(ManArgs),
 }
 
+/// The options of a command that reads root modules.
+fn for_roots<'a>(
+    variables: &'a VariableArgs,
+    is_recursive: bool,
+    exclude: &'a ExcludeArgs,
+) -> CommandOptions<'a> {
+    CommandOptions {
+        variables: &variables.variables,
+        allowed_env: &variables.allowed_env,
+        is_recursive,
+        excluded: &exclude.exclude,
+        ..CommandOptions::default()
+    }
+}
+
 impl Command {
     /// The part of the command that configures the session.
     pub(super) fn options(&self) -> CommandOptions<'_> {
         match self {
             Self::Install(args) => CommandOptions {
-                variables: &args.variables.variables,
-                allowed_env: &args.variables.allowed_env,
-                is_recursive: args.recursive,
-                excluded: &args.exclude.exclude,
                 keys: args.keys,
                 summary_format: if args.addresses.is_empty() {
                     SummaryFormat::Providers { since: Instant::now() }
                 } else {
                     SummaryFormat::Packages
                 },
-                ..CommandOptions::default()
+                ..for_roots(&args.variables, args.recursive, &args.exclude)
             },
             Self::Exec(args) => CommandOptions { keys: args.keys, ..CommandOptions::default() },
             Self::Mirror(args) => args.options(),
-            Self::Prune(args) => CommandOptions {
-                variables: &args.variables.variables,
-                allowed_env: &args.variables.allowed_env,
-                is_recursive: args.is_recursive(),
-                excluded: &args.exclude.exclude,
-                ..CommandOptions::default()
-            },
+            Self::Prune(args) => for_roots(&args.variables, args.is_recursive(), &args.exclude),
             Self::Lock(args) => CommandOptions {
-                variables: &args.variables.variables,
-                allowed_env: &args.variables.allowed_env,
-                is_recursive: args.recursive,
-                excluded: &args.exclude.exclude,
                 keys: args.keys,
-                ..CommandOptions::default()
+                ..for_roots(&args.variables, args.recursive, &args.exclude)
             },
             Self::Upgrade(args) => CommandOptions {
-                variables: &args.variables.variables,
-                allowed_env: &args.variables.allowed_env,
-                is_recursive: args.recursive,
-                excluded: &args.exclude.exclude,
                 keys: args.keys,
-                ..CommandOptions::default()
+                ..for_roots(&args.variables, args.recursive, &args.exclude)
             },
             Self::Verify(args) => CommandOptions {
-                variables: &args.variables.variables,
-                allowed_env: &args.variables.allowed_env,
-                is_recursive: args.recursive,
-                excluded: &args.exclude.exclude,
                 keys: args.keys,
-                ..CommandOptions::default()
+                ..for_roots(&args.variables, args.recursive, &args.exclude)
             },
-            Self::Outdated(args) => CommandOptions {
-                variables: &args.variables.variables,
-                allowed_env: &args.variables.allowed_env,
-                is_recursive: args.recursive,
-                excluded: &args.exclude.exclude,
-                ..CommandOptions::default()
-            },
-            Self::Tree(args) => CommandOptions {
-                variables: &args.variables.variables,
-                allowed_env: &args.variables.allowed_env,
-                is_recursive: args.recursive,
-                excluded: &args.exclude.exclude,
-                ..CommandOptions::default()
-            },
-            Self::List(args) => CommandOptions {
-                is_recursive: args.recursive,
-                excluded: &args.exclude.exclude,
-                ..CommandOptions::default()
-            },
+            Self::Outdated(args) => for_roots(&args.variables, args.recursive, &args.exclude),
+            Self::Tree(args) => for_roots(&args.variables, args.recursive, &args.exclude),
+            Self::List(args) => for_roots(&args.variables, args.recursive, &args.exclude),
             // A broken project file must not keep a shell from starting, or the cache from being
             // emptied.
             Self::Cache(_) | Self::Completions(_) | Self::Man(_) => {

@@ -475,7 +475,8 @@ const JSON_FIELDS: &[(&str, &str)] = &[
     (
         "outdated",
         "Only for `outdated`: a list of objects with `kind` (`provider` or `module`), `address`, `root` (with `--recursive`), \
-         `constraints`, `locked`, `allowed`, `newest`, `newer_prerelease` (versions or null) and `behind` (whether a newer \
+         `constraints`, `locked`, `allowed`, `same_major` (the newest of the current major version), `newest`, \
+         `newer_prerelease` (versions or null) and `behind` (whether a newer \
          version than the locked or installed one is allowed). If a version is held back, `held_back` has it as `version`, \
          and `until` (a time, or null if it was released after `not_after`). A module has its source as `address`, the \
          `key` of its call, the version from the module lock as `locked`, and the `installed` version (or null). \

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use clap::{Args, ValueEnum};
 
-use crate::cli::args::ExcludeArgs;
+use crate::cli::args::{ExcludeArgs, VariableArgs};
 use crate::cli::output::{
     JsonReport, ListedRow, Sbom, directory_lines, format_list, mirror_lines, package_lines,
 };
@@ -35,6 +35,10 @@ pub struct ListArgs {
     /// Directories to skip
     #[command(flatten)]
     pub exclude: ExcludeArgs,
+
+    /// Values of variables in module sources
+    #[command(flatten)]
+    pub variables: VariableArgs,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]

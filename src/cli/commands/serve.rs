@@ -61,6 +61,7 @@ impl ServeArgs {
         let access = self.access.load(session, &exposure).await?;
         let requires_token = access.requires_token();
         let location = mirror.backend().location();
+        let setup = describe_setup(session, pull_through.as_ref());
         let options = self.options(session, pull_through, access, &mirror)?;
         let server = Server::bind(mirror, options).await?;
         let url = server.url().clone();
@@ -74,9 +75,8 @@ impl ServeArgs {
             session.printer.output(format!("Serving {location} at {url}"));
             let public_url = self.access.public_url.as_ref().unwrap_or(&url);
             let instructions = ClientSettings::instructions(public_url, requires_token);
-            session
-                .printer
-                .summary([""].into_iter().chain(instructions.lines()).collect::<Lines>());
+            let lines = setup.iter().map(String::as_str).chain([""]).chain(instructions.lines());
+            session.printer.summary(lines.collect::<Lines>());
         };
         // In this order, signals are caught before anybody learns the address.
         tokio::join!(server.run(stop), announce);
@@ -139,6 +139,17 @@ impl ServeArgs {
             git,
         })
     }
+}
+
+/// Where the server pulls from, and which file has its rules.
+fn describe_setup(session: &Session<'_>, pull_through: Option<&PullThroughOptions>) -> [String; 2] {
+    let upstreams = pull_through.map_or("none".to_owned(), |it| {
+        let hosts = it.upstreams.registries().union(it.upstreams.git_hosts());
+        hosts.map(ToString::to_string).collect::<Vec<_>>().join(", ")
+    });
+    let rules = session.project.path().map(|path| path.display().to_string());
+    let rules = rules.unwrap_or_else(|| "no project file; name one with `--config`".to_owned());
+    [format!("Upstreams: {upstreams}"), format!("Rules: {rules}")]
 }
 
 fn default_mirror(session: &Session<'_>) -> Result<String, Diagnostic> {

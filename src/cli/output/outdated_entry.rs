@@ -17,6 +17,7 @@ pub(crate) struct OutdatedEntry {
     /// Only for modules.
     installed: Option<DisplayVersion>,
     pub(crate) allowed: Option<DisplayVersion>,
+    same_major: Option<DisplayVersion>,
     newest: Option<DisplayVersion>,
     newer_prerelease: Option<DisplayVersion>,
     held_back: Option<HeldBack>,
@@ -51,17 +52,18 @@ impl OutdatedEntry {
         current.is_some() && newest > current
     }
 
-    /// Whether the constraints exclude the newest version, although it is not a new major version.
+    /// Whether the constraints exclude a newer version with the current major number.
     pub(crate) fn is_pinned(&self) -> bool {
-        let versions = self.allowed.as_ref().zip(self.newest.as_ref());
-        let is_excluded = versions.is_some_and(|(allowed, newest)| {
+        let versions = self.allowed.as_ref().zip(self.same_major.as_ref());
+        versions.is_some_and(|(allowed, newest)| {
             (&newest.numbers, true) > (&allowed.numbers, !allowed.is_prerelease)
-        });
-        is_excluded && self.current.is_some() && !self.has_new_major()
+        })
     }
 
+    /// Starts with what `upgrade` takes without `--major`, unless the row has that already.
     pub(crate) fn newest_cell(&self) -> String {
-        let versions = [&self.newest, &self.newer_prerelease].into_iter().flatten();
+        let minor = self.same_major.iter().filter(|_| self.is_pinned() && self.has_new_major());
+        let versions = minor.chain(&self.newest).chain(&self.newer_prerelease);
         let texts: Vec<String> = versions.map(DisplayVersion::label).collect();
         if texts.is_empty() {
             return "-".to_owned();
@@ -84,6 +86,7 @@ impl OutdatedEntry {
             locked: text(self.locked),
             installed,
             allowed: text(self.allowed),
+            same_major: text(self.same_major),
             newest: text(self.newest),
             newer_prerelease: text(self.newer_prerelease),
             held_back: self.held_back.map(|it| HeldBackJson {
@@ -107,6 +110,7 @@ impl From<&OutdatedProvider> for OutdatedEntry {
             locked: display(&row.locked),
             installed: None,
             allowed: display(&row.allowed),
+            same_major: display(&row.same_major),
             newest: display(&row.newest),
             newer_prerelease: display(&row.newer_prerelease),
             held_back: row.held_back.clone(),
@@ -127,6 +131,7 @@ impl From<&OutdatedModule> for OutdatedEntry {
             locked: display(&row.locked),
             installed: display(&row.installed),
             allowed: display(&row.allowed),
+            same_major: display(&row.same_major),
             newest: display(&row.newest),
             newer_prerelease: display(&row.newer_prerelease),
             held_back: row.held_back.clone(),
@@ -147,6 +152,7 @@ impl From<&OutdatedTag> for OutdatedEntry {
             locked: row.is_locked.then(current),
             installed: row.is_installed.then(current),
             allowed: Some(current()),
+            same_major: row.same_major.as_ref().map(DisplayVersion::from),
             newest: row.newest.as_ref().map(DisplayVersion::from),
             newer_prerelease: row.newer_prerelease.as_ref().map(DisplayVersion::from),
             held_back: None,

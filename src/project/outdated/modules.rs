@@ -33,6 +33,8 @@ pub(crate) struct OutdatedModule {
     pub installed: Option<ModuleVersion>,
     /// The newest version that the call allows.
     pub allowed: Option<ModuleVersion>,
+    /// The newest version with the major number of the current one.
+    pub same_major: Option<ModuleVersion>,
     /// The newest version that is not a prerelease.
     pub newest: Option<ModuleVersion>,
     /// The newest prerelease, if it is newer than `newest` and than the current version.
@@ -62,6 +64,12 @@ impl OutdatedModule {
         let held_back =
             HeldBack::from_selection(&allowed).or_else(|| HeldBack::from_selection(&newest));
         let current = registry_call.current();
+        let same_major = match current
+            .and_then(|it| format!("~> {}.0", it.numbers()[0]).parse().ok())
+        {
+            Some(major) => select_newest(&major, Prereleases::ExactOnly).await?.newest().cloned(),
+            None => None,
+        };
         let is_newer = |it: &ModuleVersion| {
             let is_above = |other| it.cmp_precedence(other) == Ordering::Greater;
             it.is_prerelease() && current.is_none_or(is_above)
@@ -73,6 +81,7 @@ impl OutdatedModule {
             locked: registry_call.locked.clone(),
             installed: registry_call.installed.clone(),
             allowed: selected_version(allowed),
+            same_major,
             newest: selected_version(newest),
             newer_prerelease: with_prereleases.newest().filter(|it| is_newer(it)).cloned(),
             held_back,

@@ -21,6 +21,8 @@ pub(crate) struct OutdatedProvider {
     pub locked: Option<Version>,
     /// The newest version that the constraints allow.
     pub allowed: Option<Version>,
+    /// The newest version with the major number of the locked one.
+    pub same_major: Option<Version>,
     /// The newest version that is not a prerelease.
     pub newest: Option<Version>,
     /// The newest prerelease, if it is newer than `newest` and `locked`.
@@ -46,11 +48,19 @@ impl OutdatedProvider {
         let held_back =
             HeldBack::from_selection(&allowed).or_else(|| HeldBack::from_selection(&newest));
         let locked = required.locked.clone();
+        let same_major = match &locked {
+            Some(locked) => {
+                let major = format!("~> {}.0", locked.major()).parse()?;
+                select_newest(&major, Prereleases::ExactOnly).await?.newest().cloned()
+            }
+            None => None,
+        };
         let is_newer = |it: &Version| it.is_prerelease() && Some(it) > locked.as_ref();
         Ok(Self {
             addr: candidates.addr.clone(),
             root: required.root.clone(),
             allowed: selected_version(allowed),
+            same_major,
             newest: selected_version(newest),
             newer_prerelease: with_prereleases.newest().filter(|it| is_newer(it)).cloned(),
             locked,

@@ -17,6 +17,8 @@ pub(crate) struct OutdatedTag {
     pub root: Option<String>,
     pub is_locked: bool,
     pub is_installed: bool,
+    /// The newest tag with the major number of the current one.
+    pub same_major: Option<VersionTag>,
     /// The newest tag that is not a prerelease.
     pub newest: Option<VersionTag>,
     /// The newest prerelease, if it is newer than `newest` and than the current tag.
@@ -46,6 +48,7 @@ impl<'s> TagQuery<'s> {
                 .get(&call.key)
                 .is_some_and(|it| it.source == call.source.redacted()),
             is_installed: not_installed.iter().all(|it| it.key != call.key),
+            same_major: None,
             newest: None,
             newer_prerelease: None,
         };
@@ -57,7 +60,10 @@ impl<'s> TagQuery<'s> {
         let Self { mut row, resolver } = self;
         let tags = cache.matching_tags(resolver, &row.source).await?;
         let is_prerelease = |tag: &VersionTag| tag.version().is_prerelease();
-        row.newest = tags.iter().find(|it| !is_prerelease(it)).cloned();
+        let major = |tag: &VersionTag| tag.version().numbers()[0];
+        let releases = || tags.iter().filter(|it| !is_prerelease(it));
+        row.same_major = releases().find(|it| major(it) == major(&row.source.tag)).cloned();
+        row.newest = releases().next().cloned();
         row.newer_prerelease =
             tags.first().filter(|it| is_prerelease(it) && **it != row.source.tag).cloned();
         Ok((!tags.is_empty()).then_some(row))

@@ -221,24 +221,32 @@ impl Dependency<'_> {
     /// The error if it accepts no release.
     pub(super) fn conflict(&self) -> Diagnostic {
         let package = &self.package;
+        let mut explained: Vec<_> = self.constraints.iter().zip(&self.explanations).collect();
         let (wanted, hint) = match (&self.goal, self.max_major) {
             (Goal::Exactly(version), _) => {
-                if !self.releases.iter().any(|it| it.version.total_cmp(version).is_eq()) {
+                let Some(release) =
+                    self.releases.iter().find(|it| it.version.total_cmp(version).is_eq())
+                else {
                     let error = format!("`{package}` has no version {version}");
                     return ExitCode::NotFound
                         .error(error)
                         .hint("name a version that is published");
-                }
+                };
+                explained.retain(|(it, _)| {
+                    let text =
+                        if it.is_editable() { self.rewrite(it, release) } else { it.text.clone() };
+                    !self.allows([text.as_str()].into_iter(), release)
+                });
                 (format!(" {version}"), hint!("name another version"))
             }
             (_, Some(major)) => (format!(" {major}.x"), hint!("pass `--major`")),
             (_, None) => (String::new(), hint!("upgrade without addresses")),
         };
-        let constraints: Problems = self.explanations.iter().map(|it| (it.clone(), None)).collect();
+        let constraints: Problems = explained.iter().map(|(_, it)| ((*it).clone(), None)).collect();
         let error = format!("no version of `{package}`{wanted} satisfies all modules");
         let hint = hint.or("edit the constraints by hand");
         let error = ExitCode::NotFound.error(error).hint(hint);
-        if self.explanations.is_empty() { error } else { error.caused_by(&constraints) }
+        if explained.is_empty() { error } else { error.caused_by(&constraints) }
     }
 }
 

@@ -76,6 +76,11 @@ pub(crate) async fn verify_installed(
     if has_unchecked {
         fetcher.reporter.note("skipped modules that are not locked; `provender lock` locks them");
     }
+    if request.roots.iter().any(|root| root.module.working_copy().is_none()) {
+        fetcher
+            .reporter
+            .note("skipped the packages of units and stacks in which `init` has not run");
+    }
     let checked: Vec<_> = checks.iter().map(DirCheck::to_checked_package).collect();
     let groups = stream::iter(group_by_dir(checks).into_values());
     let checking = groups.map(|group| run_blocking(move || check_group(group)));

@@ -30,7 +30,10 @@ impl ClientSettings {
         };
         let steps = [
             (first, format!("mkdir -p ~/.terraform.d{protect}\n{tools}")),
-            ("For modules from git, also run", format!("{git}\n{include}")),
+            (
+                "For modules from git (this redirects all fetches from their hosts), also run",
+                format!("{git}\n{include}"),
+            ),
             (provender, format!("provender install --from {url}")),
         ];
         steps.into_iter().map(|(title, commands)| SetupStep { title, commands }).collect()

@@ -106,6 +106,10 @@ impl Reader<'_> {
             "mirror" => file.mirror = problems.decode_value(argument, read_mirror),
             "min_age" => rules.age.min_age = problems.decode_value(argument, parse_age),
             "not_after" => rules.age.not_after = problems.decode_value(argument, read_timestamp),
+            name if BLOCKS.contains(&name) => {
+                let text = format!("`{name}` is a block; write `{name} \"ADDRESS\" {{}}`");
+                problems.add(argument.offset, text);
+            }
             name => {
                 problems.add(argument.offset, unknown_name_message("argument", name, &ARGUMENTS));
             }

@@ -43,7 +43,7 @@ impl Fixture {
         let mut cx = TestContext::new(env!("CARGO_BIN_EXE_provender"));
         cx.config(&registry.host_block(HOST));
         cx.filter(Signer::publisher().key_id(), "[KEY]");
-        cx.filter(Signer::untrusted().key_id(), "[STRANGER]");
+        cx.filter(Signer::untrusted().key_id(), "[UNTRUSTED_KEY]");
         // The waits between tries begin at a second: one is enough.
         cx.env("TF_REGISTRY_DISCOVERY_RETRY", "1");
         cx.env("TF_PROVIDER_DOWNLOAD_RETRY", "1");
@@ -230,11 +230,11 @@ pub(super) fn without_random_names(outcome: &Outcome) -> Outcome {
     Outcome { stderr, ..outcome.clone() }
 }
 
-/// `acme/net` 1.0.0 by the publisher and 2.0.0 by a stranger, whose key the registry lists, after the publisher's if
+/// `acme/net` 1.0.0 by the publisher and 2.0.0 by another signer, whose key the registry lists, after the publisher's if
 /// `announced`.
 pub(super) fn with_compromised_registry(announced: bool) -> ProviderSpec {
-    let stranger = Signer::untrusted();
-    let key = json!({ "key_id": stranger.key_id(), "ascii_armor": stranger.armor() });
+    let untrusted = Signer::untrusted();
+    let key = json!({ "key_id": untrusted.key_id(), "ascii_armor": untrusted.armor() });
     let all = move |document: &mut serde_json::Value, keeps_old: bool| {
         let keys = document["signing_keys"]["gpg_public_keys"].as_array_mut().unwrap();
         if !keeps_old {

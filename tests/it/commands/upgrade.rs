@@ -184,6 +184,19 @@ fn conflict_with_a_new_module_changes_nothing() {
 }
 
 #[test]
+fn conflict_with_a_named_version_lists_only_what_excludes_it() {
+    let fixture = with_module("< 1.2");
+    fixture.cx.write("main.tf", module([("acme/net", "1.0.0")]) + &far("\"1.1.0\""));
+    let outcome = upgrade(&fixture, &[&format!("{HOST}/acme/net@1.2.0")]).expect_code(12);
+    assert_snapshot!(outcome.stderr, @"
+    error: no version of `registry.example.test/acme/net` 1.2.0 satisfies all modules
+      module `far` from `registry.example.test/acme/far/any` 1.1.0 requires `< 1.2.0` (<package>/main.tf:3)
+
+    hint: name another version, or edit the constraints by hand
+    ");
+}
+
+#[test]
 fn json_is_edited_but_computed_and_outside_versions_are_reported() {
     let fixture = with_module("");
     let json = |version: &str| {
@@ -267,6 +280,6 @@ fn lock_upgrade_reports_another_signer() {
     assert_snapshot!(outcome.expect_code(0).stdout, @"
     | Package | Old | New | Age | Signer | Root modules |
     |---|---|---|---|---|---|
-    | `registry.example.test/acme/net` | `1.0.0` | `1.1.0` | 0 days | **changed** from `[KEY]` to `[STRANGER]` | `.` |
+    | `registry.example.test/acme/net` | `1.0.0` | `1.1.0` | 0 days | **changed** from `[KEY]` to `[UNTRUSTED_KEY]` | `.` |
     ");
 }

@@ -104,6 +104,7 @@ fn tree(dir: &std::path::Path, case: &Value) -> Result<(), String> {
 }
 
 #[cfg(not(unix))]
+#[expect(clippy::unnecessary_wraps, reason = "it has the signature of the function for Unix")]
 fn tree(_: &std::path::Path, _: &Value) -> Result<(), String> {
     Ok(())
 }

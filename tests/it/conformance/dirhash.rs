@@ -92,6 +92,7 @@ fn tree(case: &Value) -> Result<(), String> {
 }
 
 #[cfg(not(unix))]
+#[expect(clippy::unnecessary_wraps, reason = "it has the signature of the function for Unix")]
 fn tree(_: &Value) -> Result<(), String> {
     println!("skipped: names and links that only Unix has");
     Ok(())

@@ -9,8 +9,9 @@ use clap::{Arg, Command};
 use super::command;
 
 /// Options of other programs that the pages show.
-const FOREIGN: [&str; 15] = [
+const FOREIGN: [&str; 16] = [
     "--provider-cache",
+    "--bin",
     "--add",
     "--global",
     "--args",

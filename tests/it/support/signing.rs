@@ -51,7 +51,7 @@ impl Signer {
     /// A signer that no registry lists.
     pub fn untrusted() -> &'static Self {
         static UNTRUSTED: OnceLock<Signer> = OnceLock::new();
-        UNTRUSTED.get_or_init(|| Self::generate("stranger"))
+        UNTRUSTED.get_or_init(|| Self::generate("untrusted"))
     }
 
     /// A publisher whose key was made in 2020 and expired a day later.

@@ -23,6 +23,8 @@ pub struct OutdatedJsonRow {
     pub installed: Option<Option<String>>,
     /// The newest version that the constraints allow.
     pub allowed: Option<String>,
+    /// The newest version with the major number of the locked or installed one.
+    pub same_major: Option<String>,
     /// The newest version that is not a prerelease.
     pub newest: Option<String>,
     /// The newest prerelease, if it is newer than `newest`.

@@ -187,6 +187,12 @@ allow "a/b@" {}
 }
 
 #[test]
+fn block_written_as_an_argument_is_shown_as_a_block() {
+    let expected = [r#"1: `deny` is a block; write `deny "ADDRESS" {}`"#];
+    assert_eq!(problems("deny = [\"a/b\"]\n"), expected);
+}
+
+#[test]
 fn times_have_an_offset() {
     let timestamp = |text: &str| read_timestamp(text).ok().map(|it| it.to_string());
     let noon = Some("2026-12-01T12:00:00Z".to_owned());

@@ -74,7 +74,7 @@ fn package_cache_on_a_volume_of_a_group_serves_providers_and_modules() {
 }
 
 #[test]
-fn files_from_the_cache_get_the_umask_of_this_run() {
+fn copies_from_the_cache_get_the_umask_of_this_run() {
     use std::os::unix::fs::PermissionsExt as _;
 
     let fixture = crate::commands::install::modules::scene();
@@ -86,6 +86,7 @@ fn files_from_the_cache_get_the_umask_of_this_run() {
             "-C",
             root,
             "install",
+            "--link-mode=copy",
             "--platform",
             crate::commands::fixture::LINUX,
         ]);

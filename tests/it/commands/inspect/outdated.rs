@@ -58,6 +58,19 @@ fn providers_that_are_up_to_date_are_left_out_and_root_modules_counted() {
 }
 
 #[test]
+fn new_major_version_does_not_hide_the_minor_upgrade_of_a_pin() {
+    let fixture = fixture();
+    fixture.root([("acme/net", "1.0.0")]);
+    locked(&fixture, ".", "1.0.0");
+    assert_snapshot!(fixture.run(["outdated"]).expect_code(0).stdout, @"
+    address                         current  allowed  newest
+    registry.example.test/acme/net  1.0.0    1.0.0    1.1.0, 2.0.0, 2.1.0-beta1 (prerelease)
+    0 of 1 provider can be upgraded within their constraints; 1 has a new major version
+    1 is pinned to an older minor or patch version; see `provender upgrade`
+    ");
+}
+
+#[test]
 fn check_fails_where_a_newer_version_is_allowed() {
     let fixture = fixture();
     fixture.root([("acme/net", "~> 1.0")]);
@@ -81,7 +94,7 @@ fn root_modules_are_distinguished_and_a_provider_is_requested_once() {
     let row = |root: &str, constraints: &str, locked: &str, allowed: &str| {
         json!({
             "kind": "provider", "address": format!("{HOST}/acme/net"), "root": root,
-            "constraints": constraints, "locked": locked, "allowed": allowed,
+            "constraints": constraints, "locked": locked, "allowed": allowed, "same_major": allowed,
             "newest": "2.0.0", "newer_prerelease": "2.1.0-beta1", "behind": locked != allowed,
         })
     };

@@ -145,7 +145,8 @@ fn root_modules_share_module_requests() {
         json!({
             "kind": "module", "address": format!("{HOST}/acme/far/any"), "key": "far", "root": root,
             "constraints": constraints, "locked": null, "installed": "1.0.0", "allowed": allowed,
-            "newest": "2.0.0", "newer_prerelease": null, "behind": allowed != "1.0.0",
+            "same_major": "1.2.0", "newest": "2.0.0", "newer_prerelease": null,
+            "behind": allowed != "1.0.0",
         })
     };
     let document = outcome.json();

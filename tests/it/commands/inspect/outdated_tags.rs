@@ -44,7 +44,7 @@ fn tags_are_compared_with_those_of_their_pattern_at_the_origin_or_in_a_mirror() 
     let expected = json!({
         "kind": "module", "address": url, "key": "old", "constraints": "v1.9.0",
         "locked": null, "installed": null, "allowed": "v1.9.0", "newest": "v1.10.0",
-        "newer_prerelease": "v2.0.0-rc1", "behind": false,
+        "same_major": "v1.10.0", "newer_prerelease": "v2.0.0-rc1", "behind": false,
     });
     assert_eq!(document["outdated"][1], expected);
     assert_eq!(fixture.requests(), [""; 0]);

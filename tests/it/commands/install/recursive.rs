@@ -485,7 +485,7 @@ fn excluded_directories_are_skipped() {
 
 #[cfg(unix)]
 #[test]
-fn root_modules_share_files_with_others_of_their_repository_alone() {
+fn each_repository_gets_one_copy_for_all_its_root_modules() {
     use std::os::unix::fs::MetadataExt;
 
     let fixture = two_roots();
@@ -495,7 +495,7 @@ fn root_modules_share_files_with_others_of_their_repository_alone() {
     }
     // From the registry, then from the cache.
     for _ in 0..2 {
-        recursive(&fixture, []).expect_code(0);
+        recursive(&fixture, ["--link-mode=copy"]).expect_code(0);
         let program = |dir: &str| {
             let name = "terraform-provider-net_v1.1.0_x5";
             net_in(&fixture, dir).join(name).metadata().unwrap().ino()

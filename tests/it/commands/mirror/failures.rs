@@ -76,7 +76,7 @@ fn signature_by_another_key() {
     failed `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
     error: cannot mirror `registry.example.test/acme/net` 1.0.0 for `linux_amd64`
       caused by: the SHA256SUMS document of `registry.example.test/acme/net` 1.0.0 is not authentic
-      caused by: the signature is by key `[STRANGER]`, and the registry lists only `[KEY]`
+      caused by: the signature is by key `[UNTRUSTED_KEY]`, and the registry lists only `[KEY]`
 
     hint: if the publisher has a new key, ask them to add it to the registry, then try again
     ");

@@ -134,8 +134,8 @@ fn damaged_catalog_is_no_first_use() {
 fn key_of_another_registry_for_the_same_version_is_refused() {
     let mut fixture = Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0")]);
     fixture.mirror([OLD]).expect_code(0);
-    let stranger = Signer::untrusted();
-    let key = json!([{ "key_id": stranger.key_id(), "ascii_armor": stranger.armor() }]);
+    let untrusted = Signer::untrusted();
+    let key = json!([{ "key_id": untrusted.key_id(), "ascii_armor": untrusted.armor() }]);
     let registry = TestRegistry::new([ProviderSpec::new("acme/net")
         .version("1.0.0")
         .signing(crate::support::Signing::UntrustedKey)

@@ -63,7 +63,7 @@ fn signed_urls_open_one_file_on_every_replica_with_the_token() {
     let replica = start(&fixture.cx, &[OTHER_TOKEN, TOKEN], &[]);
     let revoked = start(&fixture.cx, &[OTHER_TOKEN], &[]);
     fixture.cx.write("secret", "pepper");
-    let stranger = start(&fixture.cx, &[TOKEN], &["--signing-secret-file", "secret"]);
+    let other = start(&fixture.cx, &[TOKEN], &["--signing-secret-file", "secret"]);
     let package = format!("{NET}/1.0.0/download/linux/amd64");
     for (path, pointer) in [
         (&package, "/download_url"),
@@ -73,7 +73,7 @@ fn signed_urls_open_one_file_on_every_replica_with_the_token() {
         (&format!("modules/{HOST}/acme/vpc/aws/1.0.0/download"), "/location"),
     ] {
         let signed = signed_path(&server, path, pointer).replace("//sub?", "?");
-        let statuses = [&server, &replica, &revoked, &stranger].map(|it| it.get(&signed).status());
+        let statuses = [&server, &replica, &revoked, &other].map(|it| it.get(&signed).status());
         assert_eq!(statuses, [200, 200, 401, 401], "{signed}");
         let (_, query) = signed.split_once('?').unwrap();
         for changed in [format!("{path}?{query}"), signed.replace("expires=", "expires=1")] {

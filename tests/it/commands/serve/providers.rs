@@ -239,9 +239,9 @@ fn end_of_a_package_is_held_back_until_it_is_verified() {
 fn metadata_with_a_new_key_is_refused() {
     let fixture = Fixture::standard();
     mirror_to(&fixture, "mirror", &format!("{NET}@1.0.0"));
-    let stranger = Signer::untrusted().armor();
+    let untrusted = Signer::untrusted().armor();
     let net = ProviderSpec::new("acme/net").signing(Signing::UntrustedKey).edit_download(|it| {
-        it["signing_keys"]["gpg_public_keys"][0]["ascii_armor"] = stranger.into();
+        it["signing_keys"]["gpg_public_keys"][0]["ascii_armor"] = untrusted.into();
     });
     fixture.registry.publish(&net.version("3.0.0"));
     let server = start(&fixture, &[]);

@@ -140,12 +140,15 @@ fn sigterm_lets_a_running_download_finish() {
     let (code, stdout, stderr) = server.wait();
     assert_eq!((code, &*stderr), (Some(0), ""));
     assert_snapshot!(stdout.replace(&server.url, "[URL]/").trim(), @r"
+    Upstreams: none
+    Rules: no project file; name one with `--config`
+
     To use this mirror with `terraform` or `tofu`, run on each client:
 
       mkdir -p ~/.terraform.d
       curl -fsS [URL]/settings/provender.tfrc -o ~/.terraform.d/provender.tfrc
 
-    For modules from git, also run:
+    For modules from git (this redirects all fetches from their hosts), also run:
 
       curl -fsS [URL]/settings/gitconfig -o ~/.terraform.d/provender.gitconfig
       git config --global --add include.path ~/.terraform.d/provender.gitconfig

@@ -306,8 +306,8 @@ fn keys_file_overrides_the_keys_in_the_mirror() {
     fixture.mirror(["--keys", "keys.txt", NET]).expect_code(0);
     verify(&fixture, &["--keys", "keys.txt"]).expect_code(0);
     let keys = fixture.cx.read("keys.txt");
-    let (publisher, stranger) = (Signer::publisher(), Signer::untrusted());
-    fixture.cx.write("keys.txt", keys.replace(publisher.key_id(), stranger.key_id()));
+    let (publisher, untrusted) = (Signer::publisher(), Signer::untrusted());
+    fixture.cx.write("keys.txt", keys.replace(publisher.key_id(), untrusted.key_id()));
     let outcome = verify(&fixture, &["--keys", "keys.txt", "--json"]).expect_code(10);
     assert_eq!(problems(&outcome), ["changed-key 1.0.0 -", "changed-key 1.1.0 -"]);
 }

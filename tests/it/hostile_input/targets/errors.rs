@@ -1,4 +1,4 @@
-//! Strangers also control the text of errors, so building the messages is part of the search.
+//! Untrusted input also controls the text of errors, so building the messages is part of the search.
 
 use provender::diagnostic::{Diagnostic, with_causes};
 

@@ -1,4 +1,4 @@
-//! What strangers say of modules: sources, constraints, registry answers, manifests, archives.
+//! Untrusted input about modules: sources, constraints, registry answers, manifests, archives.
 
 use std::fs;
 use std::io::Write;

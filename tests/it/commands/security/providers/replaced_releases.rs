@@ -73,8 +73,8 @@ fn republished_release_does_not_replace_damaged_or_missing_packages() {
 }
 
 fn republished_with_untrusted_key() -> ProviderSpec {
-    let stranger = Signer::untrusted();
-    let key = json!([{ "key_id": stranger.key_id(), "ascii_armor": stranger.armor() }]);
+    let untrusted = Signer::untrusted();
+    let key = json!([{ "key_id": untrusted.key_id(), "ascii_armor": untrusted.armor() }]);
     republished()
         .signing(Signing::UntrustedKey)
         .edit_download(move |document| document["signing_keys"]["gpg_public_keys"] = key.clone())
