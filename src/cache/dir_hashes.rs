@@ -106,6 +106,13 @@ impl DirHashCache {
         }
     }
 
+    /// Removes all entries, so that each directory is read again.
+    pub(crate) fn clear(&self) -> Result<(), DiskError> {
+        self.hashes.lock().clear();
+        let names = crate::fs::file_names(self.dir.unchecked()).unwrap_or_default();
+        names.iter().try_for_each(|name| crate::fs::remove_dir_all(&self.dir.join(name)))
+    }
+
     fn entry_path(&self, key: Sha256Digest) -> RootedPath {
         self.dir.join(format!("{key}.json"))
     }

@@ -36,4 +36,4 @@ pub(crate) use modules::ModuleCache;
 pub use modules::{CachedModule, ModuleCacheKey};
 pub(crate) use packages::{CachedProvider, PackageCache};
 pub use verify::CacheFinding;
-pub(crate) use verify::{CacheVerification, verify_cache};
+pub(crate) use verify::{CacheVerification, remove_damaged_packages, verify_cache};

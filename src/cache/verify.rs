@@ -5,6 +5,7 @@ use futures_util::{FutureExt, StreamExt, stream};
 
 use crate::address::PackageId;
 use crate::cache::contents::CacheContents;
+use crate::cache::dir_hashes::DirHashCache;
 use crate::cache::entry::CacheCorruption;
 use crate::cache::error::CacheError;
 use crate::cache::modules::{CachedModule, ModuleCache};
@@ -86,6 +87,20 @@ pub(crate) async fn verify_cache(
         contents,
         findings: findings.into_iter().flatten().chain(latest_files).collect(),
     })
+}
+
+/// Deletes what is damaged in the entries of `packages`, whose installed files were found damaged.
+/// Those may be hard links to the cache, and their fingerprints may be unchanged. Blocks.
+pub(crate) fn remove_damaged_packages(
+    cache: &PackageCache,
+    packages: &[PackageId],
+) -> Result<(), CacheError> {
+    for archive in cache.contents()?.archives {
+        if archive.packages.iter().any(|(id, _)| packages.contains(id)) {
+            verify_archive(cache, archive)?;
+        }
+    }
+    Ok(cache.dir_hashes().map_or(Ok(()), DirHashCache::clear)?)
 }
 
 fn verify_module(

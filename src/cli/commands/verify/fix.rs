@@ -3,11 +3,13 @@
 use std::collections::BTreeSet;
 
 use crate::address::Platform;
+use crate::cache::remove_damaged_packages;
 use crate::cli::commands::verify::target::NamedRoot;
 use crate::cli::output::ProgressReporter;
 use crate::cli::session::{Clients, Session, SourceSelection, clients_by_tool};
 use crate::configuration::RootModule;
 use crate::diagnostic::Diagnostic;
+use crate::fs::run_blocking;
 use crate::http::DownloadPurpose;
 use crate::lockfile::LOCK_FILE_NAME;
 use crate::mirror::Mirror;
@@ -112,6 +114,11 @@ impl Fixer<'_> {
             );
         }
         if any_needs_reinstall(false) {
+            let damaged = verification.findings.iter().filter(|it| it.actual.is_some());
+            let damaged: Vec<_> = damaged.filter_map(Finding::package).collect();
+            if let Some(cache) = self.session.writable_cache().filter(|_| !damaged.is_empty()) {
+                run_blocking(move || remove_damaged_packages(&cache, &damaged)).await?;
+            }
             let is_locked = |module: &RootModule| module.dir.join(LOCK_FILE_NAME).is_file();
             let roots: Vec<_> = modules.iter().filter(|(_, module)| is_locked(module)).collect();
             let installed = self.reinstall_scope(

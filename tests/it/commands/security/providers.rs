@@ -665,8 +665,9 @@ fn configuration_in_the_checkout_cannot_replace_a_registry() {
 const EVIL: &[u8] = b"#!/bin/sh\necho evil\n";
 
 /// A scene in whose root module `a` everything is installed; `b` has its lock file.
-fn with_warm_cache() -> Fixture {
-    let fixture = Fixture::standard();
+fn with_warm_cache(link_mode: &str) -> Fixture {
+    let mut fixture = Fixture::standard();
+    fixture.cx.env("PROVENDER_LINK_MODE", link_mode);
     for root in ["a", "b"] {
         fixture.root_in(root, [("acme/net", "1.0.0")]);
     }
@@ -695,8 +696,8 @@ fn overwrite_keeping_mtime(path: &std::path::Path) {
 }
 
 #[test]
-fn edit_in_one_project_does_not_reach_others() {
-    let fixture = with_warm_cache();
+fn edit_of_a_copy_does_not_reach_other_projects() {
+    let fixture = with_warm_cache("copy");
     fixture.install_in("b", []).expect_code(0);
     overwrite_keeping_mtime(&fixture.installed_in("a", "1.0.0", EXECUTABLE));
     assert_is_published(&fixture, &fixture.installed_in("b", "1.0.0", ""));
@@ -707,8 +708,8 @@ fn edit_in_one_project_does_not_reach_others() {
 
 #[cfg(unix)]
 #[test]
-fn edit_with_the_old_time_is_noticed_where_it_was_made() {
-    let fixture = with_warm_cache();
+fn edit_of_a_copy_with_the_old_time_is_noticed() {
+    let fixture = with_warm_cache("copy");
     // The first look reads the files, the second one only their stamps.
     for _ in 0..2 {
         let outcome = fixture.install_in("a", []).expect_code(0);
@@ -719,9 +720,21 @@ fn edit_with_the_old_time_is_noticed_where_it_was_made() {
     assert_is_published(&fixture, &fixture.installed_in("a", "1.0.0", ""));
 }
 
+/// `install` compares only size and modification time here; the tools and `verify` read the files.
+#[test]
+fn edit_of_a_hard_link_with_the_old_time_is_repaired_by_verify() {
+    let fixture = with_warm_cache("hardlink");
+    overwrite_keeping_mtime(&fixture.installed_in("a", "1.0.0", EXECUTABLE));
+    fixture.run(["-C", "a", "verify", "--platform", LINUX]).expect_code(10);
+    fixture.run(["-C", "a", "verify", "--platform", LINUX, "--fix"]).expect_code(0);
+    assert_is_published(&fixture, &fixture.installed_in("a", "1.0.0", ""));
+    fixture.install_in("b", ["--locked"]).expect_code(0);
+    assert_is_published(&fixture, &fixture.installed_in("b", "1.0.0", ""));
+}
+
 #[test]
 fn cache_in_the_checkout_is_not_trusted() {
-    let fixture = with_warm_cache();
+    let fixture = with_warm_cache("auto");
     // As CI systems need it that only keep files of the project.
     fs::create_dir(fixture.cx.work_dir().join(".git")).unwrap();
     tree::copy(&fixture.cx.cache(), &fixture.cx.work_dir().join(".cache"));
@@ -821,7 +834,7 @@ mod rights {
 
     #[test]
     fn new_cache_is_private() {
-        let fixture = with_warm_cache();
+        let fixture = with_warm_cache("auto");
         let root = fixture.cx.cache().join("v1");
         let mode = |path: &Path| path.metadata().unwrap().permissions().mode() & 0o777;
         assert_eq!(mode(&root), 0o700);
@@ -835,7 +848,7 @@ mod rights {
 
     #[test]
     fn records_of_a_cache_that_everybody_may_write_are_not_trusted() {
-        let fixture = with_warm_cache();
+        let fixture = with_warm_cache("auto");
         set_mode(&fixture.cx.cache().join("v1"), 0o777);
         let (archive, unpacked) = fixture.cached("1.0.0");
         fs::write(unpacked.join(EXECUTABLE), EVIL).unwrap();
