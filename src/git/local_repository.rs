@@ -27,6 +27,9 @@ const SUFFIXES: [&str; 4] = ["/.git", "", ".git/.git", ".git"];
 /// Where git-lfs keeps its files.
 const LFS_OBJECTS_DIR: &str = "lfs/objects";
 
+/// The list of other directories in which git looks for objects.
+const ALTERNATES_FILE: &str = "objects/info/alternates";
+
 /// The files in a repository that list refs or commits.
 const REF_LIST_FILES: [&str; 2] = ["packed-refs", "shallow"];
 
@@ -48,11 +51,17 @@ pub(crate) fn create_sanitized_view(
     let repository = fs::real_path(&repository).map_err(DiskError::wrap("read", &repository))?;
     fs::create_dir_all(&view.join("objects"))?;
     for name in fs::file_names(&repository.join("objects"))? {
-        // `info` is skipped, since it can include the objects of other repositories.
+        // `info` is skipped, since it can include the objects of other repositories (promise 5).
         let relative = Path::new("objects").join(&name);
         if (name == "pack" || name.len() == 2) && is_dir(&repository.join(&relative)) {
             fs::link_dir(&repository.join(&relative), &view.join(&relative))?;
         }
+    }
+    // `git clone --reference` borrows objects, as on many CI runners. No commit can write to `.git`.
+    if repository.ends_with(".git") && is_file(&repository.join(ALTERNATES_FILE)) {
+        let objects = repository.join("objects");
+        fs::create_dir_all(&view.join("objects/info"))?;
+        fs::write_atomically(&view.join(ALTERNATES_FILE), objects.as_os_str().as_encoded_bytes())?;
     }
     if is_dir(&repository.join(LFS_OBJECTS_DIR)) {
         fs::create_dir_all(&view.join("lfs"))?;

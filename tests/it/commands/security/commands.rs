@@ -236,13 +236,19 @@ fn local_repository_supplies_refs_and_objects_but_no_settings() {
     fixture.root("a", [("x", &source)]);
     fixture.install("a", ["--no-cache"]).expect_code(0);
     assert_eq!(fixture.content("a", "x/main.tf"), "# one\n");
-    // A missing object is neither fetched by a command nor borrowed from another repository.
     let borrowed = private.join(object.strip_prefix(own.join("objects")).unwrap());
     fs::create_dir_all(borrowed.parent().unwrap()).unwrap();
     fs::rename(&object, &borrowed).unwrap();
     let list = own.join("objects/info/alternates");
     fs::write(list, format!("{}\n", private.display())).unwrap();
-    fixture.root("b", [("x", &source)]);
+    fixture.root("borrows", [("x", &source)]);
+    fixture.install("borrows", ["--no-cache"]).expect_code(0);
+    assert_eq!(fixture.content("borrows", "x/b.tf"), "# two\n");
+    // With another name, the repository may be part of a commit. A missing object is then neither
+    // fetched by a command nor borrowed.
+    let committed = repository.work.join("committed.git");
+    fs::rename(&own, &committed).unwrap();
+    fixture.root("b", [("x", &format!("git::file://{}", committed.display()))]);
     let outcome = fixture.install("b", ["--no-cache"]);
     assert_ne!(outcome.code, 0, "{outcome}");
     assert!(!marker_file(&fixture).exists());
