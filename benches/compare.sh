@@ -88,7 +88,7 @@ python3 "$here/mkmodules.py" "$run/repository.git" "$run/roots/modules"
 
 unset SSL_CERT_DIR
 export SSL_CERT_FILE=$reg/ca.pem CHECKPOINT_DISABLE=1 TF_CLI_CONFIG_FILE=$run/cli.tfrc TFREGISTRY_BASE_URL=https://$host
-printf 'host "registry.opentofu.org" {\n  services = { "providers.v1" = "https://%s/v1/providers/" }\n}\n' "$host" >"$TF_CLI_CONFIG_FILE"
+printf 'host "registry.opentofu.org" {\n  services = { "providers.v1" = "https://%s/with-h1/" }\n}\n' "$host" >"$TF_CLI_CONFIG_FILE"
 
 # Every run gets a new directory, because some file systems are slow for a minute where thousands of files were deleted.
 clean() {

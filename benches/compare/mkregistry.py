@@ -107,15 +107,16 @@ class Registry:
         self.signer, self.payload = Signer(out / "gnupg"), Payload()
 
     def publish(self, namespace, ty, versions, platforms, mib):
-        base = self.www / "v1/providers" / namespace / ty
-        base.mkdir(parents=True, exist_ok=True)
+        bases = [self.www / api / namespace / ty for api in ("v1/providers", "with-h1")]
         listed = [dict(zip(("os", "arch"), platform.split("_"))) for platform in platforms]
         entries = [{"version": version, "protocols": ["5.0"], "platforms": listed} for version in versions]
-        (base / "versions").write_text(json.dumps({"versions": entries}))
+        for base in bases:
+            base.mkdir(parents=True, exist_ok=True)
+            (base / "versions").write_text(json.dumps({"versions": entries}))
         for version in versions if mib is not None else []:
-            self.release(base, f"files/{namespace}/{ty}/{version}", ty, version, platforms, mib)
+            self.release(bases, f"files/{namespace}/{ty}/{version}", ty, version, platforms, mib)
 
-    def release(self, base, place, ty, version, platforms, mib):
+    def release(self, bases, place, ty, version, platforms, mib):
         files = self.www / place
         files.mkdir(parents=True, exist_ok=True)
         digests = {}
@@ -127,20 +128,21 @@ class Registry:
         sums = files / f"terraform-provider-{ty}_{version}_SHA256SUMS"
         sums.write_text("".join(f"{digest}  {name}\n" for name, digest in digests.values()))
         self.signer.sign(sums)
-        # As in OpenTofu's registry. Clients take the `h1:` hashes only if they know this registry by that name.
+        # Below /with-h1, the registry states hashes as OpenTofu's does.
         packages = {platform: {"hashes": [f"zh:{digest}", h1_of(files / name)], "package_size": (files / name).stat().st_size}
                     for platform, (name, digest) in digests.items()}
         for platform, (name, digest) in digests.items():
-            self.describe(base / version / "download", platform, f"/{place}", name, digest, sums.name, packages)
+            for base, more in zip(bases, ({}, {"packages": packages})):
+                self.describe(base / version / "download", platform, f"/{place}", name, digest, sums.name, more)
 
-    def describe(self, base, platform, place, name, digest, sums, packages):
+    def describe(self, base, platform, place, name, digest, sums, more):
         os_, arch = platform.split("_")
         (base / os_).mkdir(parents=True, exist_ok=True)
         key = {"key_id": self.signer.key_id, "ascii_armor": self.signer.armor, "trust_signature": "", "source": ""}
         (base / os_ / arch).write_text(json.dumps({
             "protocols": ["5.0"], "os": os_, "arch": arch, "filename": name, "download_url": f"{place}/{name}",
             "shasums_url": f"{place}/{sums}", "shasums_signature_url": f"{place}/{sums}.sig", "shasum": digest,
-            "packages": packages, "signing_keys": {"gpg_public_keys": [key]}}))
+            "signing_keys": {"gpg_public_keys": [key]}, **more}))
 
 
 def types_of(provider):

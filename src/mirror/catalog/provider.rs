@@ -33,7 +33,7 @@ pub struct ProviderPackage {
     /// In bytes.
     pub size: u64,
     pub h1: PackageHash,
-    /// Whether `h1` is what the registry reported (facts/providers 3.11), and was not computed.
+    /// Whether `h1` is what the registry reported, and was not computed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub h1_reported: bool,
     /// The result of the verification when the package arrived. Only a claim.

@@ -139,7 +139,7 @@ impl PackageHasher<'_> {
     ) -> Result<Option<HashedPackage>, PackageError> {
         let fetcher = self.cached_fetcher.fetcher;
         let (Tool::Tofu, GpgEnforcement::Lenient, Some(h1), PackageExpectation::Registry(registry)) =
-            (tool, fetcher.enforcement, meta.reported_h1(), meta.expectation())
+            (tool, fetcher.enforcement, meta.lockable_h1(), meta.expectation())
         else {
             return Ok(None);
         };

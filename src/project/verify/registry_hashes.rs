@@ -154,7 +154,7 @@ impl HashSearch<'_> {
         let published =
             self.hasher.cached_fetcher.fetcher.lockable_hashes(&meta.id, meta.published_hashes());
         let platform_hashes = self.by_platform.entry(meta.id.platform.clone()).or_default();
-        platform_hashes.extend(published.listed.iter().chain(meta.reported_h1()).cloned());
+        platform_hashes.extend(published.listed.iter().chain(meta.lockable_h1()).cloned());
         self.published.extend([published.signed, published.listed, published.trusted].concat());
     }
 

@@ -175,16 +175,20 @@ impl PackageMeta {
         }
     }
 
-    /// The `h1:` that OpenTofu's registry reports for this package. `tofu` locks it without
-    /// checking it (facts/providers 3.11).
+    /// The `h1:` that the registry reports for this package. No signature covers it.
+    /// `tofu providers mirror` 1.12 takes it from any registry without checking it.
     pub fn reported_h1(&self) -> Option<&PackageHash> {
         let ExpectedChecksums::Registry { packages, .. } = &self.checksums else {
             return None;
         };
-        let reported =
-            packages.get(&self.id.platform).filter(|_| self.is_from_opentofu_registry())?;
-        let mut hashes = reported.hashes.iter();
+        let mut hashes = packages.get(&self.id.platform)?.hashes.iter();
         hashes.find(|hash| hash.scheme() == HashScheme::H1)
+    }
+
+    /// The reported `h1:` if `tofu` locks it without checking it. It does so only for its own
+    /// registry (facts/providers 3.11).
+    pub fn lockable_h1(&self) -> Option<&PackageHash> {
+        self.reported_h1().filter(|_| self.is_from_opentofu_registry())
     }
 
     fn is_from_opentofu_registry(&self) -> bool {

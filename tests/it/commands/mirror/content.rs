@@ -269,17 +269,17 @@ fn check_restores_documents_that_no_longer_verify() {
 }
 
 #[test]
-fn h1_from_the_opentofu_registry_is_marked_and_verify_computes_it() {
+fn h1_that_a_registry_reports_is_marked_and_verify_computes_it() {
     let net = ProviderSpec::new("acme/net").version("1.0.0");
     let builder = TestRegistry::builder().dialect(Dialect::OpenTofu);
     let mut fixture = Fixture::from_builder(builder.provider(net));
     let h1 = fixture.registry.h1("acme/net", "1.0.0", LINUX);
     let catalog = |host: &str| format!("mirror/catalogs/providers/{host}/acme/net.json");
-    for (host, is_reported) in [("registry.opentofu.org", true), ("other.example.test", false)] {
+    for host in ["registry.opentofu.org", "other.example.test"] {
         fixture.cx.config(&fixture.registry.host_block(host));
         fixture.mirror([format!("{host}/acme/net").as_str()]).expect_code(0);
         let text = fixture.cx.read(&catalog(host));
-        assert_eq!((text.contains(&h1), text.contains("h1_reported")), (true, is_reported));
+        assert!(text.contains(&h1) && text.contains("h1_reported"), "{text}");
     }
     fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
 
