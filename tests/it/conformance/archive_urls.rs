@@ -165,13 +165,11 @@ fn packed(format: &str, entries: &[Value]) -> Vec<u8> {
     }
 }
 
-/// An xz stream, as the command of that name makes it.
 fn xz(bytes: &[u8]) -> Vec<u8> {
-    use std::process::{Command, Stdio};
-    let mut command =
-        Command::new("xz").stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
-    command.stdin.take().unwrap().write_all(bytes).unwrap();
-    command.wait_with_output().unwrap().stdout
+    let options = lzma_rust2::XzOptions::with_preset(1);
+    let mut writer = lzma_rust2::XzWriter::new(Vec::new(), options).unwrap();
+    writer.write_all(bytes).unwrap();
+    writer.finish().unwrap()
 }
 
 fn mode(entry: &Value) -> u32 {

@@ -79,8 +79,7 @@ impl InteractiveProcess {
 
     /// Sends the signal of Ctrl-C.
     pub fn interrupt(&self) {
-        let sent = Command::new("kill").args(["-INT", &self.child.id().to_string()]).status();
-        assert!(sent.expect("`kill` is on every Unix").success());
+        super::process::send_signal(&self.child, "INT");
     }
 
     /// Waits for its end; standard input stays as it is.

@@ -93,8 +93,7 @@ impl RunningProcess {
 
     /// Sends the signal with this name.
     pub fn send_signal(&self, signal: &str) {
-        let sent = Command::new("kill").args(["-s", signal, &self.child.id().to_string()]).status();
-        assert!(sent.expect("`kill` is on every Unix").success(), "the program had ended already");
+        send_signal(&self.child, signal);
     }
 
     /// Ends it at once, as a power cut would.
@@ -167,4 +166,11 @@ pub(super) fn peak_memory(child: &Child) -> Option<u64> {
     let status = status.strip_prefix("Name:\tprovender\n")?;
     let line = status.lines().find(|line| line.starts_with("VmHWM:"))?;
     line.split_ascii_whitespace().nth(1)?.parse().ok()
+}
+
+/// Sends the signal with this name. Uses the shell, since small systems have no program `kill`.
+pub fn send_signal(child: &Child, signal: &str) {
+    let script = format!("kill -s {signal} {}", child.id());
+    let sent = Command::new("/bin/sh").args(["-c", &script]).status();
+    assert!(sent.expect("the shell starts").success(), "the program had ended already");
 }

@@ -121,8 +121,7 @@ impl MirrorServer {
 
     /// Sends SIGTERM, and waits until the server says that it stops.
     pub fn terminate(&mut self) {
-        let sent = Command::new("kill").args(["-TERM", &self.child.id().to_string()]).status();
-        assert!(sent.expect("`kill` is on every Unix").success());
+        super::process::send_signal(&self.child, "TERM");
         self.wait_for_stderr("stopping after");
     }
 

@@ -92,9 +92,7 @@ fn waiting_for_the_lock_can_be_interrupted() {
     let fixture = fixture();
     let _held = lock(&fixture);
     let waiting = BlockedInstall::start(&fixture, "tofu");
-    let pid = waiting.child.id().to_string();
-    let sent = Command::new("kill").args(["-INT", &pid]).status();
-    assert!(sent.unwrap().success());
+    crate::support::process::send_signal(&waiting.child, "INT");
     let (code, stderr) = waiting.finish();
     assert_eq!(code, Some(130), "{stderr}");
     assert_eq!(names(&fixture), [""; 0]);

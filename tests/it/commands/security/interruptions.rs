@@ -199,8 +199,7 @@ fn interrupt_ends_a_command_whose_output_nobody_reads() {
     let mut child = command.spawn().unwrap();
     // The log comes first.
     answer.read_exact(&mut [0; 4096]).unwrap();
-    let sent = Command::new("kill").args(["-INT", &child.id().to_string()]).status();
-    assert!(sent.unwrap().success());
+    crate::support::process::send_signal(&child, "INT");
     assert_eq!(child.wait().unwrap().code(), Some(130));
     drop(answer);
 }
@@ -228,8 +227,7 @@ fn interrupted_prompt_for_a_token_turns_the_echo_on_again() {
         assert_eq!(child.try_wait().unwrap(), None);
         std::thread::yield_now();
     }
-    let sent = Command::new("kill").args(["-TERM", &child.id().to_string()]).status();
-    assert!(sent.unwrap().success());
+    crate::support::process::send_signal(&child, "TERM");
     assert_eq!(child.wait().unwrap().code(), Some(130));
     assert!(has_echo());
 }
