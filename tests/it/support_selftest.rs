@@ -359,8 +359,9 @@ fn outcomes_are_the_same_in_every_run() {
 fn programs_can_be_interrupted_and_killed() {
     let context = TestContext::new("sleep");
     let interrupted = context.spawn(["60"]);
-    interrupted.interrupt();
-    assert_eq!(interrupted.wait().code, 130);
+    // A shell's background job ignores SIGINT, and `sleep` would inherit that.
+    interrupted.send_signal("TERM");
+    assert_eq!(interrupted.wait().code, 143);
     let mut killed = context.spawn(["60"]);
     killed.kill();
     assert_eq!(killed.wait().code, 137);
