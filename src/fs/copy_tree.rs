@@ -81,6 +81,10 @@ impl CopyOptions {
     pub(crate) const VISIBLE_SHARED: Self =
         Self { symlinks: Symlinks::Preserve, skip_hidden: true, ..Self::SHARED };
 
+    /// Like [`Self::VISIBLE_SHARED`], but with independent files.
+    pub(crate) const VISIBLE: Self =
+        Self { methods: Self::REFLINKED.methods, ..Self::VISIBLE_SHARED };
+
     const fn new(methods: &'static [CopyMethod], symlinks: Symlinks) -> Self {
         Self { methods, symlinks, skip_hidden: false }
     }

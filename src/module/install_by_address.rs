@@ -1,17 +1,18 @@
-//! `install` with the address of a module: puts its files into a directory of their own.
+//! Puts the files of one module into a directory of their own: `install` with the address of a
+//! module, and `-from-module` of the tools.
 
 use std::path::{Path, PathBuf};
 
 use tracing::Instrument;
 
-use crate::address::{PackageDir, RegistryModule};
+use crate::address::{ModuleSource, PackageDir, RegistryModule};
 use crate::configuration::UnresolvedCall;
 use crate::diagnostic::{Diagnostic, ExitCode, ResultExt};
 use crate::fs;
-use crate::fs::{DiskError, RootedPath, TempDir, run_blocking};
+use crate::fs::{CopyOptions, DiskError, RootedPath, TempDir, run_blocking};
 use crate::module::cached_fetcher::CachedModuleFetcher;
 use crate::module::error::ModuleInstallError;
-use crate::module::getter::ModuleFetchError;
+use crate::module::getter::{ModuleFetchError, local_directory};
 use crate::module::job::ModuleJob;
 use crate::module::resolver::ModuleResolver;
 use crate::provider::ProviderFetcher;
@@ -42,8 +43,10 @@ pub(crate) async fn install_module(
         return Err(directory_in_use(request));
     }
     let source = request.module.to_string();
-    let installed =
-        install(resolver, fetcher, request).instrument(labelled_span(&request.module.addr)).await;
+    let module = ModuleSource::Registry(request.module.clone());
+    let call = UnresolvedCall::from_command_line(0, module, request.constraints.clone());
+    let span = labelled_span(&request.module.addr);
+    let installed = install(resolver, fetcher, call, &request.dir).instrument(span).await;
     if let Err(ModuleInstallError::Fetch(ModuleFetchError::Disk(error))) = &installed
         && is_not_empty_error(error)
     {
@@ -57,30 +60,58 @@ pub(crate) async fn install_module(
     Ok(Summary { modules: vec![outcome], ..Summary::default() })
 }
 
+/// Copies a module into `dir` as `init -from-module` does: the newest version, without names that
+/// start with a dot. `source` is not a relative path. A failed download leaves `dir` unchanged.
+pub(crate) async fn copy_module(
+    resolver: &ModuleResolver,
+    fetcher: &ProviderFetcher<'_>,
+    source: &ModuleSource,
+    dir: &Path,
+) -> Result<(), Diagnostic> {
+    let staged = create_staging_dir(dir).await?;
+    let files = if let Some(package) = local_directory(&source.to_string(), resolver.tool()) {
+        source.directory().map_err(ModuleFetchError::from)?.to_path(&package)
+    } else {
+        let call = UnresolvedCall::from_command_line(0, source.clone(), None);
+        resolver.register_call_host(&call);
+        let files = staged.path().join("module").checked()?.to_owned();
+        install(resolver, fetcher, call, &files).await?;
+        files
+    };
+    let dir = dir.to_owned();
+    let copy = move || {
+        let visible = staged.path().join("visible");
+        fs::create_dir_all(&visible)?;
+        fs::copy_tree(&files, &visible, CopyOptions::VISIBLE)?;
+        fs::fill_dir(&staged, &visible, &dir)
+    };
+    Ok(run_blocking(copy).await?)
+}
+
 async fn install(
     resolver: &ModuleResolver,
     fetcher: &ProviderFetcher<'_>,
-    request: &InstallModuleRequest,
+    call: UnresolvedCall,
+    dir: &Path,
 ) -> Result<Option<ModuleVersion>, ModuleInstallError> {
     let module_fetcher = CachedModuleFetcher::new(resolver, fetcher.cache);
-    let call =
-        UnresolvedCall::from_command_line(0, request.module.clone(), request.constraints.clone());
     let resolved =
         resolver.resolve(ModuleJob::new(call, None), module_fetcher.offline_versions()).await;
     let resolved = resolved.map_err(|(_, error)| error)?;
-    let staged = {
-        let dir = request.dir.clone();
-        run_blocking(move || {
-            fs::create_staging_dir(&dir)
-                .inspect(|staged| remove_stale_temps(staged.path().unchecked()))
-        })
-        .await?
-    };
+    let staged = create_staging_dir(dir).await?;
     let package = staged.path().join("package");
     let subdir = module_fetcher.install(&resolved, &package).await?;
-    let dir = request.dir.clone();
+    let dir = dir.to_owned();
     run_blocking(move || move_module(&staged, &package, &subdir, &dir)).await?;
     Ok(resolved.job.version)
+}
+
+async fn create_staging_dir(dir: &Path) -> Result<TempDir, DiskError> {
+    let dir = dir.to_owned();
+    run_blocking(move || {
+        fs::create_staging_dir(&dir).inspect(|staged| remove_stale_temps(staged.path().unchecked()))
+    })
+    .await
 }
 
 /// Whether another process has put files into the directory in the meantime.

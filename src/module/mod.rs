@@ -42,7 +42,7 @@ pub(crate) use getter::{
     FetchedModule, ModuleFetchError, Subdir, find_subdir, is_archive, verify_checksum,
 };
 pub(crate) use install::{InstalledModules, ModuleInstaller, start_walk};
-pub(crate) use install_by_address::{InstallModuleRequest, install_module};
+pub(crate) use install_by_address::{InstallModuleRequest, copy_module, install_module};
 pub(crate) use job::{ModuleJob, ModulePackage, ResolvedModuleJob};
 pub(crate) use lock_check::{
     ModuleLockGap, find_lock_entry, find_lock_gap, module_lock_differs, pins_package,

@@ -7,6 +7,7 @@ use crate::address::Platform;
 use crate::cli::args::FromArgs;
 use crate::cli::output::Verbosity;
 use crate::cli::session::{Session, SourceSelection};
+use crate::cli::stand_in::from_module::{copy_into, source_to_copy};
 use crate::cli::stand_in::tool_call::{ToolCall, ToolCommand};
 use crate::cli::stand_in::working_dir::WorkingDir;
 use crate::configuration::{RootKind, RootModule, data_dir};
@@ -39,17 +40,33 @@ pub(super) async fn install_for_call(
     dir: &WorkingDir,
     from: &FromArgs,
 ) -> Result<NextStep, Diagnostic> {
-    if call.value("from-module").is_some() {
-        // The directory has to stay empty until the tool has copied the module.
-        tracing::warn!("with `-from-module`, `{}` installs everything itself", session.tool);
-        return Ok(NextStep::RunTool(Vec::new()));
-    }
     let mirror = session.source_mirror(from)?;
-    let session = &session.with_dir(&dir.path);
+    let (session, mirror) = (&session.with_dir(&dir.path), mirror.as_deref());
+    let Some(source) = call.value("from-module").filter(|_| call.command == ToolCommand::Init)
+    else {
+        return install_root(session, call, dir, mirror).await;
+    };
+    let Some(source) = source_to_copy(source, &dir.path, session.tool) else {
+        return Ok(NextStep::RunTool(Vec::new()));
+    };
+    copy_into(session, &source, &dir.path, mirror).await?;
+    let mut step = install_root(session, call, dir, mirror).await?;
+    if let NextStep::RunTool(args) = &mut step {
+        args.push("-from-module=".into());
+    }
+    Ok(step)
+}
+
+async fn install_root(
+    session: &Session<'_>,
+    call: &ToolCall,
+    dir: &WorkingDir,
+    mirror: Option<&str>,
+) -> Result<NextStep, Diagnostic> {
     let root = root_module(session, dir);
     // The tool would ignore a broken module lock, like any other (promise 4).
     read_module_lock(&root)?;
-    for pass in passes(call, mirror.as_deref()) {
+    for pass in passes(call, mirror) {
         let summary = match install(session, &root, pass).await? {
             Ok(summary) => summary,
             Err(error) if error.exit_code() == ExitCode::Verification => return Err(error),

@@ -2,10 +2,11 @@
 //! modules and providers first. Then it becomes the real tool.
 //!
 //! `tool_call` reads the tool's command line, and `invocation` the options of `provender exec`.
-//! `install` does the work, `working_dir` says where, and `files`
-//! writes stand-ins and tells them from the real tools.
+//! `install` does the work, `working_dir` says where, and `from_module` fills that directory first.
+//! `files` writes stand-ins and tells them from the real tools.
 
 mod files;
+mod from_module;
 mod install;
 mod invocation;
 mod tool_call;

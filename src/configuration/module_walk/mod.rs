@@ -39,8 +39,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use crate::address::{
-    CallKey, Hostname, ModuleSource, ProviderAddr, RegistryModule, Tool, clean_path,
-    contains_git_dir,
+    CallKey, Hostname, ModuleSource, ProviderAddr, Tool, clean_path, contains_git_dir,
 };
 use crate::configuration::eval::{FileAccess, InputValue, ModuleInputs, ValueRestriction};
 use crate::configuration::module_call_error::{ModuleCallError, ModuleCallErrorKind};
@@ -565,12 +564,12 @@ impl UnresolvedCall {
     /// A call for a module that the user names on the command line. `number` makes its key unique.
     pub fn from_command_line(
         number: usize,
-        module: RegistryModule,
+        source: ModuleSource,
         constraints: Option<ModuleConstraints>,
     ) -> Self {
         Self {
             key: CallKey::numbered(number),
-            source: ModuleSource::Registry(module),
+            source,
             constraints,
             location: Location::new("command line", 1),
             is_first_party: true,

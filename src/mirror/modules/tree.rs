@@ -84,7 +84,8 @@ impl MirrorTree {
     /// Opens a call that is not in any configuration.
     fn seed(&mut self, addr: &ModuleAddr, subdir: &str) -> CallKey {
         let module = RegistryModule { addr: addr.clone(), subdir: subdir.to_owned() };
-        let call = UnresolvedCall::from_command_line(self.seeds.len(), module.clone(), None);
+        let source = ModuleSource::Registry(module.clone());
+        let call = UnresolvedCall::from_command_line(self.seeds.len(), source, None);
         let key = call.key.clone();
         self.seeds.insert(key.clone(), module);
         self.walk.add_unresolved(call);

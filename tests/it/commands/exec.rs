@@ -56,10 +56,8 @@ fn flags_of_init_decide_what_is_installed() {
         exec(fixture, &format!("terraform -chdir=app init {flags}")).expect_code(0)
     };
     fixture.root_in("app", [("acme/net", "1.0.0")]);
-    for flags in ["-lockfile=readonly", "-from-module x"] {
-        assert!(init(&fixture, flags).stderr.starts_with("warning: "), "{flags}");
-        assert_eq!(fixture.names("app"), ["main.tf"]);
-    }
+    assert!(init(&fixture, "-lockfile=readonly").stderr.starts_with("warning: "));
+    assert_eq!(fixture.names("app"), ["main.tf"]);
     let outcome = init(&fixture, "-input=false");
     assert_eq!((&*outcome.stdout, &*outcome.stderr), ("-chdir=app init -input=false\n", ""));
     fixture.root_in("app", [("acme/net", "")]);
@@ -68,6 +66,47 @@ fn flags_of_init_decide_what_is_installed() {
     assert!(lock(&fixture).contains("\"1.0.0\""));
     assert_eq!(init(&fixture, "-no-color").stdout, "-chdir=app init -no-color -upgrade=false\n");
     assert!(lock(&fixture).contains("\"2.0.0\""));
+}
+
+#[test]
+fn from_module_is_copied_first_so_that_the_policy_applies() {
+    let fixture = fixture();
+    fixture.root_in("template", [("acme/net", "1.0.0")]);
+    fixture.cx.write("template/.hidden", "");
+    fixture.cx.write(".git/HEAD", "");
+    let init = |dir: &str, source: &str| {
+        fs::create_dir_all(fixture.cx.work_dir().join(dir).join(".terraform")).unwrap();
+        exec(&fixture, &format!("terraform -chdir={dir} init -from-module {source}"))
+    };
+    let outcome = init("a", "../template").expect_code(0);
+    assert_eq!(outcome.stdout, "-chdir=a init -from-module ../template -from-module=\n");
+    assert!(fixture.cx.read("a/.terraform.lock.hcl").contains("acme/net"));
+    assert!(!fixture.cx.work_dir().join("a/.hidden").exists());
+    let template = fixture.cx.read("template/main.tf");
+    fixture.cx.write("a/main.tf", "# edited");
+    assert_eq!(fixture.cx.read("template/main.tf"), template);
+
+    // The tool refuses a directory that is in use.
+    let outcome = init("a", "../template").expect_code(0);
+    assert_eq!(outcome.stdout, "-chdir=a init -from-module ../template\n");
+    assert_eq!(fixture.cx.read("a/main.tf"), "# edited");
+
+    assert!(init("b", "../missing").expect_code(12).stderr.contains("cannot copy module"));
+    assert_eq!(fs::read_dir(fixture.cx.work_dir().join("b")).unwrap().count(), 1);
+    fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net\" {{ reason = \"no\" }}\n"));
+    let outcome = init("b", "../template").expect_code(12);
+    assert!(outcome.stdout.is_empty() && outcome.stderr.contains("acme/net"), "{outcome}");
+}
+
+#[test]
+fn from_module_takes_a_directory_of_a_git_repository() {
+    let modules = ModuleFixture::new();
+    let (fixture, repository) = (&modules.fixture, modules.repository("net"));
+    write_program(fixture, "bin/terraform", PRINT_ARGS);
+    repository.commit([("main.tf", "# top"), ("sub/main.tf", "# sub")], "v1");
+    let source = repository.source("//sub?ref=v1");
+    exec(fixture, &format!("terraform init -from-module={source}")).expect_code(0);
+    assert_eq!(fixture.cx.read("main.tf"), "# sub");
 }
 
 #[test]

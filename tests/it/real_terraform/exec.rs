@@ -51,6 +51,18 @@ fn init_needs_only_the_mirror() {
 }
 
 #[test]
+fn init_from_module_needs_only_the_mirror() {
+    for tool in terraform::all() {
+        let fixture = behind_mirror(&tool);
+        std::fs::create_dir(fixture.context.work_dir().join("root")).unwrap();
+        let flag = format!("-from-module={DEFAULT_HOST}/acme/top/any");
+        let init = fixture.provender(&["exec", tool.name, "-chdir=root", "init", &flag]);
+        assert!(init.stdout.contains("Using previously-installed"), "{init}");
+        assert_eq!(fixture.context.read("root/main.tf"), app_call());
+    }
+}
+
+#[test]
 fn terragrunt_takes_its_source_from_the_server_and_the_rest_from_the_stand_in() {
     let Some(terragrunt) = programs::find("terragrunt") else { return };
     let Some(tool) = terraform::all().into_iter().next() else { return };
