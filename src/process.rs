@@ -157,7 +157,7 @@ mod tests {
 
     #[test]
     fn process_that_leads_no_group_is_killed() {
-        let mut child = std::process::Command::new("sleep").arg("20").spawn().unwrap();
+        let mut child = std::process::Command::new("/bin/sleep").arg("20").spawn().unwrap();
         kill_group(child.id());
         assert_eq!(child.wait().unwrap().signal(), Some(9));
     }

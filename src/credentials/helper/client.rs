@@ -141,7 +141,8 @@ mod tests {
     fn helper(script: &str, args: &[&str]) -> (CredentialsHelper, TempDir) {
         let root = tempfile::tempdir().unwrap();
         let program = root.path().join("terraform-credentials-foo");
-        let script = format!("#!/bin/sh\ncd '{}'\n{script}\n", root.path().display());
+        let script =
+            format!("#!/bin/sh\nPATH=/usr/bin:/bin\ncd '{}'\n{script}\n", root.path().display());
         std::fs::write(&program, script).unwrap();
         std::fs::set_permissions(&program, PermissionsExt::from_mode(0o755)).unwrap();
         let location = SettingLocation {

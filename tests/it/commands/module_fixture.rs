@@ -2,7 +2,6 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use super::fixture::Fixture;
 use crate::support::archive::ArchiveEntry;
@@ -127,7 +126,7 @@ pub(super) fn git(dir: &Path, arguments: &[&str]) -> String {
         "-c",
         "protocol.file.allow=always",
     ];
-    let command = Command::new("git")
+    let command = crate::support::programs::git()
         .env("GIT_CONFIG_NOSYSTEM", "1")
         .args(usual)
         .args(arguments)

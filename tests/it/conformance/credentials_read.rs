@@ -140,7 +140,7 @@ fn precedence(case: &Value) -> Result<(), String> {
 fn install(program: &Path) {
     write(
         program,
-        "#!/bin/sh\necho \"$@\" > \"$(dirname \"$0\")/calls\"\necho '{\"token\":\"from-helper\"}'\n",
+        "#!/bin/sh\necho \"$@\" > \"${0%/*}/calls\"\necho '{\"token\":\"from-helper\"}'\n",
     );
     #[cfg(unix)]
     fs::set_permissions(program, std::os::unix::fs::PermissionsExt::from_mode(0o755)).unwrap();

@@ -2,7 +2,6 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::Command;
 
 use provender::address::Tool;
 use provender::module::ModulesManifest;
@@ -61,7 +60,7 @@ fn fill(dir: &Path) {
     for arguments in [&["init", "--quiet"][..], &["add", "."], &["commit", "--quiet", "-m", "all"]]
     {
         let usual = ["-c", "user.name=t", "-c", "user.email=t@example.test"];
-        let mut git = Command::new("git");
+        let mut git = crate::support::programs::git();
         let status = git.args(usual).args(arguments).current_dir(dir).status();
         assert!(status.expect("there is git").success(), "{arguments:?}");
     }

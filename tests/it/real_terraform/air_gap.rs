@@ -3,7 +3,6 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use crate::support::archive::{ArchiveEntry, zip};
 use crate::support::external_store::ExternalStore;
@@ -47,7 +46,7 @@ fn resource(provider: &str, ty: &str) -> String {
 
 fn git(dir: &Path, arguments: &str) {
     let user = ["-c", "user.name=t", "-c", "user.email=t@example.test"];
-    let mut command = Command::new("git");
+    let mut command = crate::support::programs::git();
     let output = command.args(user).args(arguments.split(' ')).current_dir(dir).output().unwrap();
     assert!(output.status.success(), "{arguments}: {output:?}");
 }

@@ -2,7 +2,6 @@
 //! when no registry answers for modules.
 
 use std::path::Path;
-use std::process::Command;
 
 use crate::support::archive::{ArchiveEntry, zip};
 use crate::support::{Reply, TestRegistry, terraform, tree};
@@ -61,7 +60,7 @@ pub(super) fn repository(dir: &Path, files: &[(&str, &str)]) {
         &["tag", "v1"],
     ];
     for step in steps {
-        let status = Command::new("git").args(step).current_dir(dir).status();
+        let status = crate::support::programs::git().args(step).current_dir(dir).status();
         assert!(status.expect("git is there").success(), "{step:?}");
     }
 }

@@ -1,7 +1,6 @@
 //! The tools as clients of a server that pulls through, with only the settings that it hands out.
 
 use std::env;
-use std::process::Command;
 use std::time::Duration;
 
 use crate::support::registry::paths;
@@ -41,7 +40,7 @@ fn assert_pulls_through(tool: &RealTool) {
     let megabytes = env::var(SLOW_MEGABYTES).ok().map(|it| it.parse::<usize>().unwrap());
     let mut host = context();
     repository(&host.path("net"), &[("main.tf", ""), ("sub/main.tf", "# sub")]);
-    let mut publish_refs = Command::new("git");
+    let mut publish_refs = crate::support::programs::git();
     publish_refs.arg("update-server-info").current_dir(host.path("net"));
     assert!(publish_refs.status().unwrap().success());
     let git = TestServer::serve_directory(&host.path(""));

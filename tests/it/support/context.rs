@@ -8,7 +8,7 @@
 //! let outcome = context.run(["mirror", "registry.example.test/acme/net", "--to", "mirror"]).expect_code(0);
 //! ```
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -19,8 +19,10 @@ use tempfile::TempDir;
 use super::filter::Filters;
 use super::interactive::InteractiveProcess;
 use super::process::{Outcome, RunningProcess};
-use super::terraform;
 use super::tls::CaFile;
+use super::{programs, terraform};
+
+const TOOLS: [&str; 2] = ["terraform", "tofu"];
 
 /// The isolated environment. Its files are deleted on drop.
 pub struct TestContext {
@@ -67,20 +69,27 @@ impl TestContext {
         self.env("PATH", self.search_path());
     }
 
-    /// `PATH` without the directories of `terraform` and `tofu`, which would affect the tool
+    /// `bin`, and then all programs except `terraform` and `tofu`, which would affect the tool
     /// choice.
     fn search_path(&self) -> OsString {
-        let path = env::var_os("PATH").unwrap_or_default();
         let has = |dir: &Path, name: &str| {
             dir.join(name).with_extension(env::consts::EXE_EXTENSION).is_file()
         };
-        let (hidden, kept): (Vec<_>, Vec<_>) =
-            env::split_paths(&path).partition(|dir| has(dir, "terraform") || has(dir, "tofu"));
-        // `git` may be in the same directories.
-        for dir in hidden.iter().filter(|dir| has(dir, "git")) {
-            drop(super::symlink(dir.join("git"), self.path("bin/git")));
+        let linked = self.path("linked");
+        let mut dirs = vec![self.path("bin")];
+        let mut seen = BTreeSet::new();
+        for dir in programs::search_dirs() {
+            if !seen.insert(dir.canonicalize().ok()) {
+                continue;
+            }
+            if !TOOLS.iter().any(|tool| has(&dir, tool)) {
+                dirs.push(dir);
+            } else if has(&dir, "git") || has(&dir, "sh") {
+                // System packages put the tools beside everything else.
+                link_other_programs(&dir, &linked);
+                dirs.push(linked.clone());
+            }
         }
-        let dirs = std::iter::once(self.path("bin")).chain(kept);
         env::join_paths(dirs).expect("they come from such a list")
     }
 
@@ -206,6 +215,17 @@ pub fn built_binary() -> PathBuf {
     let directory =
         current_exe.parent().and_then(Path::parent).expect("Cargo puts examples two levels deep");
     directory.join(format!("provender{}", env::consts::EXE_SUFFIX))
+}
+
+/// Fills `to` with links to everything in `from` except [`TOOLS`]. Links that exist stay.
+fn link_other_programs(from: &Path, to: &Path) {
+    fs::create_dir_all(to).expect("the temporary directory can be filled");
+    for entry in fs::read_dir(from).into_iter().flatten().flatten() {
+        let program = entry.path();
+        if !program.file_stem().is_some_and(|name| TOOLS.iter().any(|tool| name == *tool)) {
+            drop(super::symlink(program, to.join(entry.file_name())));
+        }
+    }
 }
 
 fn write(path: &Path, content: &[u8]) -> PathBuf {

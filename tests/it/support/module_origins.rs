@@ -1,7 +1,6 @@
 //! One module of each kind that a mirror stores: a registry module, an archive and a git repository.
 
 use std::fs;
-use std::process::Command;
 
 use bytes::Bytes;
 use serde_json::json;
@@ -70,7 +69,7 @@ fn create_repository() -> TempDir {
     fs::create_dir(&dir).expect("the temporary directory can be filled");
     fs::write(dir.join("main.tf"), "# vpc\n").expect("the temporary directory can be filled");
     for arguments in ["init --quiet", "add .", "commit --quiet -m all", "tag v1"] {
-        let mut git = Command::new("git");
+        let mut git = super::programs::git();
         git.args(["-c", "user.name=t", "-c", "user.email=t@example.test"]);
         let status = git.args(arguments.split(' ')).current_dir(&dir).status();
         assert!(status.expect("git is installed").success(), "{arguments}");

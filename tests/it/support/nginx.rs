@@ -13,10 +13,8 @@ const REQUIRE: &str = "PROVENDER_REQUIRE_NGINX";
 /// The path of nginx, which is often not on a user's `PATH`. Reports a skipped test if it is not
 /// installed.
 pub fn find() -> Option<PathBuf> {
-    let path = env::var_os("PATH").unwrap_or_default();
-    let system = ["/usr/sbin", "/usr/local/sbin"].map(PathBuf::from);
-    let found = env::split_paths(&path)
-        .chain(system)
+    let found = super::programs::search_dirs()
+        .into_iter()
         .map(|directory| directory.join("nginx"))
         .find(|file| file.is_file());
     if found.is_none() {

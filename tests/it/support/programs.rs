@@ -4,13 +4,25 @@ use std::collections::BTreeSet;
 use std::env;
 use std::io::{self, Write};
 use std::path::PathBuf;
+use std::process::Command;
 
 use parking_lot::Mutex;
 
-/// The path of the program `name` on `PATH`. If it is missing, reports that tests are skipped.
-pub fn find(name: &str) -> Option<PathBuf> {
+/// Where Unix systems have their utilities and servers, whatever `PATH` says.
+const SYSTEM_DIRS: [&str; 4] = ["/usr/bin", "/bin", "/usr/sbin", "/usr/local/sbin"];
+
+/// The directories of `PATH`, and then those of the system.
+pub fn search_dirs() -> Vec<PathBuf> {
     let path = env::var_os("PATH").unwrap_or_default();
-    let found = env::split_paths(&path)
+    let system = SYSTEM_DIRS.into_iter().map(PathBuf::from).filter(|dir| dir.is_dir());
+    env::split_paths(&path).chain(system).collect()
+}
+
+/// The path of the program `name` in [`search_dirs`]. If it is missing, reports that tests are
+/// skipped.
+pub fn find(name: &str) -> Option<PathBuf> {
+    let found = search_dirs()
+        .into_iter()
         .map(|directory| directory.join(format!("{name}{}", env::consts::EXE_SUFFIX)))
         .find(|file| file.is_file());
     if found.is_none() {
@@ -36,4 +48,12 @@ pub fn report_skipped(requirement: &str) {
         let line = format!("skipped: tests that need {requirement}\n");
         io::stderr().write_all(line.as_bytes()).expect("stderr is open");
     }
+}
+
+/// `git`, for building repositories. Some of its commands are scripts that need the utilities.
+pub fn git() -> Command {
+    // With a bare name and its own `PATH`, the child would be forked from this large process.
+    let mut git = Command::new(find("git").expect("git is installed"));
+    git.env("PATH", env::join_paths(search_dirs()).expect("they come from such a list"));
+    git
 }

@@ -1,7 +1,5 @@
 //! `install` for the modules of a root module.
 
-use std::process::Command;
-
 use insta::assert_snapshot;
 
 use crate::commands::fixture::{Fixture, HOST, module};
@@ -157,7 +155,8 @@ fn repository_is_cloned_at_its_ref_without_password_prompts() {
     std::fs::create_dir_all(&dir).unwrap();
     let git = |arguments: &[&str]| {
         let usual = ["-c", "user.name=t", "-c", "user.email=t@example.test"];
-        let status = Command::new("git").args(usual).args(arguments).current_dir(&dir).status();
+        let status =
+            crate::support::programs::git().args(usual).args(arguments).current_dir(&dir).status();
         assert!(status.unwrap().success(), "{arguments:?}");
     };
     git(&["init", "--quiet", "--initial-branch=main"]);

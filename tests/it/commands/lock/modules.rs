@@ -2,7 +2,6 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use insta::assert_snapshot;
 
@@ -89,7 +88,12 @@ fn commit(dir: &Path, content: &str) {
 
 fn git(dir: &Path, arguments: &[&str]) -> String {
     let usual = ["-c", "user.name=t", "-c", "user.email=t@example.test"];
-    let output = Command::new("git").args(usual).args(arguments).current_dir(dir).output().unwrap();
+    let output = crate::support::programs::git()
+        .args(usual)
+        .args(arguments)
+        .current_dir(dir)
+        .output()
+        .unwrap();
     assert!(output.status.success(), "{arguments:?}");
     String::from_utf8(output.stdout).unwrap().trim().to_owned()
 }

@@ -167,7 +167,8 @@ fn browser_gets_the_url_and_the_environment() {
 
     let mut fixture = LoginFixture::new();
     let (script, pipe) = (fixture.cx.path("browser"), fixture.cx.path("seen"));
-    let made = std::process::Command::new("mkfifo").arg(&pipe).status();
+    let Some(mkfifo) = crate::support::programs::find("mkfifo") else { return };
+    let made = std::process::Command::new(mkfifo).arg(&pipe).status();
     assert!(made.unwrap().success());
     let text = format!("#!/bin/sh\n{{ echo \"$@\"; env; }} > '{}'\n", pipe.display());
     fs::write(&script, text).unwrap();

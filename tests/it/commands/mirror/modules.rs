@@ -2,7 +2,6 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use insta::assert_snapshot;
 
@@ -77,7 +76,7 @@ pub(crate) fn git(dir: &Path, arguments: &[&str]) {
         "-c",
         "protocol.file.allow=always",
     ];
-    let mut command = Command::new("git");
+    let mut command = crate::support::programs::git();
     let status = command.args(usual).args(arguments).current_dir(dir).status();
     assert!(status.expect("git is there").success(), "{arguments:?}");
 }

@@ -217,7 +217,8 @@ fn interrupted_prompt_for_a_token_turns_the_echo_on_again() {
     let has_echo = || tcgetattr(&terminal).unwrap().local_modes.contains(LocalModes::ECHO);
     let login = fixture.cx.command(["login", "example.test", "--token-stdin"]);
     // `setsid` makes it the terminal of the program.
-    let mut command = std::process::Command::new("setsid");
+    let Some(setsid) = crate::support::programs::find("setsid") else { return };
+    let mut command = std::process::Command::new(setsid);
     command.arg("--ctty").arg(login.get_program()).args(login.get_args()).env_clear();
     command.envs(login.get_envs().filter_map(|(name, value)| Some((name, value?))));
     command.current_dir(fixture.cx.work_dir()).stdin(terminal.try_clone().unwrap());
