@@ -433,11 +433,6 @@ impl<'e> Evaluator<'e> {
     fn eval_call(&self, call: &FunctionCall, bindings: &Bindings<'_>, depth: usize) -> EvalResult {
         self.context.check_allowed()?;
         let name = call.name.strip_prefix("core::").unwrap_or(&call.name);
-        if self.catches_errors && FUNCTIONS_WITH_INEXACT_ERRORS.contains(&name) {
-            return Err(EvalError::Unsupported(
-                "`templatefile` or `yamldecode` inside `try`, `can` or a result that is not chosen",
-            ));
-        }
         if self.catches_errors && name.starts_with("file") && self.files.is_in_package() {
             // The tools keep the modes in an archive, which can make a file unreadable.
             return Err(EvalError::Unsupported(
@@ -469,15 +464,31 @@ impl<'e> Evaluator<'e> {
             let content = String::from_utf8(self.files.read(&path)?);
             let content =
                 content.map_err(|_| EvalError::invalid("the template is not UTF-8 text"))?;
-            return self.render_template(&content, variables, depth);
+            let text = self.render_template(&content, variables, depth);
+            return text.map_err(|problem| self.uncatchable_if_inexact(name, problem));
         }
-        let value = functions::call(name, &arguments, self.limit, self.files)?;
+        let value = functions::call(name, &arguments, self.limit, self.files)
+            .map_err(|problem| self.uncatchable_if_inexact(name, problem))?;
         if self.catches_errors && name != "length" && arguments.iter().any(is_empty_and_typed) {
             // The tools may refuse the type of its elements, which is not known here.
             let what = "a function of an empty list inside `try` or `can`";
             return Err(EvalError::Unsupported(what));
         }
         Ok(value)
+    }
+
+    /// Keeps an error of the function `name` from selecting a fallback if the tools may not have it.
+    /// Errors in its arguments do, as in `try(yamldecode(file("missing.yaml")), {})`.
+    fn uncatchable_if_inexact(&self, name: &str, problem: EvalError) -> EvalError {
+        if self.catches_errors
+            && problem.is_invalid()
+            && FUNCTIONS_WITH_INEXACT_ERRORS.contains(&name)
+        {
+            return EvalError::Unsupported(
+                "an error of `templatefile` or `yamldecode` inside `try`, `can` or a result that is not chosen",
+            );
+        }
+        problem
     }
 
     fn eval_arguments(

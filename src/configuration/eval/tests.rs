@@ -53,13 +53,14 @@ fn compare(name: &str, evaluate: impl Fn(&serde_json::Value) -> EvalResult + Syn
 #[test]
 fn uncertain_errors_do_not_select_a_fallback() {
     for expression in [
-        r#"try(yamldecode("a: 0x").a, "b")"#,
-        r#"can(yamldecode("a"))"#,
+        r#"try(yamldecode("a: [").a, "b")"#,
+        r#"can(templatefile("t.tpl", []))"#,
+        r#"yamldecode("a: 'b'#c")"#,
         r#"try(length({upper("a") = 1}), 2)"#,
         r#"try(["a"]...)"#,
         r#"true ? 1 : ["a", file("none")][0]"#,
         r#"true ? 1 : {for x in ["a", "a"]: x => x}.a"#,
-        r#"true ? 1 : yamldecode("a")"#,
+        r#"true ? 1 : yamldecode("[")"#,
         r#""\U000105d2\u0307" == "\U000105c9""#,
         r#"jsondecode("[\"x\\u0301\"]")"#,
         r#"can(join("", chunklist([], 3)))"#,
@@ -85,6 +86,20 @@ fn uncertain_errors_do_not_select_a_fallback() {
     }
     let empty = with_large_stack(|| evaluate(r#"yamldecode("a: |\nb: 1\n").a"#)).unwrap();
     assert_eq!(empty, Ok(Value::Null));
+}
+
+#[test]
+fn optional_yaml_files_and_templates_have_a_value() {
+    for (expression, expected) in [
+        (r#"try(yamldecode(file("missing.yaml")).a, "fallback")"#, "fallback"),
+        (r#"try(templatefile("missing.tpl", {}), "fallback")"#, "fallback"),
+        (r#"try(yamldecode("a: b").c, "fallback")"#, "fallback"),
+        (r#"try(yamldecode("a: b").a, "fallback")"#, "b"),
+        (r#"yamldecode("channel: '#alerts'").channel"#, "#alerts"),
+    ] {
+        let value = with_large_stack(|| evaluate(expression)).unwrap();
+        assert_eq!(value, Ok(expected.into()), "{expression}");
+    }
 }
 
 #[test]

@@ -66,6 +66,9 @@ fn parse(text: &str) -> Result<Node, EvalError> {
             EvalError::TooLarge
         } else if words_after(text, '!').next().is_some() {
             EvalError::Unsupported("a YAML value with a tag")
+        } else if text.contains("\"#") || text.contains("'#") {
+            // The tools need no space between a closing quote and a comment.
+            EvalError::Unsupported("the value of this YAML text")
         } else {
             EvalError::invalid(format!("the text is not YAML: {error}"))
         }
@@ -73,13 +76,13 @@ fn parse(text: &str) -> Result<Node, EvalError> {
 }
 
 /// Whether the YAML parser of the tools certainly agrees with ours about a text. It ends lines at
-/// more characters, and has its own rules for comments after quotes, for the escape `\/`, for keys
-/// in braces, and for the names of anchors.
+/// more characters, and has its own rules for the escape `\/`, for keys in braces, and for the
+/// names of anchors.
 fn is_portable(text: &str) -> bool {
     const SPECIAL_CHARS: [char; 5] = ['\u{7f}', '\u{85}', '\u{2028}', '\u{2029}', '\u{feff}'];
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     !text.contains(SPECIAL_CHARS)
-        && !["\"#", "'#", ":,", ":]", ":}", "\\/"].iter().any(|it| text.contains(it))
+        && ![":,", ":]", ":}", "\\/"].iter().any(|it| text.contains(it))
         && words_after(text, '?').chain(words_after(text, ':')).all(str::is_empty)
         && words_after(text, '&').all(|name| name.chars().all(|c| c == '&' || is_anchor_char(c)))
         && !repeats_anchor(text)
@@ -362,15 +365,8 @@ mod tests {
         for text in ["a: b", "a: |\n  x\n", "- 1 # x\n", "- |\n  a\n- b", "a: &b-1 x && y?z=1&w"] {
             assert!(is_portable(text), "{text}");
         }
-        for text in [
-            "# b\u{2028}a: c\n",
-            "a\n\u{feff}",
-            "\"a\"#x\n",
-            "a: &x:y 1",
-            "[?d]",
-            "{c:}",
-            "[!!str :1]",
-        ] {
+        for text in ["# b\u{2028}a: c\n", "a\n\u{feff}", "a: &x:y 1", "[?d]", "{c:}", "[!!str :1]"]
+        {
             assert!(!is_portable(text), "{text}");
         }
     }
