@@ -80,6 +80,8 @@ pub enum Scope {
     /// All requests to a host, because its service discovery failed. The error that this one
     /// causes names the host.
     Host,
+    /// All calls of a module package. The error of the first call has the reason.
+    Package,
 }
 
 impl ExitCode {

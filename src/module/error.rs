@@ -84,4 +84,13 @@ impl Classify for ModuleInstallError {
             Self::Call(error) | Self::Other(error) => error.classify(),
         }
     }
+
+    fn to_diagnostic(&self) -> Diagnostic {
+        match self {
+            Self::Call(error) => error.clone(),
+            Self::Fetch(_) | Self::LockMismatch(_) | Self::Other(_) => {
+                Diagnostic::from_error(self.exit_code(), self).with_hints(self.hints())
+            }
+        }
+    }
 }

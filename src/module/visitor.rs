@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use futures_util::{StreamExt, stream};
 use tracing::{Instrument, Span};
 
-use crate::diagnostic::ExitCode;
+use crate::diagnostic::{ExitCode, Scope};
 use crate::hash::PackageIdentity;
 use crate::module::error::ModuleInstallError;
 use crate::module::job::{ModuleJob, ResolvedModuleJob};
@@ -97,7 +97,7 @@ pub(crate) async fn fetch_each<T>(
     let others = stream::iter(calls).map(async |resolved| {
         let module = if is_package_error {
             let message = format!("its package could not be installed for module `{key}` either");
-            Err(ModuleInstallError::Call(ExitCode::Local.error(message)))
+            Err(ModuleInstallError::Call(ExitCode::Local.error(message).with_scope(Scope::Package)))
         } else {
             fetch(&resolved).instrument(module_span(&resolved.job.call)).await
         };

@@ -5,7 +5,8 @@ use std::path::PathBuf;
 
 use crate::cli::output::abbreviation::{format_list, root_module_dir};
 use crate::cli::output::hints::filter_hints;
-use crate::diagnostic::{Diagnostic, Problem, RootOption, Scope, Snippet};
+use crate::diagnostic::{Diagnostic, ExitCode, Problem, RootOption, Scope, Snippet};
+use crate::report::pluralize;
 
 pub(super) struct ErrorReport {
     pub(super) message: String,
@@ -68,7 +69,7 @@ fn root_option(error: &Diagnostic) -> Option<RootOption> {
     match error.scope()? {
         Scope::Root { dir, .. } => Some(RootOption::for_dir(dir)),
         Scope::AllRoots => Some(RootOption::Recursive),
-        Scope::Host => None,
+        Scope::Host | Scope::Package => None,
     }
 }
 
@@ -103,10 +104,13 @@ impl ErrorReport {
     }
 
     /// One report for each error. What several root modules have in common is reported once, with
-    /// their names.
+    /// their names. Further calls of a module package that has failed are only counted.
     pub(super) fn deduplicate<'e>(errors: impl IntoIterator<Item = &'e Diagnostic>) -> Vec<Self> {
         let mut distinct: Vec<(&Diagnostic, Option<AffectedRoots<'_>>)> = Vec::new();
         let mut index_by_reason = HashMap::new();
+        let (further_calls, errors): (Vec<_>, Vec<_>) = errors
+            .into_iter()
+            .partition(|error| error.chain().any(|it| it.scope() == Some(&Scope::Package)));
         for error in errors {
             let Some(affected) = AffectedRoots::from_error(error) else {
                 distinct.push((error, None));
@@ -127,7 +131,14 @@ impl ErrorReport {
         distinct
             .into_iter()
             .map(|(error, affected)| Self::with_affected_roots(error, affected))
+            .chain(Self::for_further_calls(further_calls.len()))
             .collect()
+    }
+
+    fn for_further_calls(count: usize) -> Option<Self> {
+        let calls = pluralize(count, "more module call");
+        let error = ExitCode::Local.error(format!("{calls} failed for the same reason"));
+        (count > 0).then(|| Self::new(&error))
     }
 
     /// The report of `error`, which names the root modules if there are several.
@@ -177,7 +188,7 @@ impl ErrorReport {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::diagnostic::{Citation, ExitCode, Location, Problems, hint};
+    use crate::diagnostic::{Citation, Location, Problems, hint};
 
     #[test]
     fn repeated_causes_are_omitted_and_problems_are_listed_separately() {

@@ -335,3 +335,17 @@ fn damaged_cache_record_hides_no_package() {
     }
     assert_eq!(locked_value(&fixture, "archive").replace("sha256:", "sha256-"), right);
 }
+
+#[test]
+fn package_that_fails_for_many_calls_is_reported_once() {
+    let modules = ModuleFixture::new();
+    let repository = modules.repository("net");
+    repository.commit([("main.tf", "")], "v1");
+    let source = repository.source("?ref=v2");
+    modules.root("a", [("one", &source), ("two", &source), ("three", &source)]);
+    for outcome in [lock_in(&modules, "a", &[]), modules.install("a", [])] {
+        let errors: Vec<_> = outcome.stderr.lines().filter(|it| it.starts_with("error")).collect();
+        assert_eq!(errors[1..], ["error: 2 more module calls failed for the same reason"]);
+        assert!(outcome.code != 0 && outcome.stderr.contains("`v2`"), "{outcome}");
+    }
+}
