@@ -334,8 +334,8 @@ impl<'e> Evaluator<'e> {
     fn eval_for(&self, it: &ForExpression, bindings: &Bindings<'_>, depth: usize) -> EvalResult {
         let mut values = Vec::new();
         let pairs = self.eval_pairs(&it.collection, bindings, depth)?;
-        if pairs.is_empty() && it.condition.is_some() {
-            // The tools check the condition nevertheless.
+        if self.catches_errors && pairs.is_empty() && it.condition.is_some() {
+            // The tools check the condition nevertheless, and may then select a fallback.
             return Err(EvalError::Unsupported("the condition of an empty `for`"));
         }
         for pair in pairs {

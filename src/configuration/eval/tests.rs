@@ -103,6 +103,12 @@ fn optional_yaml_files_and_templates_have_a_value() {
 }
 
 #[test]
+fn empty_collection_can_be_filtered() {
+    let value = with_large_stack(|| evaluate(r#"join("", [for x in [] : x if x != ""])"#));
+    assert_eq!(value.unwrap(), Ok("".into()));
+}
+
+#[test]
 fn expressions_have_the_values_that_the_tools_compute() {
     compare("expressions.json", |case| {
         let expression = case["expression"].as_str().unwrap();
