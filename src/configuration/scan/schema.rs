@@ -153,7 +153,7 @@ pub(super) static TOOL_HINTS: BodySchema = body(
 pub(super) static TERRAGRUNT: BodySchema = BodySchema {
     blocks: &[
         evaluated("locals", 0, deferred(&[], Names::All)),
-        evaluated("terraform", 0, deferred(&[], Names::Only(&["source"]))),
+        evaluated("terraform", 0, deferred(&[], Names::Only(&["source", "version"]))),
         evaluated("generate", 1, deferred(&[], Names::All)),
         BlockSchema {
             is_label_optional: true,

@@ -22,8 +22,8 @@ pub(crate) struct TerragruntFile {
     pub(crate) arguments: Expressions,
     pub(crate) locals: Expressions,
     pub(crate) terraform: Expressions,
-    /// The line of `source` in the `terraform` block.
-    pub(crate) source_line: Option<usize>,
+    /// The lines of the arguments in the `terraform` block, by name.
+    pub(crate) terraform_lines: BTreeMap<String, usize>,
     /// The `include` blocks with their labels, which may be empty.
     pub(crate) includes: Vec<(String, Expressions)>,
     /// The `generate` blocks with their labels.
@@ -55,12 +55,13 @@ impl TerragruntFile {
         let merged = |kind| content.blocks(kind).flat_map(|it| &it.content.attributes);
         let labelled =
             |block: &Block| (block.labels.concat(), expressions(&block.content.attributes));
+        let line = |it: &Attribute| (it.name.clone(), it.location.line);
         Self {
             path: path.to_owned(),
             arguments: expressions(&content.attributes),
             locals: expressions(merged("locals")),
             terraform: expressions(merged("terraform")),
-            source_line: merged("terraform").last().map(|it| it.location.line),
+            terraform_lines: merged("terraform").map(line).collect(),
             includes: content.blocks("include").map(labelled).collect(),
             generate: content.blocks("generate").map(labelled).collect(),
         }

@@ -84,7 +84,7 @@ impl Call<'_> {
     /// in the argument.
     fn include_dir(&self) -> Result<PathBuf, EvalError> {
         let scope = self.scope;
-        let include = match &scope.main.includes[..] {
+        let include = match scope.known_includes() {
             all if all.is_empty() || scope.is_included() => return Ok(scope.file.dir().to_owned()),
             [only] => Some(only),
             all => all.iter().find(|(label, _)| Some(label.as_str()) == self.argument(0)),

@@ -62,16 +62,23 @@ pub(super) struct Scope<'s> {
     pub(super) file: Rc<TerragruntFile>,
     /// The file that includes `file`, or else `file` itself. Most paths are relative to this one.
     pub(super) main: Rc<TerragruntFile>,
+    /// Terragrunt evaluates the path of an `include` block as if the file included nothing.
+    is_include_path: bool,
 }
 
 impl<'s> Scope<'s> {
     /// The scope of a file that is not included.
     pub(super) fn new(context: &'s UnitContext<'s>, file: Rc<TerragruntFile>) -> Self {
-        Self { context, main: Rc::clone(&file), file }
+        Self { context, main: Rc::clone(&file), file, is_include_path: false }
     }
 
     pub(super) fn is_included(&self) -> bool {
         !Rc::ptr_eq(&self.file, &self.main)
+    }
+
+    /// The `include` blocks of the main file that its functions know of.
+    pub(super) fn known_includes(&self) -> &[(String, Expressions)] {
+        if self.is_include_path { &[] } else { &self.main.includes }
     }
 
     /// The scope of the file at `path`, as this one includes it.
@@ -86,7 +93,8 @@ impl<'s> Scope<'s> {
         block: &Expressions,
         depth: usize,
     ) -> Result<PathBuf, EvalError> {
-        let path = self.text(&format!("include.{label}"), block, "path", depth)?;
+        let scope = Self { is_include_path: true, ..self.clone() };
+        let path = scope.text(&format!("include.{label}"), block, "path", depth)?;
         Ok(self.absolute(&path.ok_or_else(|| EvalError::invalid("`path` is missing"))?))
     }
 

@@ -26,8 +26,8 @@ pub(crate) enum UnitSource {
         /// The module's directory in it, or empty.
         subdir: String,
     },
-    /// A remote source, or a registry module with its exact version. A git repository on this
-    /// machine has an absolute `file://` URL.
+    /// A remote source, or a registry module with its version constraint, if any. A git repository
+    /// on this machine has an absolute `file://` URL.
     Package { source: ModuleSource, version: Option<String> },
     /// The source cannot be computed.
     Unknown,
@@ -56,7 +56,7 @@ impl UnitSource {
         })
     }
 
-    /// Parses `[HOST]/NAMESPACE/NAME/SYSTEM?version=VERSION`. Terragrunt resolves no constraints.
+    /// Parses `[HOST]/NAMESPACE/NAME/SYSTEM[?version=VERSION]`. The version must be exact.
     fn parse_registry(
         address: &str,
         subdir: &str,
@@ -64,15 +64,18 @@ impl UnitSource {
         tool: Tool,
     ) -> Option<Self> {
         let (address, query) = split_query(address);
-        let (_, version) = query_pairs(query)?.into_iter().find(|(key, _)| key == "version")?;
-        semver::Version::parse(version.trim_start_matches('v')).ok()?;
+        let version = query_pairs(query)?.into_iter().find(|(key, _)| key == "version");
+        let version = version.map(|(_, version)| version);
+        if let Some(version) = &version {
+            semver::Version::parse(version.trim_start_matches('v')).ok()?;
+        }
         let (host, path) = address.split_once('/')?;
         let host = Some(host).filter(|it| !it.is_empty());
         let host = host.or(context.environment.registry_host.as_deref());
         let host = host.unwrap_or(tool.default_host());
         let address = join_subdir(&format!("{host}/{}", path.trim_end_matches('/')), subdir);
         let source = ModuleSource::parse_versioned(&address, tool).ok()?;
-        Some(Self::Package { source, version: Some(version) })
+        Some(Self::Package { source, version })
     }
 
     /// A path is relative to the unit, even if an included file names it.

@@ -80,7 +80,8 @@ fn sources_are_classified() {
         ("https://example.com/m.zip//app", "https://example.com/m.zip//app"),
         ("tfr:///acme/net/aws?version=1.2.0", "registry.opentofu.org/acme/net/aws 1.2.0"),
         ("tfr://example.com/a/b/c//d?version=1.2.0", "example.com/a/b/c//d 1.2.0"),
-        ("tfr:///a/b/c", "the source: `tfr:///a/b/c` is not valid"),
+        ("tfr:///a/b/c", "registry.opentofu.org/a/b/c"),
+        ("tfr:///a/b/c?version=~>1", "the source: `tfr:///a/b/c?version=~>1` is not valid"),
         ("../app//../b", "the source: `../app//../b` is not valid"),
     ] {
         assert_eq!(Repository::new(&[(UNIT, &source_block(source))]).source(), expected);
@@ -261,5 +262,24 @@ fn template_is_usable_if_its_unknown_parts_decide_no_package() {
         let unit = Repository::new(&[(UNIT, &block)]).unit();
         let counts = (unit.generated.len(), unit.unknown.len());
         assert_eq!(counts, if is_usable { (1, 0) } else { (0, 1) }, "{template}");
+    }
+}
+
+#[test]
+fn version_argument_constrains_a_registry_source() {
+    let root = "terraform {\n source = \"tfr:///a/b/c\"\n version = \"~> 1.0\"\n}\n";
+    for (own, expected) in [("", "~> 1.0"), ("terraform { version = \"~> 2.0\" }", "~> 2.0")] {
+        let repository = Repository::new(&[(ROOT, root), (UNIT, &format!("{INCLUDE}{own}"))]);
+        assert_eq!(repository.source(), format!("registry.opentofu.org/a/b/c {expected}"));
+    }
+}
+
+#[test]
+fn path_of_an_include_knows_of_no_includes() {
+    for function in ["path_relative_to_include", "get_parent_terragrunt_dir"] {
+        let second = format!("include \"b\" {{ path = \"${{{function}()}}/../b.hcl\" }}");
+        let (unit, source) = (format!("{INCLUDE}{second}"), source_block("/b"));
+        let repository = Repository::new(&[(ROOT, ""), ("live/a/b.hcl", &source), (UNIT, &unit)]);
+        assert_eq!(repository.source(), "/b", "{function}");
     }
 }

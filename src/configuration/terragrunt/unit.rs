@@ -5,7 +5,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::address::Tool;
+use crate::address::{ModuleSource, Tool};
 use crate::configuration::eval::{EvalError, ValueRestriction};
 use crate::configuration::scan::{Expressions, ScanError, TerragruntFile};
 use crate::configuration::terragrunt::environment::UnitEnvironment;
@@ -32,7 +32,7 @@ pub(crate) struct Unit {
     /// The files that it includes, as canonical paths.
     pub(crate) includes: Vec<PathBuf>,
     pub(crate) source: UnitSource,
-    /// The `source` argument, or the start of `file` if there is none.
+    /// The `version` or else the `source` argument, or the start of `file` if there is none.
     pub(crate) source_location: Location,
     /// The generated files that the tool reads, as far as they are known.
     pub(crate) generated: Vec<GeneratedFile>,
@@ -127,27 +127,51 @@ impl Unit {
         own.included(&path).map(Some)
     }
 
-    /// Takes the source from the last file that has one. A file that is `None` may have any.
+    /// A file that is `None` may have any source.
     fn read_source(&mut self, files: &[Option<Scope<'_>>], tool: Tool) {
-        for scope in files.iter().rev() {
-            let Some(scope) = scope else {
-                self.source = UnitSource::Unknown;
-                return;
-            };
-            let file = &scope.file;
-            let Some(text) = scope.text("terraform", &file.terraform, "source", 0).transpose()
-            else {
-                continue;
-            };
-            let path = if scope.is_included() { &file.path } else { &self.file };
-            self.source_location = Location::new(path, file.source_line.unwrap_or(1));
-            let source = text.and_then(|text| UnitSource::parse(&text, scope.context, tool));
-            self.source = source.unwrap_or_else(|reason| {
-                self.unknown.push(UnknownPart { part: "the source".to_owned(), reason });
-                UnitSource::Unknown
-            });
-            return;
+        self.source = self.merged_source(files, tool).unwrap_or_else(|reason| {
+            self.unknown
+                .extend(reason.map(|reason| UnknownPart { part: "the source".to_owned(), reason }));
+            UnitSource::Unknown
+        });
+    }
+
+    /// The error is `None` for an unreadable file, which is an unknown part already.
+    fn merged_source(
+        &mut self,
+        files: &[Option<Scope<'_>>],
+        tool: Tool,
+    ) -> Result<UnitSource, Option<EvalError>> {
+        let Some((scope, text)) = self.terraform_argument(files, "source")? else {
+            return Ok(UnitSource::None);
+        };
+        let mut source = UnitSource::parse(&text, scope.context, tool)?;
+        // Since Terragrunt 1.1, the block can have a constraint.
+        if let UnitSource::Package { source: ModuleSource::Registry(_), version: version @ None } =
+            &mut source
+        {
+            *version = self.terraform_argument(files, "version")?.map(|(_, text)| text.to_string());
         }
+        Ok(source)
+    }
+
+    /// The argument `name` of the last `terraform` block that has it. Records its location.
+    fn terraform_argument<'f, 's>(
+        &mut self,
+        files: &'f [Option<Scope<'s>>],
+        name: &str,
+    ) -> Result<Option<(&'f Scope<'s>, Arc<str>)>, Option<EvalError>> {
+        for scope in files.iter().rev() {
+            let scope = scope.as_ref().ok_or(None)?;
+            let file = &scope.file;
+            if let Some(text) = scope.text("terraform", &file.terraform, name, 0).transpose() {
+                let path = if scope.is_included() { &file.path } else { &self.file };
+                let line = file.terraform_lines.get(name).copied().unwrap_or(1);
+                self.source_location = Location::new(path, line);
+                return Ok(Some((scope, text?)));
+            }
+        }
+        Ok(None)
     }
 
     fn read_generated(&mut self, files: &[Option<Scope<'_>>]) {

@@ -254,13 +254,14 @@ fn git_tags_are_upgraded_in_calls_and_units() {
 
 #[test]
 fn registry_source_of_a_unit_is_upgraded() {
-    let fixture = with_module("");
-    let unit = |version| {
-        format!("terraform {{\n  source = \"tfr://{HOST}/acme/far/any?version={version}\"\n}}\n")
-    };
-    fixture.cx.write("terragrunt.hcl", unit("1.0.0"));
-    upgrade(&fixture, &[]).expect_code(0);
-    assert_eq!(fixture.cx.read("terragrunt.hcl"), unit("1.1.0"));
+    for before_version in ["?version=", "\"\n  version = \""] {
+        let fixture = with_module("");
+        let start = format!("terraform {{\n  source = \"tfr://{HOST}/acme/far/any{before_version}");
+        let unit = |version| format!("{start}{version}\"\n}}\n");
+        fixture.cx.write("terragrunt.hcl", unit("1.0.0"));
+        upgrade(&fixture, &[]).expect_code(0);
+        assert_eq!(fixture.cx.read("terragrunt.hcl"), unit("1.1.0"));
+    }
 }
 
 #[test]
