@@ -46,7 +46,7 @@ use crate::configuration::module_call_error::{ModuleCallError, ModuleCallErrorKi
 use crate::configuration::root_module::RootModule;
 use crate::configuration::scan::{
     CallSource, Declarations, ModuleCall, ModuleKind, ModuleScan, ParsedModule, ScanError,
-    VALIDATE_HINT,
+    VALIDATE_HINT, is_stack_file,
 };
 use crate::diagnostic::{Diagnostic, ExitCode, Location};
 use crate::fs;
@@ -490,12 +490,18 @@ impl ModuleWalk {
         let (source, constraints) = parse_call(call, self.tool)?;
         if let ModuleSource::Local(path) = &source {
             let joined = clean_path(&format!("{}/{path}", parent.dir));
+            let dir = self.local_dir(parent, &joined)?;
+            // A component may be in the directory of a stack, whose `.tf` files are read anyway.
+            let is_in_stack = is_stack_file(&location.file.to_string_lossy());
+            if is_in_stack && parent.check_cycle(None, Some(&dir)).is_err() {
+                return Ok(());
+            }
             self.ready.push(ReadyModule {
                 key: key.clone(),
                 source: Some(source),
                 version: None,
                 package: parent.package.clone(),
-                dir: self.local_dir(parent, &joined)?,
+                dir,
                 is_external: parent.is_external || self.is_linked_outside(parent, &joined),
                 call_id: None,
                 location: location.clone(),

@@ -1,6 +1,6 @@
 //! The providers and components in the files of a Terraform Stack.
 
-use crate::address::{Tool, clean_path};
+use crate::address::Tool;
 use crate::configuration::scan::module_call::ModuleBlock;
 use crate::configuration::scan::problem::ConfigProblems;
 use crate::configuration::scan::required_providers::{self, RequiredProvider};
@@ -21,20 +21,12 @@ impl Stack {
             self.providers.extend(required_providers::read(block, tool, problems).into_values());
         }
         for block in file.blocks("component").chain(file.blocks("stack")) {
-            self.add_call(block);
+            self.calls.push(ModuleBlock::new(block));
         }
         for block in file.blocks("removed") {
             self.removed += 1;
             let labels = vec![format!("removed-{}", self.removed)];
-            self.add_call(&Block { labels, ..block.clone() });
-        }
-    }
-
-    /// A component may be the stack's own directory, whose `.tf` files are read anyway.
-    fn add_call(&mut self, block: &Block) {
-        let source = block.content.attribute("source").and_then(|it| it.value.to_text());
-        if source.is_none_or(|source| clean_path(&source) != ".") {
-            self.calls.push(ModuleBlock::new(block));
+            self.calls.push(ModuleBlock::new(&Block { labels, ..block.clone() }));
         }
     }
 }

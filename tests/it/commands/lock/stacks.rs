@@ -36,3 +36,16 @@ fn stack_gets_one_lock_file_in_the_format_of_terraform_stacks() {
     let mirrored = fixture.mirror(["--recursive", "--json"]).expect_code(0).json();
     assert_eq!(mirrored["packages"][0]["version"], "1.0.0");
 }
+
+#[test]
+fn component_can_be_in_the_directory_of_a_stack() {
+    let fixture = stack("");
+    let block =
+        |kind: &str, source: &str| format!("{kind} \"{kind}\" {{ source = \"{source}\" }}\n");
+    fixture.cx.write("more.tfcomponent.hcl", block("component", "./") + &block("stack", "./child"));
+    fixture.cx.write("child/main.tfcomponent.hcl", block("component", "../"));
+    fixture.root([("acme/net", "!= 1.1.0")]);
+    fixture.run(["lock", "--recursive", "--platform", LINUX]).expect_code(0);
+    assert!(fixture.cx.read(".terraform.lock.hcl").contains("\"1.0.0\""));
+    assert_eq!(fixture.names("child"), ["main.tfcomponent.hcl"]);
+}
