@@ -12,6 +12,10 @@ use zip::{ZipArchive, ZipWriter};
 
 use super::reply::hex;
 
+/// Padding repeats after this many bytes, because hashing is slow without optimisation. It exceeds
+/// the window of deflate, and is a prime so that misplaced ranges do not go unnoticed.
+const PADDING_PERIOD: usize = 400_009;
+
 /// A file of a package.
 #[derive(Clone, Debug)]
 pub struct ArchiveEntry {
@@ -56,9 +60,12 @@ fn executable(name: &str, payload: usize) -> Vec<u8> {
     let mut content = b"#!/bin/sh\nexit 1\n".to_vec();
     let end = content.len() + payload;
     let mut block = Sha256::digest(name);
-    while content.len() < end {
+    while content.len() < end.min(PADDING_PERIOD) {
         content.extend_from_slice(&block);
         block = Sha256::digest(block);
+    }
+    while content.len() < end {
+        content.extend_from_within(..PADDING_PERIOD);
     }
     content.truncate(end);
     content
