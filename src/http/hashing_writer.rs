@@ -20,6 +20,10 @@ const QUEUE_LEN: usize = 4;
 /// Smaller chunks are combined into writes of this size.
 const WRITE_SIZE: usize = 256 << 10;
 
+/// How many received bytes can stay out of the file until more arrive. All earlier ones are written
+/// as soon as the worker gets to them.
+pub(crate) const MAX_BUFFERED_BYTES: u64 = WRITE_SIZE as u64;
+
 enum Command {
     Append(Bytes),
     Restart,

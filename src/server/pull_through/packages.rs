@@ -7,6 +7,7 @@ use std::fs::File;
 use std::io::{self, Read as _, Seek as _, SeekFrom};
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
 use axum::body::Body;
 use axum::http::StatusCode;
@@ -21,6 +22,7 @@ use tokio::sync::watch;
 use crate::address::PackageId;
 use crate::diagnostic::Diagnostic;
 use crate::fs::run_blocking;
+use crate::http::MAX_BUFFERED_BYTES;
 use crate::mirror::EntryId;
 use crate::mirror::layout::provider_archive;
 use crate::mirror::providers::{ProviderMirror, ProviderOptions, find_package};
@@ -37,6 +39,8 @@ use crate::server::routes::ServerState;
 const HELD_BACK_BYTES: u64 = 64 << 10;
 /// How much is read for a client at once, and how much has to arrive before clients are woken.
 const CHUNK_BYTES: u64 = 64 << 10;
+/// How often a client looks for bytes that are received, but not yet written.
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The state of a download.
 #[derive(Debug, Clone, Default)]
@@ -176,7 +180,7 @@ impl Reader {
         loop {
             let progress = self.current()?;
             let len = progress.readable().saturating_sub(self.offset).min(CHUNK_BYTES);
-            let (Some(file), 1..) = (progress.file, len) else {
+            let (Some(file), 1..) = (progress.file.clone(), len) else {
                 if progress.result.is_some() {
                     return Ok(None);
                 }
@@ -191,8 +195,19 @@ impl Reader {
                 self.offset += chunk.len() as u64;
                 return Ok(Some((chunk.into(), self)));
             }
-            // After the end of the download, this fails instead of waiting.
-            self.download.changed().await.map_err(io::Error::other)?;
+            self.wait_for_write(&progress).await?;
+        }
+    }
+
+    /// Waits until the file may have grown. After the end of the download, fails instead.
+    async fn wait_for_write(&mut self, progress: &Progress) -> io::Result<()> {
+        let unwritten = (progress.resumed + progress.received).saturating_sub(self.offset);
+        let is_writer_behind = unwritten > MAX_BUFFERED_BYTES;
+
+        // Events report received bytes. None follows when the writer catches up with them.
+        tokio::select! {
+            changed = self.download.changed() => changed.map_err(io::Error::other),
+            () = tokio::time::sleep(POLL_INTERVAL), if is_writer_behind => Ok(()),
         }
     }
 
