@@ -44,6 +44,7 @@ pub(super) struct Installed {
 pub(super) fn client(server: Option<&TestServer>) -> Client {
     let client = Client::new(ClientOptions {
         ca_files: server.map(|server| server.ca_file().to_owned()).into_iter().collect(),
+        request_timeout: None,
         ..ClientOptions::default()
     });
     client.expect("the test authority can be trusted")

@@ -155,6 +155,7 @@ fn credentials(case: &Value, server: &TestServer) -> Vec<(String, String)> {
 fn client(server: &TestServer) -> Client {
     Client::new(ClientOptions {
         ca_files: vec![server.ca_file().to_owned()],
+        request_timeout: None,
         ..ClientOptions::default()
     })
     .unwrap()

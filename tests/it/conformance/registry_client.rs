@@ -36,6 +36,7 @@ impl Clients {
         assert_eq!(config.warnings, [], "the CLI configuration of the test");
         let http = Client::new(ClientOptions {
             ca_files: vec![server.ca_file().to_owned()],
+            request_timeout: None,
             ..ClientOptions::default()
         });
         Self {

@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use serde_json::json;
 
-use super::fixture::{Fixture, Route};
+use super::fixture::{Fixture, REQUEST_TIMEOUT, Route, STALL_TIMEOUT};
 use super::matrix::{Case, Expected, case, run, run_in};
 use crate::support::{Fault, Reply, When};
 
@@ -26,8 +26,6 @@ fn transient_faults_are_retried() {
         ("hung up", Fault::HangUp),
         ("503", Fault::status(503)),
         ("429 with a wait", Fault::retry_after(429, "0")),
-        ("silence", Fault::StallBeforeHead),
-        ("stall", Fault::Stall { after: 10 }),
     ];
     for (name, fault) in rows {
         run(&for_all_routes(name, When::First(1), &fault, Expected::Well { tries: 2 }));
@@ -45,14 +43,26 @@ fn permanent_faults_fail_and_are_reported() {
         ),
         ("500", Fault::status(500), tells("responded with status 500", "has a problem")),
         ("429", Fault::status(429), tells("responded with status 429", "lower `--jobs`")),
-        (
-            "stall",
-            Fault::Stall { after: 10 },
-            tells("the server stopped sending data", "PROVENDER_STALL_TIMEOUT"),
-        ),
     ];
     let cases = rows.map(|(name, fault, ends)| for_all_routes(name, When::Always, &fault, ends));
     run(&cases.into_iter().flatten().collect::<Vec<_>>());
+}
+
+#[test]
+fn stalled_responses_are_retried_and_then_reported() {
+    let stall = Fault::Stall { after: 10 };
+    let retried = Expected::Well { tries: 2 };
+    let reported = Expected::Badly {
+        code: 13,
+        says: "the server stopped sending data",
+        advises: STALL_TIMEOUT,
+    };
+
+    let mut cases = for_all_routes("silence", When::First(1), &Fault::StallBeforeHead, retried);
+    cases.extend(for_all_routes("stalled always", When::Always, &stall, reported));
+    cases.extend(for_all_routes("stalled once", When::First(1), &stall, retried));
+
+    run_in(&cases, &|| Fixture::with_timeout(STALL_TIMEOUT, 3));
 }
 
 #[test]
@@ -63,7 +73,8 @@ fn slow_responses_have_a_total_timeout() {
         says: "the response took too long",
         advises: "TF_REGISTRY_CLIENT_TIMEOUT",
     };
-    run(&for_all_routes("slow", When::Always, &slow, ends));
+    let cases = for_all_routes("slow", When::Always, &slow, ends);
+    run_in(&cases, &|| Fixture::with_timeout(REQUEST_TIMEOUT, 4));
 }
 
 #[test]
@@ -74,14 +85,7 @@ fn compressed_responses_end_at_the_size_limit() {
         says: "sends more than the allowed",
         advises: "the server is misconfigured",
     };
-    run_in(&for_all_routes("gzip", When::Always, &bomb, ends), &with_long_timeouts);
-}
-
-/// Time enough for bodies that end only at their caps.
-fn with_long_timeouts() -> Fixture {
-    let mut fixture = Fixture::standard();
-    fixture.cx.env("TF_REGISTRY_CLIENT_TIMEOUT", "50");
-    fixture
+    run(&for_all_routes("gzip", When::Always, &bomb, ends));
 }
 
 #[test]
@@ -95,15 +99,12 @@ fn endless_responses_are_cut_off_at_the_size_limit() {
         first: Bytes::from_static(b"0123 file\n"),
         then: Bytes::from("0123 file\n".repeat(1000)),
     };
-    run_in(
-        &[
-            case("endless versions", Route::Versions, When::Always, Fault::endless_json(), ends),
-            case("endless metadata", Route::Metadata, When::Always, Fault::endless_json(), ends),
-            case("endless sums", Route::Sums, When::Always, text.clone(), ends),
-            case("endless signature", Route::Signature, When::Always, text, ends),
-        ],
-        &with_long_timeouts,
-    );
+    run(&[
+        case("endless versions", Route::Versions, When::Always, Fault::endless_json(), ends),
+        case("endless metadata", Route::Metadata, When::Always, Fault::endless_json(), ends),
+        case("endless sums", Route::Sums, When::Always, text.clone(), ends),
+        case("endless signature", Route::Signature, When::Always, text, ends),
+    ]);
 }
 
 #[test]
@@ -123,7 +124,7 @@ fn large_responses_below_the_limit_use_bounded_memory() {
         (Route::Signature, "\u{88}\0".repeat(1 << 20)),
     ];
     for (route, flood) in floods {
-        let fixture = with_long_timeouts();
+        let fixture = Fixture::standard();
         let fault = Fault::Reply(Reply::body(flood).header("Content-Type", "application/json"));
         fixture.registry.fault(&route.path(), fault);
         let outcome = fixture.mirror().outcome;

@@ -1,4 +1,4 @@
-//! What every fault is set up in: one provider on a registry, short time-outs, few tries; and what is measured of a run.
+//! What every fault is set up in: one provider on a registry, few tries; and what is measured of a run.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -18,11 +18,15 @@ pub(super) const ADDRESS: &str = "acme/net";
 pub(super) const VERSION: &str = "1.0.0";
 pub(super) const LINUX: &str = "linux_amd64";
 
+/// The variables that limit a whole request, and a pause in a response.
+pub(super) const REQUEST_TIMEOUT: &str = "TF_REGISTRY_CLIENT_TIMEOUT";
+pub(super) const STALL_TIMEOUT: &str = "PROVENDER_STALL_TIMEOUT";
+
 /// The most memory that a run may need, in KiB.
 const MEMORY: u64 = 100 << 10;
 
 /// The longest that a run may take; far beyond the tries and waits of any case.
-const TIME: Duration = Duration::from_secs(60);
+const TIME: Duration = Duration::from_secs(180);
 
 /// What the registry is asked for, one after the other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -80,9 +84,24 @@ impl Fixture {
         cx.config(&registry.host_block(HOST));
         cx.env("TF_REGISTRY_DISCOVERY_RETRY", "1");
         cx.env("TF_PROVIDER_DOWNLOAD_RETRY", "2");
-        cx.env("TF_REGISTRY_CLIENT_TIMEOUT", "4");
-        cx.env("PROVENDER_STALL_TIMEOUT", "2");
-        Self { cx, registry }
+
+        let mut fixture = Self { cx, registry };
+        fixture.reset_timeouts();
+        fixture
+    }
+
+    /// The standard fixture with one short timeout, for a test of that timeout.
+    pub(super) fn with_timeout(variable: &str, seconds: u32) -> Self {
+        let mut fixture = Self::standard();
+        fixture.cx.env(variable, seconds.to_string());
+        fixture
+    }
+
+    /// Sets timeouts that a slow machine does not reach.
+    pub(super) fn reset_timeouts(&mut self) {
+        for variable in [REQUEST_TIMEOUT, STALL_TIMEOUT] {
+            self.cx.env(variable, TIME.as_secs().to_string());
+        }
     }
 
     /// Runs `mirror` for the provider.

@@ -48,7 +48,7 @@ pub(super) fn run_in(cases: &[Case], fixture: &(dyn Fn() -> Fixture + Sync)) {
     let mut failed = Vec::new();
     for some in cases.chunks(AT_ONCE) {
         thread::scope(|scope| {
-            let start = |case| (case, scope.spawn(move || check(case, &fixture())));
+            let start = |case| (case, scope.spawn(move || check(case, fixture())));
             let running: Vec<_> = some.iter().map(start).collect();
             for (case, running) in running {
                 if running.join().is_err() {
@@ -60,7 +60,7 @@ pub(super) fn run_in(cases: &[Case], fixture: &(dyn Fn() -> Fixture + Sync)) {
     assert!(failed.is_empty(), "failed, see above: {failed:?}");
 }
 
-fn check(case: &Case, fixture: &Fixture) {
+fn check(case: &Case, mut fixture: Fixture) {
     let name = case.name;
     for (when, fault) in &case.faults {
         fixture.registry.fault_when(&case.route.path(), *when, fault.clone());
@@ -80,7 +80,9 @@ fn check(case: &Case, fixture: &Fixture) {
             assert_eq!(fixture.mirrored(), [""; 0], "{name}\n{outcome}");
         }
     }
+
     fixture.registry.clear_faults();
+    fixture.reset_timeouts();
     fixture.mirror().outcome.expect_code(0);
     fixture.assert_has_package();
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
-use super::fixture::{ADDRESS, Fixture, LINUX, Route, VERSION};
+use super::fixture::{ADDRESS, Fixture, LINUX, Route, STALL_TIMEOUT, VERSION};
 use super::matrix::{Case, Expected, case, run, run_in};
 use crate::support::{Fault, Reply, When, fault};
 
@@ -111,8 +111,8 @@ fn silent_servers_hit_the_stall_timeout() {
         says: "the server stopped sending data",
         advises: "PROVENDER_STALL_TIMEOUT",
     };
-    let slow = Fault::Slow { chunk: 50_000, pause: Duration::from_millis(300) };
-    run(&[
+    let slow = Fault::Slow { chunk: 70_000, pause: Duration::from_millis(800) };
+    let cases = [
         case(
             "silent start",
             ARCHIVE,
@@ -130,7 +130,9 @@ fn silent_servers_hit_the_stall_timeout() {
         case("stalled always", ARCHIVE, When::Always, Fault::Stall { after: 10 }, silent),
         // Slower in all than the limit, but never silent for so long.
         case("slow", ARCHIVE, When::Always, slow, Expected::Well { tries: 1 }),
-    ]);
+    ];
+
+    run_in(&cases, &|| Fixture::with_timeout(STALL_TIMEOUT, 4));
 }
 
 #[test]

@@ -20,15 +20,18 @@ fn limited_host_does_not_hold_up_another() {
     fixture.cx.config(&blocks);
     let ca_file = format!("--ca-file={}", other.ca_file().display());
     let archive = paths::archive("acme/net", VERSION, LINUX);
-    let limit = Fault::retry_after(429, "3");
+    let limit = Fault::retry_after(429, "60");
     fixture.registry.fault_when(&archive, When::First(1), limit);
     // With one hand for all packages: the limited one comes first, and has to lay it down.
     let [net, dns] = [format!("{HOST}/acme/net"), format!("{OTHER}/acme/dns")];
     let arguments = ["mirror", "--to=mirror", "--platform=linux_amd64", "--jobs=1"];
     let arguments = [args(arguments), args([&ca_file, &net, &dns])].concat();
-    let outcome = fixture.measure(&arguments).outcome.expect_code(0);
-    let place = |addr: &str| outcome.stderr.find(&format!("mirrored `{addr}`"));
-    assert!(place(&dns) < place(&net) && place(&dns).is_some(), "{outcome}");
+
+    let running = fixture.cx.spawn_interactive(&arguments);
+    fixture.registry.wait_for(&archive, 1);
+    running.wait_for_line(|line| line.contains(&format!("mirrored `{dns}`")));
+
+    assert_eq!(fixture.registry.requests_for(&archive).len(), 1);
 }
 
 #[test]

@@ -102,10 +102,9 @@ fn concurrent_runs_fill_one_bucket() {
 
 #[test]
 fn stalled_download_does_not_block_other_writers() {
-    let (mut fixture, _origins) = fixture();
+    let (fixture, _origins) = fixture();
     let archive = paths::archive(ADDRESS, &own_package(0).0, LINUX);
     fixture.registry.fault(&archive, Fault::Stall { after: 10 });
-    fixture.cx.env_remove("PROVENDER_STALL_TIMEOUT");
     let mut stalled = start_writer(&fixture, "mirror", 0);
     fixture.registry.wait_for(&archive, 1);
     start_writer(&fixture, "mirror", 1).wait().expect_code(0);
@@ -117,8 +116,7 @@ fn stalled_download_does_not_block_other_writers() {
 
 #[test]
 fn slower_run_does_not_replace_the_module_of_a_faster_one() {
-    let (mut fixture, _origins) = fixture();
-    fixture.cx.env_remove("PROVENDER_STALL_TIMEOUT");
+    let (fixture, _origins) = fixture();
     let module = format!("{HOST}/acme/app/any");
     let arguments = ["mirror", "--to=mirror", "--no-cache", &module];
     fixture.registry.fault_when(MODULE_PACKAGE, When::First(1), Fault::Stall { after: 10 });

@@ -66,6 +66,8 @@ impl TestContext {
         self.env("SSL_CERT_DIR", self.path("no-certificates"));
         self.env("GIT_CONFIG_NOSYSTEM", "1");
         self.env("CHECKPOINT_DISABLE", "1");
+        // A busy machine may take longer than the ten seconds of the tools.
+        self.env("TF_REGISTRY_CLIENT_TIMEOUT", "60");
         self.env("PATH", self.search_path());
     }
 

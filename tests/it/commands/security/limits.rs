@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::io::{ErrorKind, Read};
-use std::net::TcpListener;
+use std::net::{TcpListener, TcpStream};
 use std::time::Duration;
 
 use crate::commands::git_fixture::mirror;
@@ -39,10 +39,9 @@ fn a_repository_whose_trees_repeat_is_refused_before_a_file_is_written() {
     assert!(!fixture.installed("a", "x").exists());
 }
 
-/// Waits for a connection of git and returns what else ends it.
-fn wait_for_connection(listener: &TcpListener, end: impl FnOnce()) {
-    let (mut connection, _) = listener.accept().unwrap();
-    end();
+/// Waits until git has closed its connection.
+fn assert_closed(mut connection: TcpStream) {
+    connection.set_nonblocking(false).unwrap();
     let patience = Some(Duration::from_secs(30));
     connection.set_read_timeout(patience).unwrap();
     // It ends once no process holds the other side.
@@ -62,13 +61,20 @@ fn silent_git_server_times_out_and_no_helper_survives() {
     fixture.root("a", [("x", &source)]);
     let arguments = ["install", "--modules-only", "-C", "a"];
     let running = fixture.fixture.cx.spawn(arguments);
-    wait_for_connection(&listener, || running.interrupt());
+    let (connection, _) = listener.accept().unwrap();
+    running.interrupt();
+    assert_closed(connection);
     running.wait().expect_code(130);
     assert_eq!(tree::names(&fixture.fixture.cx.path("tmp")), [""; 0]);
     fixture.fixture.cx.env("PROVENDER_STALL_TIMEOUT", "1");
-    let running = fixture.fixture.cx.spawn(arguments);
-    wait_for_connection(&listener, || ());
-    let outcome = running.wait().expect_code(13);
+    let outcome = fixture.fixture.cx.run(arguments).expect_code(13);
+
+    // On a slow machine, the timeout can stop git before it connects.
+    listener.set_nonblocking(true).unwrap();
+    if let Ok((connection, _)) = listener.accept() {
+        assert_closed(connection);
+    }
+
     let words = "stopped `git clone`: the server sent nothing for 1 second";
     assert!(outcome.stderr.contains(words), "{outcome}");
 }
