@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use async_trait::async_trait;
+use futures_util::future::BoxFuture;
 
 use crate::address::{ModuleAddr, PackageDir};
 use crate::diagnostic::Diagnostic;
@@ -23,41 +23,40 @@ pub struct MirroredRelease {
 }
 
 /// A mirror that has the packages of all remote module sources.
-#[async_trait]
 pub trait ModuleMirror: fmt::Debug + Send + Sync {
     /// The versions of a registry module. Those that are not offered come with the reason.
-    async fn versions(
-        &self,
-        addr: &ModuleAddr,
-    ) -> Result<Vec<(ModuleVersion, Option<Diagnostic>)>, Diagnostic>;
+    fn versions<'a>(
+        &'a self,
+        addr: &'a ModuleAddr,
+    ) -> BoxFuture<'a, Result<Vec<(ModuleVersion, Option<Diagnostic>)>, Diagnostic>>;
 
     /// The full names of the branches and tags of a repository.
-    async fn ref_names(
-        &self,
-        source: &GitSource,
-        getter: &ModuleFetcher,
-    ) -> Result<Vec<String>, Diagnostic>;
+    fn ref_names<'a>(
+        &'a self,
+        source: &'a GitSource,
+        getter: &'a ModuleFetcher,
+    ) -> BoxFuture<'a, Result<Vec<String>, Diagnostic>>;
 
     /// The package of a version, and the module's directory in it.
-    async fn locate(
-        &self,
-        addr: &ModuleAddr,
-        version: &ModuleVersion,
-    ) -> Result<(MirroredRelease, PackageDir), ModuleFetchError>;
+    fn locate<'a>(
+        &'a self,
+        addr: &'a ModuleAddr,
+        version: &'a ModuleVersion,
+    ) -> BoxFuture<'a, Result<(MirroredRelease, PackageDir), ModuleFetchError>>;
 
     /// Writes the package of a version to the empty directory `dest`.
-    async fn fetch_release(
-        &self,
-        release: &MirroredRelease,
-        getter: &ModuleFetcher,
-        dest: &RootedPath,
-    ) -> Result<PackageIdentity, ModuleFetchError>;
+    fn fetch_release<'a>(
+        &'a self,
+        release: &'a MirroredRelease,
+        getter: &'a ModuleFetcher,
+        dest: &'a RootedPath,
+    ) -> BoxFuture<'a, Result<PackageIdentity, ModuleFetchError>>;
 
     /// Writes the package of any other source to the empty directory `dest`.
-    async fn fetch_source(
-        &self,
-        module: &SpecifiedModule,
-        getter: &ModuleFetcher,
-        dest: &RootedPath,
-    ) -> Result<PackageIdentity, ModuleFetchError>;
+    fn fetch_source<'a>(
+        &'a self,
+        module: &'a SpecifiedModule,
+        getter: &'a ModuleFetcher,
+        dest: &'a RootedPath,
+    ) -> BoxFuture<'a, Result<PackageIdentity, ModuleFetchError>>;
 }

@@ -10,7 +10,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use futures_util::future::BoxFuture;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use object_store::path::Path as Key;
 use object_store::{
@@ -201,7 +201,6 @@ impl BucketStore {
     }
 }
 
-#[async_trait]
 impl FileStore for BucketStore {
     fn location(&self) -> String {
         self.location.to_string()
@@ -211,161 +210,206 @@ impl FileStore for BucketStore {
         None
     }
 
-    async fn top_dirs(&self) -> Result<Vec<String>, Diagnostic> {
-        let listed = self.store.list_with_delimiter(Some(&self.location.prefix)).await;
-        let url = PathBuf::from(self.location());
-        let listed =
-            listed.map_err(|error| store_error(self.location.kind, "list", &url, &error))?;
-        Ok(listed.common_prefixes.iter().filter_map(Key::filename).map(str::to_owned).collect())
+    fn top_dirs(&self) -> BoxFuture<'_, Result<Vec<String>, Diagnostic>> {
+        Box::pin(async move {
+            let listed = self.store.list_with_delimiter(Some(&self.location.prefix)).await;
+            let url = PathBuf::from(self.location());
+            let listed =
+                listed.map_err(|error| store_error(self.location.kind, "list", &url, &error))?;
+            Ok(listed.common_prefixes.iter().filter_map(Key::filename).map(str::to_owned).collect())
+        })
     }
 
-    async fn list(&self, dir: &MirrorPath) -> Result<Listing, Diagnostic> {
-        let mut objects = self.store.list(Some(&self.key(dir)?));
-        let mut listing = Listing::new();
-        while let Some(object) =
-            objects.try_next().await.map_err(|it| self.error("list", dir, it))?
-        {
-            let file =
-                ListedFile { size: object.size, md5: object.e_tag.as_deref().and_then(parse_md5) };
-            listing.extend(self.path(&object.location).map(|path| (path, file)));
-        }
-        let aliased = listing.keys().filter_map(|path| Some((path.clone(), self.alias(path)?)));
-        for (path, alias) in aliased.collect::<Vec<_>>() {
-            match listing.remove(&alias) {
-                Some(served) => listing.insert(path, served),
-                None => listing.remove(&path),
-            };
-        }
-        Ok(listing)
+    fn list<'a>(&'a self, dir: &'a MirrorPath) -> BoxFuture<'a, Result<Listing, Diagnostic>> {
+        Box::pin(async move {
+            let mut objects = self.store.list(Some(&self.key(dir)?));
+            let mut listing = Listing::new();
+            while let Some(object) =
+                objects.try_next().await.map_err(|it| self.error("list", dir, it))?
+            {
+                let file = ListedFile {
+                    size: object.size,
+                    md5: object.e_tag.as_deref().and_then(parse_md5),
+                };
+                listing.extend(self.path(&object.location).map(|path| (path, file)));
+            }
+            let aliased = listing.keys().filter_map(|path| Some((path.clone(), self.alias(path)?)));
+            for (path, alias) in aliased.collect::<Vec<_>>() {
+                match listing.remove(&alias) {
+                    Some(served) => listing.insert(path, served),
+                    None => listing.remove(&path),
+                };
+            }
+            Ok(listing)
+        })
     }
 
-    async fn digests(
+    fn digests(
         &self,
         paths: Vec<MirrorPath>,
-    ) -> Result<BTreeMap<MirrorPath, Sha256Digest>, Diagnostic> {
-        let digest = |path: MirrorPath| async move {
-            let found = self.read(&path).await?;
-            Ok::<_, Diagnostic>(found.map(|(bytes, _)| (path, Sha256Digest::compute(&bytes))))
-        };
-        let digests = stream::iter(paths).map(digest).buffer_unordered(MAX_CONCURRENT_REQUESTS);
-        Ok(digests.try_collect::<Vec<_>>().await?.into_iter().flatten().collect())
+    ) -> BoxFuture<'_, Result<BTreeMap<MirrorPath, Sha256Digest>, Diagnostic>> {
+        Box::pin(async move {
+            let digest = |path: MirrorPath| async move {
+                let found = self.read(&path).await?;
+                Ok::<_, Diagnostic>(found.map(|(bytes, _)| (path, Sha256Digest::compute(&bytes))))
+            };
+            let digests = stream::iter(paths).map(digest).buffer_unordered(MAX_CONCURRENT_REQUESTS);
+            Ok(digests.try_collect::<Vec<_>>().await?.into_iter().flatten().collect())
+        })
     }
 
-    async fn read(&self, path: &MirrorPath) -> Result<Option<(Vec<u8>, Revision)>, Diagnostic> {
-        let mut bytes = Vec::new();
-        let result = self.download(path, MAX_CATALOG_LEN, &mut bytes).await?;
-        let object = self.unless_missing("read", path, result)?;
-        Ok(object.map(|it| (bytes, self.to_revision(it.e_tag, it.version))))
+    fn read<'a>(
+        &'a self,
+        path: &'a MirrorPath,
+    ) -> BoxFuture<'a, Result<Option<(Vec<u8>, Revision)>, Diagnostic>> {
+        Box::pin(async move {
+            let mut bytes = Vec::new();
+            let result = self.download(path, MAX_CATALOG_LEN, &mut bytes).await?;
+            let object = self.unless_missing("read", path, result)?;
+            Ok(object.map(|it| (bytes, self.to_revision(it.e_tag, it.version))))
+        })
     }
 
-    async fn revision(&self, path: &MirrorPath) -> Result<Option<Revision>, Diagnostic> {
-        Ok(self.head(path).await?.map(|it| self.to_revision(it.e_tag, it.version)))
+    fn revision<'a>(
+        &'a self,
+        path: &'a MirrorPath,
+    ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>> {
+        Box::pin(async move {
+            Ok(self.head(path).await?.map(|it| self.to_revision(it.e_tag, it.version)))
+        })
     }
 
-    async fn allows_concurrent_writers(&self) -> Result<bool, Diagnostic> {
-        self.has_conditional_puts().await
+    fn allows_concurrent_writers(&self) -> BoxFuture<'_, Result<bool, Diagnostic>> {
+        Box::pin(async move { self.has_conditional_puts().await })
     }
 
-    async fn compare_and_swap(
-        &self,
-        path: &MirrorPath,
+    fn compare_and_swap<'a>(
+        &'a self,
+        path: &'a MirrorPath,
         bytes: Vec<u8>,
-        expected: Option<&Revision>,
-    ) -> Result<Option<Revision>, Diagnostic> {
-        let is_conditional = self.has_conditional_puts().await?;
-        let _guard = if is_conditional { None } else { Some(self.swap_guard.lock().await) };
-        let mode = match expected {
-            _ if !is_conditional => {
-                if self.revision(path).await?.as_ref() != expected {
-                    return Ok(None);
+        expected: Option<&'a Revision>,
+    ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>> {
+        Box::pin(async move {
+            let is_conditional = self.has_conditional_puts().await?;
+            let _guard = if is_conditional { None } else { Some(self.swap_guard.lock().await) };
+            let mode = match expected {
+                _ if !is_conditional => {
+                    if self.revision(path).await?.as_ref() != expected {
+                        return Ok(None);
+                    }
+                    PutMode::Overwrite
                 }
-                PutMode::Overwrite
+                Some(Revision(it)) => PutMode::Update(UpdateVersion {
+                    e_tag: Some(it.clone()),
+                    version: Some(it.clone()),
+                }),
+                None => PutMode::Create,
+            };
+            match self.put_bytes(&self.key(path)?, bytes, mode, CACHE_CATALOG).await {
+                Ok(written) => Ok(Some(self.to_revision(written.e_tag, written.version))),
+                Err(error) if is_conflict(&error) => Ok(None),
+                Err(error) => Err(self.error("write", path, error)),
             }
-            Some(Revision(it)) => PutMode::Update(UpdateVersion {
-                e_tag: Some(it.clone()),
-                version: Some(it.clone()),
-            }),
-            None => PutMode::Create,
-        };
-        match self.put_bytes(&self.key(path)?, bytes, mode, CACHE_CATALOG).await {
-            Ok(written) => Ok(Some(self.to_revision(written.e_tag, written.version))),
-            Err(error) if is_conflict(&error) => Ok(None),
-            Err(error) => Err(self.error("write", path, error)),
-        }
+        })
     }
 
-    async fn write(&self, files: Vec<IndexFile>) -> Result<(), Diagnostic> {
-        let writes = stream::iter(files).map(|file| self.write_index_file(file));
-        writes.buffer_unordered(MAX_CONCURRENT_REQUESTS).try_collect().await
+    fn write(&self, files: Vec<IndexFile>) -> BoxFuture<'_, Result<(), Diagnostic>> {
+        Box::pin(async move {
+            let writes = stream::iter(files).map(|file| self.write_index_file(file));
+            writes.buffer_unordered(MAX_CONCURRENT_REQUESTS).try_collect().await
+        })
     }
 
-    async fn rename(&self, from: &MirrorPath, to: &MirrorPath) -> Result<(), Diagnostic> {
-        let copied = self.store.copy(&self.key(from)?, &self.key(to)?).await;
-        if self.unless_missing("move", from, copied)?.is_none() {
-            return Ok(());
-        }
-        self.write_alias(to).await?;
-        self.remove(std::slice::from_ref(from)).await
+    fn rename<'a>(
+        &'a self,
+        from: &'a MirrorPath,
+        to: &'a MirrorPath,
+    ) -> BoxFuture<'a, Result<(), Diagnostic>> {
+        Box::pin(async move {
+            let copied = self.store.copy(&self.key(from)?, &self.key(to)?).await;
+            if self.unless_missing("move", from, copied)?.is_none() {
+                return Ok(());
+            }
+            self.write_alias(to).await?;
+            self.remove(std::slice::from_ref(from)).await
+        })
     }
 
-    async fn remove(&self, paths: &[MirrorPath]) -> Result<(), Diagnostic> {
-        let Some(first) = paths.first() else { return Ok(()) };
-        let aliases: Vec<_> = paths.iter().filter_map(|path| self.alias(path)).collect();
-        let keys = aliases.iter().chain(paths).map(|path| self.key(path));
-        let keys = keys.collect::<Result<Vec<_>, _>>()?;
-        let mut results = self.store.delete_stream(stream::iter(keys).map(Ok).boxed());
-        while let Some(result) = results.next().await {
-            self.unless_missing("remove", first, result)?;
-        }
-        Ok(())
+    fn remove<'a>(&'a self, paths: &'a [MirrorPath]) -> BoxFuture<'a, Result<(), Diagnostic>> {
+        Box::pin(async move {
+            let Some(first) = paths.first() else { return Ok(()) };
+            let aliases: Vec<_> = paths.iter().filter_map(|path| self.alias(path)).collect();
+            let keys = aliases.iter().chain(paths).map(|path| self.key(path));
+            let keys = keys.collect::<Result<Vec<_>, _>>()?;
+            let mut results = self.store.delete_stream(stream::iter(keys).map(Ok).boxed());
+            while let Some(result) = results.next().await {
+                self.unless_missing("remove", first, result)?;
+            }
+            Ok(())
+        })
     }
 
     fn staging_path(&self, path: &MirrorPath) -> RootedPath {
         self.scratch.staging_path(path)
     }
 
-    async fn put(
-        &self,
-        path: &MirrorPath,
+    fn put<'a>(
+        &'a self,
+        path: &'a MirrorPath,
         content: TempFile,
         overwrite: Overwrite,
-    ) -> Result<bool, Diagnostic> {
-        let key = self.key(path)?;
-        let attributes = attributes(&key, CACHE_PACKAGE);
-        let is_conditional = overwrite == Overwrite::Refuse && self.has_conditional_puts().await?;
-        let mode = if is_conditional { PutMode::Create } else { PutMode::Overwrite };
-        let uploaded = self.uploader.upload(&*self.store, &key, content.file(), attributes, mode);
-        let is_stored = match uploaded.await {
-            Ok(_) => true,
-            Err(TransferError::Store(error)) if is_conflict(&error) => false,
-            Err(error) => return Err(self.error("write", path, error)),
-        };
-        content.discard();
-        // The writer that came first may have been killed before it wrote the alias.
-        self.write_alias(path).await?;
-        Ok(is_stored)
+    ) -> BoxFuture<'a, Result<bool, Diagnostic>> {
+        Box::pin(async move {
+            let key = self.key(path)?;
+            let attributes = attributes(&key, CACHE_PACKAGE);
+            let is_conditional =
+                overwrite == Overwrite::Refuse && self.has_conditional_puts().await?;
+            let mode = if is_conditional { PutMode::Create } else { PutMode::Overwrite };
+            let uploaded =
+                self.uploader.upload(&*self.store, &key, content.file(), attributes, mode);
+            let is_stored = match uploaded.await {
+                Ok(_) => true,
+                Err(TransferError::Store(error)) if is_conflict(&error) => false,
+                Err(error) => return Err(self.error("write", path, error)),
+            };
+            content.discard();
+            // The writer that came first may have been killed before it wrote the alias.
+            self.write_alias(path).await?;
+            Ok(is_stored)
+        })
     }
 
-    async fn size(&self, path: &MirrorPath) -> Result<Option<u64>, Diagnostic> {
-        Ok(self.head(self.alias(path).as_ref().unwrap_or(path)).await?.map(|it| it.size))
+    fn size<'a>(&'a self, path: &'a MirrorPath) -> BoxFuture<'a, Result<Option<u64>, Diagnostic>> {
+        Box::pin(async move {
+            Ok(self.head(self.alias(path).as_ref().unwrap_or(path)).await?.map(|it| it.size))
+        })
     }
 
-    async fn fetch(&self, path: &MirrorPath) -> Result<LocalCopy, Diagnostic> {
-        let mut download = self.scratch.new_download()?;
-        let result = self.download(path, MAX_PACKAGE_LEN, &mut download.file).await?;
-        result.map_err(|error| self.error("read", path, error))?;
-        Ok(download.finish()?)
+    fn fetch<'a>(&'a self, path: &'a MirrorPath) -> BoxFuture<'a, Result<LocalCopy, Diagnostic>> {
+        Box::pin(async move {
+            let mut download = self.scratch.new_download()?;
+            let result = self.download(path, MAX_PACKAGE_LEN, &mut download.file).await?;
+            result.map_err(|error| self.error("read", path, error))?;
+            Ok(download.finish()?)
+        })
     }
 
-    async fn open(&self, path: &MirrorPath, range: Range<u64>) -> Result<ByteStream, Diagnostic> {
-        if range.is_empty() {
-            return Ok(stream::empty().boxed());
-        }
-        let options = GetOptions { range: Some(range.into()), ..GetOptions::default() };
-        let object = self.store.get_opts(&self.served_key(path)?, options).await;
-        let chunks = object.map_err(|error| self.error("read", path, error))?.into_stream();
-        let (kind, url) = (self.location.kind, PathBuf::from(format!("{}/{path}", self.location)));
-        Ok(chunks.map_err(move |error| store_error(kind, "read", &url, &error).into()).boxed())
+    fn open<'a>(
+        &'a self,
+        path: &'a MirrorPath,
+        range: Range<u64>,
+    ) -> BoxFuture<'a, Result<ByteStream, Diagnostic>> {
+        Box::pin(async move {
+            if range.is_empty() {
+                return Ok(stream::empty().boxed());
+            }
+            let options = GetOptions { range: Some(range.into()), ..GetOptions::default() };
+            let object = self.store.get_opts(&self.served_key(path)?, options).await;
+            let chunks = object.map_err(|error| self.error("read", path, error))?.into_stream();
+            let (kind, url) =
+                (self.location.kind, PathBuf::from(format!("{}/{path}", self.location)));
+            Ok(chunks.map_err(move |error| store_error(kind, "read", &url, &error).into()).boxed())
+        })
     }
 }
 

@@ -6,7 +6,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
-use async_trait::async_trait;
+use futures_util::future::BoxFuture;
 use futures_util::future::join_all;
 
 use crate::diagnostic::Diagnostic;
@@ -76,7 +76,6 @@ impl DirectoryStore {
     }
 }
 
-#[async_trait]
 impl FileStore for DirectoryStore {
     fn location(&self) -> String {
         self.root.display().to_string()
@@ -86,177 +85,226 @@ impl FileStore for DirectoryStore {
         Some(&self.root)
     }
 
-    async fn top_dirs(&self) -> Result<Vec<String>, Diagnostic> {
-        let root = self.root.root();
-        let mut names = unless_missing(fs::file_names(root))?.unwrap_or_default();
-        names.retain(|name| root.join(name).is_dir());
-        Ok(names)
+    fn top_dirs(&self) -> BoxFuture<'_, Result<Vec<String>, Diagnostic>> {
+        Box::pin(async move {
+            let root = self.root.root();
+            let mut names = unless_missing(fs::file_names(root))?.unwrap_or_default();
+            names.retain(|name| root.join(name).is_dir());
+            Ok(names)
+        })
     }
 
-    async fn list(&self, dir: &MirrorPath) -> Result<Listing, Diagnostic> {
-        let start = |dir: &RootedPath| {
-            let walk = || fs::walk_unsorted(dir.unchecked(), WalkLimits::default());
-            Ok(dir.checked_exists()?.then(walk))
-        };
-        let (mut listing, mut rest) = (Listing::new(), self.with_file(dir, start).await?);
-        while let Some(mut walk) = rest {
-            let next = |dir: &RootedPath| Ok((next_files(dir.root(), &mut walk)?, walk));
-            let (Page { paths, sizes }, walk) = self.with_file(dir, next).await?;
-            rest = (sizes.len() == LIST_PAGE_LEN).then_some(walk);
-            listing.extend(paths.split('\0').zip(sizes).filter_map(|(path, size)| {
-                Some((MirrorPath::new(path)?, ListedFile { size, md5: None }))
-            }));
-        }
-        Ok(listing)
+    fn list<'a>(&'a self, dir: &'a MirrorPath) -> BoxFuture<'a, Result<Listing, Diagnostic>> {
+        Box::pin(async move {
+            let start = |dir: &RootedPath| {
+                let walk = || fs::walk_unsorted(dir.unchecked(), WalkLimits::default());
+                Ok(dir.checked_exists()?.then(walk))
+            };
+            let (mut listing, mut rest) = (Listing::new(), self.with_file(dir, start).await?);
+            while let Some(mut walk) = rest {
+                let next = |dir: &RootedPath| Ok((next_files(dir.root(), &mut walk)?, walk));
+                let (Page { paths, sizes }, walk) = self.with_file(dir, next).await?;
+                rest = (sizes.len() == LIST_PAGE_LEN).then_some(walk);
+                listing.extend(paths.split('\0').zip(sizes).filter_map(|(path, size)| {
+                    Some((MirrorPath::new(path)?, ListedFile { size, md5: None }))
+                }));
+            }
+            Ok(listing)
+        })
     }
 
-    async fn digests(
+    fn digests(
         &self,
         paths: Vec<MirrorPath>,
-    ) -> Result<BTreeMap<MirrorPath, Sha256Digest>, Diagnostic> {
-        let root = self.root.clone();
-        let digest = move |path: MirrorPath| {
-            let digest = unless_missing(fs::sha256_file(root.join(&path).unchecked()));
-            digest.map(|digest| Some((path, digest?))).transpose()
-        };
-        Ok(run_blocking(|| paths.into_iter().filter_map(digest).collect::<Result<_, _>>()).await?)
+    ) -> BoxFuture<'_, Result<BTreeMap<MirrorPath, Sha256Digest>, Diagnostic>> {
+        Box::pin(async move {
+            let root = self.root.clone();
+            let digest = move |path: MirrorPath| {
+                let digest = unless_missing(fs::sha256_file(root.join(&path).unchecked()));
+                digest.map(|digest| Some((path, digest?))).transpose()
+            };
+            Ok(run_blocking(|| paths.into_iter().filter_map(digest).collect::<Result<_, _>>())
+                .await?)
+        })
     }
 
-    async fn read(&self, path: &MirrorPath) -> Result<Option<(Vec<u8>, Revision)>, Diagnostic> {
-        self.with_file(path, |path| {
-            let Some(revision) = revision(path)? else { return Ok(None) };
-            Ok(Some((fs::read_capped(path.unchecked(), MAX_CATALOG_LEN)?, revision)))
+    fn read<'a>(
+        &'a self,
+        path: &'a MirrorPath,
+    ) -> BoxFuture<'a, Result<Option<(Vec<u8>, Revision)>, Diagnostic>> {
+        Box::pin(async move {
+            self.with_file(path, |path| {
+                let Some(revision) = revision(path)? else { return Ok(None) };
+                Ok(Some((fs::read_capped(path.unchecked(), MAX_CATALOG_LEN)?, revision)))
+            })
+            .await
         })
-        .await
     }
 
     /// A server asks this for every request. One `lstat` costs less than a switch to the blocking
     /// pool; the parents are checked for symlinks when the file is read.
-    async fn revision(&self, path: &MirrorPath) -> Result<Option<Revision>, Diagnostic> {
-        let path = self.root.join(path);
-        match FileFingerprint::read(path.unchecked()) {
-            Ok(fingerprint) => Ok(Some(to_revision(&fingerprint))),
-            Err(_) => Ok(run_blocking(move || revision(&path)).await?),
-        }
-    }
-
-    async fn compare_and_swap(
-        &self,
-        path: &MirrorPath,
-        bytes: Vec<u8>,
-        expected: Option<&Revision>,
-    ) -> Result<Option<Revision>, Diagnostic> {
-        let successor = self.with_file(path, move |path| write_successor(path, &bytes)).await?;
-        let (lock, expected) = (self.root.join(CATALOGS_DIR).join(LOCK_FILE), expected.cloned());
-        let _guard = self.swap_guard.lock().await;
-        self.with_file(path, move |path| {
-            let _lock = FileLock::exclusive(&lock, || announce_wait(&lock))?;
-            if revision(path)? != expected {
-                return Ok(None);
+    fn revision<'a>(
+        &'a self,
+        path: &'a MirrorPath,
+    ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>> {
+        Box::pin(async move {
+            let path = self.root.join(path);
+            match FileFingerprint::read(path.unchecked()) {
+                Ok(fingerprint) => Ok(Some(to_revision(&fingerprint))),
+                Err(_) => Ok(run_blocking(move || revision(&path)).await?),
             }
-            successor.persist(path)?;
-            revision(path)
         })
-        .await
     }
 
-    async fn lock_for_writing(&self) -> Result<Option<FileLock>, Diagnostic> {
-        let path = self.root.join(CATALOGS_DIR).join(WRITERS_LOCK_FILE);
-        let lock = move || {
-            path.parent_dir().as_ref().map_or(Ok(()), fs::create_dir_all)?;
-            FileLock::shared(&path, || announce_wait(&path))
-        };
-        Ok(Some(run_blocking(lock).await?))
-    }
-
-    async fn exclude_writers(&self) -> Option<FileLock> {
-        let path = self.root.join(CATALOGS_DIR).join(WRITERS_LOCK_FILE);
-        let lock = move || FileLock::exclusive_read_only(&path, || announce_wait(&path));
-        // NFS refuses this lock on a file that is only open for reading.
-        run_blocking(lock).await.inspect_err(|error| tracing::info!("{error}")).ok()
-    }
-
-    async fn write(&self, files: Vec<IndexFile>) -> Result<(), Diagnostic> {
-        let (mut files, mut writes) = (files.into_iter(), Vec::new());
-        while files.len() > 0 {
-            let chunk: Vec<_> = files.by_ref().take(FILES_PER_THREAD).collect();
-            let root = self.root.clone();
-            writes.push(run_blocking(move || {
-                let files: Vec<_> =
-                    chunk.iter().map(|it| (root.join(&it.path), &it.bytes[..])).collect();
-                fs::write_all_atomically(&files)
-            }));
-        }
-        Ok(join_all(writes).await.into_iter().collect::<Result<(), _>>()?)
-    }
-
-    async fn rename(&self, from: &MirrorPath, to: &MirrorPath) -> Result<(), Diagnostic> {
-        let to = self.root.join(to);
-        self.with_file(from, move |from| {
-            unless_missing(fs::move_creating_parents(from, &to))?;
-            remove_empty_parents(from);
-            Ok(())
+    fn compare_and_swap<'a>(
+        &'a self,
+        path: &'a MirrorPath,
+        bytes: Vec<u8>,
+        expected: Option<&'a Revision>,
+    ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>> {
+        Box::pin(async move {
+            let successor = self.with_file(path, move |path| write_successor(path, &bytes)).await?;
+            let (lock, expected) =
+                (self.root.join(CATALOGS_DIR).join(LOCK_FILE), expected.cloned());
+            let _guard = self.swap_guard.lock().await;
+            self.with_file(path, move |path| {
+                let _lock = FileLock::exclusive(&lock, || announce_wait(&lock))?;
+                if revision(path)? != expected {
+                    return Ok(None);
+                }
+                successor.persist(path)?;
+                revision(path)
+            })
+            .await
         })
-        .await
     }
 
-    async fn remove(&self, paths: &[MirrorPath]) -> Result<(), Diagnostic> {
-        let paths: Vec<_> = paths.iter().map(|path| self.root.join(path)).collect();
-        Ok(run_blocking(move || paths.iter().try_for_each(remove)).await?)
+    fn lock_for_writing(&self) -> BoxFuture<'_, Result<Option<FileLock>, Diagnostic>> {
+        Box::pin(async move {
+            let path = self.root.join(CATALOGS_DIR).join(WRITERS_LOCK_FILE);
+            let lock = move || {
+                path.parent_dir().as_ref().map_or(Ok(()), fs::create_dir_all)?;
+                FileLock::shared(&path, || announce_wait(&path))
+            };
+            Ok(Some(run_blocking(lock).await?))
+        })
     }
 
-    async fn remove_leftovers(&self, id: &CatalogId) {
-        let dirs = id.dirs().into_iter().map(|dir| (self.root.join(dir), MAX_TEMP_DEPTH));
-        let catalog_dir = self.root.join(id.path()).parent_dir();
-        let mut dirs: Vec<_> = dirs.chain(catalog_dir.map(|dir| (dir, 1))).collect();
-        dirs.retain(|(dir, _)| self.cleaned.lock().insert(dir.unchecked().to_owned()));
-        if dirs.is_empty() {
-            return;
-        }
-        let remove = |(dir, depth): &(RootedPath, usize)| fs::remove_stale_temps_below(dir, *depth);
-        if let Err(error) = run_blocking(move || dirs.iter().try_for_each(remove)).await {
-            tracing::info!("{error}");
-        }
+    fn exclude_writers(&self) -> BoxFuture<'_, Option<FileLock>> {
+        Box::pin(async move {
+            let path = self.root.join(CATALOGS_DIR).join(WRITERS_LOCK_FILE);
+            let lock = move || FileLock::exclusive_read_only(&path, || announce_wait(&path));
+            // NFS refuses this lock on a file that is only open for reading.
+            run_blocking(lock).await.inspect_err(|error| tracing::info!("{error}")).ok()
+        })
+    }
+
+    fn write(&self, files: Vec<IndexFile>) -> BoxFuture<'_, Result<(), Diagnostic>> {
+        Box::pin(async move {
+            let (mut files, mut writes) = (files.into_iter(), Vec::new());
+            while files.len() > 0 {
+                let chunk: Vec<_> = files.by_ref().take(FILES_PER_THREAD).collect();
+                let root = self.root.clone();
+                writes.push(run_blocking(move || {
+                    let files: Vec<_> =
+                        chunk.iter().map(|it| (root.join(&it.path), &it.bytes[..])).collect();
+                    fs::write_all_atomically(&files)
+                }));
+            }
+            Ok(join_all(writes).await.into_iter().collect::<Result<(), _>>()?)
+        })
+    }
+
+    fn rename<'a>(
+        &'a self,
+        from: &'a MirrorPath,
+        to: &'a MirrorPath,
+    ) -> BoxFuture<'a, Result<(), Diagnostic>> {
+        Box::pin(async move {
+            let to = self.root.join(to);
+            self.with_file(from, move |from| {
+                unless_missing(fs::move_creating_parents(from, &to))?;
+                remove_empty_parents(from);
+                Ok(())
+            })
+            .await
+        })
+    }
+
+    fn remove<'a>(&'a self, paths: &'a [MirrorPath]) -> BoxFuture<'a, Result<(), Diagnostic>> {
+        Box::pin(async move {
+            let paths: Vec<_> = paths.iter().map(|path| self.root.join(path)).collect();
+            Ok(run_blocking(move || paths.iter().try_for_each(remove)).await?)
+        })
+    }
+
+    fn remove_leftovers<'a>(&'a self, id: &'a CatalogId) -> BoxFuture<'a, ()> {
+        Box::pin(async move {
+            let dirs = id.dirs().into_iter().map(|dir| (self.root.join(dir), MAX_TEMP_DEPTH));
+            let catalog_dir = self.root.join(id.path()).parent_dir();
+            let mut dirs: Vec<_> = dirs.chain(catalog_dir.map(|dir| (dir, 1))).collect();
+            dirs.retain(|(dir, _)| self.cleaned.lock().insert(dir.unchecked().to_owned()));
+            if dirs.is_empty() {
+                return;
+            }
+            let remove =
+                |(dir, depth): &(RootedPath, usize)| fs::remove_stale_temps_below(dir, *depth);
+            if let Err(error) = run_blocking(move || dirs.iter().try_for_each(remove)).await {
+                tracing::info!("{error}");
+            }
+        })
     }
 
     fn staging_path(&self, path: &MirrorPath) -> RootedPath {
         self.root.join(path)
     }
 
-    async fn put(
-        &self,
-        path: &MirrorPath,
+    fn put<'a>(
+        &'a self,
+        path: &'a MirrorPath,
         content: TempFile,
         overwrite: Overwrite,
-    ) -> Result<bool, Diagnostic> {
-        self.with_file(path, move |path| {
-            path.parent_dir().as_ref().map_or(Ok(()), fs::create_dir_all)?;
-            match overwrite {
-                Overwrite::Refuse => content.persist_new(path),
-                Overwrite::Replace => content.persist(path).map(|()| true),
-            }
+    ) -> BoxFuture<'a, Result<bool, Diagnostic>> {
+        Box::pin(async move {
+            self.with_file(path, move |path| {
+                path.parent_dir().as_ref().map_or(Ok(()), fs::create_dir_all)?;
+                match overwrite {
+                    Overwrite::Refuse => content.persist_new(path),
+                    Overwrite::Replace => content.persist(path).map(|()| true),
+                }
+            })
+            .await
         })
-        .await
     }
 
-    async fn size(&self, path: &MirrorPath) -> Result<Option<u64>, Diagnostic> {
-        self.with_file(path, |path| {
-            path.check_no_symlink_parents()?;
-            Ok(metadata(path.unchecked())?.filter(std::fs::Metadata::is_file).map(|it| it.len()))
+    fn size<'a>(&'a self, path: &'a MirrorPath) -> BoxFuture<'a, Result<Option<u64>, Diagnostic>> {
+        Box::pin(async move {
+            self.with_file(path, |path| {
+                path.check_no_symlink_parents()?;
+                Ok(metadata(path.unchecked())?
+                    .filter(std::fs::Metadata::is_file)
+                    .map(|it| it.len()))
+            })
+            .await
         })
-        .await
     }
 
-    async fn fetch(&self, path: &MirrorPath) -> Result<LocalCopy, Diagnostic> {
-        self.with_file(path, |path| {
-            FileFingerprint::read(path.checked()?)?;
-            Ok(LocalCopy::from_original(path.unchecked()))
+    fn fetch<'a>(&'a self, path: &'a MirrorPath) -> BoxFuture<'a, Result<LocalCopy, Diagnostic>> {
+        Box::pin(async move {
+            self.with_file(path, |path| {
+                FileFingerprint::read(path.checked()?)?;
+                Ok(LocalCopy::from_original(path.unchecked()))
+            })
+            .await
         })
-        .await
     }
 
-    async fn open(&self, path: &MirrorPath, range: Range<u64>) -> Result<ByteStream, Diagnostic> {
-        stream_file(self.fetch(path).await?, range).await
+    fn open<'a>(
+        &'a self,
+        path: &'a MirrorPath,
+        range: Range<u64>,
+    ) -> BoxFuture<'a, Result<ByteStream, Diagnostic>> {
+        Box::pin(async move { stream_file(self.fetch(path).await?, range).await })
     }
 }
 

@@ -6,7 +6,7 @@ use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use futures_util::future::BoxFuture;
 use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
 use md5::{Digest, Md5};
 
@@ -41,7 +41,6 @@ pub(super) type Listing = BTreeMap<MirrorPath, ListedFile>;
 
 /// Files by path. Readers see each file completely or not at all. The methods without a comment are
 /// those of [`MirrorBackend`].
-#[async_trait]
 pub(crate) trait FileStore: fmt::Debug + Send + Sync {
     fn location(&self) -> String;
 
@@ -49,69 +48,85 @@ pub(crate) trait FileStore: fmt::Debug + Send + Sync {
     fn root(&self) -> Option<&RootedPath>;
 
     /// The names of the directories at the top.
-    async fn top_dirs(&self) -> Result<Vec<String>, Diagnostic>;
+    fn top_dirs(&self) -> BoxFuture<'_, Result<Vec<String>, Diagnostic>>;
 
     /// All files below `dir`, except temporary ones.
-    async fn list(&self, dir: &MirrorPath) -> Result<Listing, Diagnostic>;
+    fn list<'a>(&'a self, dir: &'a MirrorPath) -> BoxFuture<'a, Result<Listing, Diagnostic>>;
 
     /// The digests of small files. Leaves out those that no longer exist.
-    async fn digests(
+    fn digests(
         &self,
         paths: Vec<MirrorPath>,
-    ) -> Result<BTreeMap<MirrorPath, Sha256Digest>, Diagnostic>;
+    ) -> BoxFuture<'_, Result<BTreeMap<MirrorPath, Sha256Digest>, Diagnostic>>;
 
     /// A catalog's file, and a revision that is not newer than the bytes.
-    async fn read(&self, path: &MirrorPath) -> Result<Option<(Vec<u8>, Revision)>, Diagnostic>;
+    fn read<'a>(
+        &'a self,
+        path: &'a MirrorPath,
+    ) -> BoxFuture<'a, Result<Option<(Vec<u8>, Revision)>, Diagnostic>>;
 
-    async fn revision(&self, path: &MirrorPath) -> Result<Option<Revision>, Diagnostic>;
+    fn revision<'a>(
+        &'a self,
+        path: &'a MirrorPath,
+    ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>>;
 
     /// See [`MirrorBackend::write_catalog`].
-    async fn compare_and_swap(
-        &self,
-        path: &MirrorPath,
+    fn compare_and_swap<'a>(
+        &'a self,
+        path: &'a MirrorPath,
         bytes: Vec<u8>,
-        expected: Option<&Revision>,
-    ) -> Result<Option<Revision>, Diagnostic>;
+        expected: Option<&'a Revision>,
+    ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>>;
 
-    async fn lock_for_writing(&self) -> Result<Option<FileLock>, Diagnostic> {
-        Ok(None)
+    fn lock_for_writing(&self) -> BoxFuture<'_, Result<Option<FileLock>, Diagnostic>> {
+        Box::pin(async move { Ok(None) })
     }
 
-    async fn exclude_writers(&self) -> Option<FileLock> {
-        None
+    fn exclude_writers(&self) -> BoxFuture<'_, Option<FileLock>> {
+        Box::pin(async move { None })
     }
 
-    async fn allows_concurrent_writers(&self) -> Result<bool, Diagnostic> {
-        Ok(true)
+    fn allows_concurrent_writers(&self) -> BoxFuture<'_, Result<bool, Diagnostic>> {
+        Box::pin(async move { Ok(true) })
     }
 
     /// Writes small files, in any order.
-    async fn write(&self, files: Vec<IndexFile>) -> Result<(), Diagnostic>;
+    fn write(&self, files: Vec<IndexFile>) -> BoxFuture<'_, Result<(), Diagnostic>>;
 
     /// Moves a package, unless another writer has moved it.
-    async fn rename(&self, from: &MirrorPath, to: &MirrorPath) -> Result<(), Diagnostic>;
+    fn rename<'a>(
+        &'a self,
+        from: &'a MirrorPath,
+        to: &'a MirrorPath,
+    ) -> BoxFuture<'a, Result<(), Diagnostic>>;
 
     /// Deletes the files that exist, in any order.
-    async fn remove(&self, paths: &[MirrorPath]) -> Result<(), Diagnostic>;
+    fn remove<'a>(&'a self, paths: &'a [MirrorPath]) -> BoxFuture<'a, Result<(), Diagnostic>>;
 
     /// Deletes the temporary files that killed processes left among those of a catalog.
-    async fn remove_leftovers(&self, _id: &CatalogId) {}
+    fn remove_leftovers<'a>(&'a self, _id: &'a CatalogId) -> BoxFuture<'a, ()> {
+        Box::pin(async move {})
+    }
 
     fn staging_path(&self, path: &MirrorPath) -> RootedPath;
 
     /// Returns `false` if the file exists and may not be replaced.
-    async fn put(
-        &self,
-        path: &MirrorPath,
+    fn put<'a>(
+        &'a self,
+        path: &'a MirrorPath,
         content: TempFile,
         overwrite: Overwrite,
-    ) -> Result<bool, Diagnostic>;
+    ) -> BoxFuture<'a, Result<bool, Diagnostic>>;
 
-    async fn size(&self, path: &MirrorPath) -> Result<Option<u64>, Diagnostic>;
+    fn size<'a>(&'a self, path: &'a MirrorPath) -> BoxFuture<'a, Result<Option<u64>, Diagnostic>>;
 
-    async fn fetch(&self, path: &MirrorPath) -> Result<LocalCopy, Diagnostic>;
+    fn fetch<'a>(&'a self, path: &'a MirrorPath) -> BoxFuture<'a, Result<LocalCopy, Diagnostic>>;
 
-    async fn open(&self, path: &MirrorPath, range: Range<u64>) -> Result<ByteStream, Diagnostic>;
+    fn open<'a>(
+        &'a self,
+        path: &'a MirrorPath,
+        range: Range<u64>,
+    ) -> BoxFuture<'a, Result<ByteStream, Diagnostic>>;
 }
 
 /// The mirror in a [`FileStore`].
@@ -170,7 +185,6 @@ impl<S: FileStore> FileBackend<S> {
     }
 }
 
-#[async_trait]
 impl<S: FileStore> MirrorBackend for FileBackend<S> {
     fn location(&self) -> String {
         self.0.location()
@@ -184,141 +198,180 @@ impl<S: FileStore> MirrorBackend for FileBackend<S> {
         self.0.root().map(RootedPath::root)
     }
 
-    async fn check(&self) -> Result<(), Diagnostic> {
-        if self.0.top_dirs().await?.iter().any(|it| OLD_FORMAT_DIRS.contains(&it.as_str())) {
-            return Err(old_format_error(&self.location()));
-        }
-        Ok(())
-    }
-
-    async fn catalog_ids(&self) -> Result<Vec<CatalogId>, Diagnostic> {
-        let dir = MirrorPath::new(CATALOGS_DIR).expect("a plain name");
-        let mut ids: Vec<_> =
-            self.0.list(&dir).await?.keys().filter_map(CatalogId::from_path).collect();
-        ids.sort();
-        Ok(ids)
-    }
-
-    async fn read_catalog(
-        &self,
-        id: &CatalogId,
-    ) -> Result<Option<(Vec<u8>, Revision)>, Diagnostic> {
-        self.0.read(&id.path()).await
-    }
-
-    async fn revision(&self, id: &CatalogId) -> Result<Option<Revision>, Diagnostic> {
-        self.0.revision(&id.path()).await
-    }
-
-    async fn write_catalog(
-        &self,
-        catalog: &Arc<Catalog>,
-        expected: Option<&Revision>,
-    ) -> Result<Option<Revision>, Diagnostic> {
-        self.0.remove_leftovers(&catalog.id).await;
-        self.0.compare_and_swap(&catalog.id.path(), catalog.render(), expected).await
-    }
-
-    async fn lock_for_writing(&self) -> Result<Option<FileLock>, Diagnostic> {
-        self.0.lock_for_writing().await
-    }
-
-    async fn exclude_writers(&self) -> Option<FileLock> {
-        self.0.exclude_writers().await
-    }
-
-    async fn allows_concurrent_writers(&self) -> Result<bool, Diagnostic> {
-        self.0.allows_concurrent_writers().await
-    }
-
-    async fn read_misses(&self) -> Result<Option<(Vec<u8>, Revision)>, Diagnostic> {
-        self.0.read(&misses_path()).await
-    }
-
-    async fn write_misses(
-        &self,
-        list: Vec<u8>,
-        expected: Option<&Revision>,
-    ) -> Result<bool, Diagnostic> {
-        Ok(self.0.compare_and_swap(&misses_path(), list, expected).await?.is_some())
-    }
-
-    async fn plan(
-        &self,
-        catalog: &Arc<Catalog>,
-        check: &IndexCheck,
-    ) -> Result<MirrorPlan, Diagnostic> {
-        let mut listing = Listing::new();
-        for dir in catalog.id.dirs() {
-            listing.append(&mut self.0.list(&dir).await?);
-        }
-        let digests = self.0.digests(paths_to_read(catalog, check, &listing)).await?;
-        let observe = move |(path, ListedFile { size, .. })| {
-            let sha256 = digests.get(&path).copied();
-            (path, ObservedFile { size, sha256 })
-        };
-        // Unlike `collect`, this reuses the memory of the listing.
-        let mut observed = Observation::new();
-        observed.extend(listing.into_iter().map(observe));
-        // Not on the blocking pool, because the allocator keeps freed memory for each thread.
-        let mut plan = MirrorPlan::new(catalog, observed);
-        let Some(root) = self.0.root().cloned() else { return Ok(plan) };
-        let (catalog, check) = (Arc::clone(catalog), check.clone());
-        Ok(run_blocking(move || {
-            unpacked::extend_plan(&root, &catalog, &check, &mut plan);
-            plan
+    fn check(&self) -> BoxFuture<'_, Result<(), Diagnostic>> {
+        Box::pin(async move {
+            if self.0.top_dirs().await?.iter().any(|it| OLD_FORMAT_DIRS.contains(&it.as_str())) {
+                return Err(old_format_error(&self.location()));
+            }
+            Ok(())
         })
-        .await)
     }
 
-    async fn publish(&self, catalog: &Arc<Catalog>, plan: &MirrorPlan) -> Result<(), Diagnostic> {
-        let paths: BTreeSet<&MirrorPath> = plan.writes.iter().map(|it| &it.path).collect();
-        self.0.remove_leftovers(&catalog.id).await;
-        self.move_packages(catalog, plan, true).await?;
-        if let Some(root) = self.0.root() {
-            unpacked::write(root, catalog, &paths).await?;
-        }
-        self.write_entry_files(catalog, plan, &paths).await?;
-        let mut lists = list_files(catalog);
-        lists.retain(|it| paths.contains(&it.path));
-        self.0.write(lists).await?;
-        let list_paths = list_paths(&catalog.id);
-        let (lists, others): (Vec<_>, Vec<_>) =
-            plan.deletes.iter().cloned().partition(|path| list_paths.contains(path));
-        self.0.remove(&lists).await?;
-        self.0.remove(&others).await?;
-        self.move_packages(catalog, plan, false).await
+    fn catalog_ids(&self) -> BoxFuture<'_, Result<Vec<CatalogId>, Diagnostic>> {
+        Box::pin(async move {
+            let dir = MirrorPath::new(CATALOGS_DIR).expect("a plain name");
+            let mut ids: Vec<_> =
+                self.0.list(&dir).await?.keys().filter_map(CatalogId::from_path).collect();
+            ids.sort();
+            Ok(ids)
+        })
+    }
+
+    fn read_catalog<'a>(
+        &'a self,
+        id: &'a CatalogId,
+    ) -> BoxFuture<'a, Result<Option<(Vec<u8>, Revision)>, Diagnostic>> {
+        Box::pin(async move { self.0.read(&id.path()).await })
+    }
+
+    fn revision<'a>(
+        &'a self,
+        id: &'a CatalogId,
+    ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>> {
+        Box::pin(async move { self.0.revision(&id.path()).await })
+    }
+
+    fn write_catalog<'a>(
+        &'a self,
+        catalog: &'a Arc<Catalog>,
+        expected: Option<&'a Revision>,
+    ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>> {
+        Box::pin(async move {
+            self.0.remove_leftovers(&catalog.id).await;
+            self.0.compare_and_swap(&catalog.id.path(), catalog.render(), expected).await
+        })
+    }
+
+    fn lock_for_writing(&self) -> BoxFuture<'_, Result<Option<FileLock>, Diagnostic>> {
+        Box::pin(async move { self.0.lock_for_writing().await })
+    }
+
+    fn exclude_writers(&self) -> BoxFuture<'_, Option<FileLock>> {
+        Box::pin(async move { self.0.exclude_writers().await })
+    }
+
+    fn allows_concurrent_writers(&self) -> BoxFuture<'_, Result<bool, Diagnostic>> {
+        Box::pin(async move { self.0.allows_concurrent_writers().await })
+    }
+
+    fn read_misses(&self) -> BoxFuture<'_, Result<Option<(Vec<u8>, Revision)>, Diagnostic>> {
+        Box::pin(async move { self.0.read(&misses_path()).await })
+    }
+
+    fn write_misses<'a>(
+        &'a self,
+        list: Vec<u8>,
+        expected: Option<&'a Revision>,
+    ) -> BoxFuture<'a, Result<bool, Diagnostic>> {
+        Box::pin(async move {
+            Ok(self.0.compare_and_swap(&misses_path(), list, expected).await?.is_some())
+        })
+    }
+
+    fn plan<'a>(
+        &'a self,
+        catalog: &'a Arc<Catalog>,
+        check: &'a IndexCheck,
+    ) -> BoxFuture<'a, Result<MirrorPlan, Diagnostic>> {
+        Box::pin(async move {
+            let mut listing = Listing::new();
+            for dir in catalog.id.dirs() {
+                listing.append(&mut self.0.list(&dir).await?);
+            }
+            let digests = self.0.digests(paths_to_read(catalog, check, &listing)).await?;
+            let observe = move |(path, ListedFile { size, .. })| {
+                let sha256 = digests.get(&path).copied();
+                (path, ObservedFile { size, sha256 })
+            };
+            // Unlike `collect`, this reuses the memory of the listing.
+            let mut observed = Observation::new();
+            observed.extend(listing.into_iter().map(observe));
+            // Not on the blocking pool, because the allocator keeps freed memory for each thread.
+            let mut plan = MirrorPlan::new(catalog, observed);
+            let Some(root) = self.0.root().cloned() else { return Ok(plan) };
+            let (catalog, check) = (Arc::clone(catalog), check.clone());
+            Ok(run_blocking(move || {
+                unpacked::extend_plan(&root, &catalog, &check, &mut plan);
+                plan
+            })
+            .await)
+        })
+    }
+
+    fn publish<'a>(
+        &'a self,
+        catalog: &'a Arc<Catalog>,
+        plan: &'a MirrorPlan,
+    ) -> BoxFuture<'a, Result<(), Diagnostic>> {
+        Box::pin(async move {
+            let paths: BTreeSet<&MirrorPath> = plan.writes.iter().map(|it| &it.path).collect();
+            self.0.remove_leftovers(&catalog.id).await;
+            self.move_packages(catalog, plan, true).await?;
+            if let Some(root) = self.0.root() {
+                unpacked::write(root, catalog, &paths).await?;
+            }
+            self.write_entry_files(catalog, plan, &paths).await?;
+            let mut lists = list_files(catalog);
+            lists.retain(|it| paths.contains(&it.path));
+            self.0.write(lists).await?;
+            let list_paths = list_paths(&catalog.id);
+            let (lists, others): (Vec<_>, Vec<_>) =
+                plan.deletes.iter().cloned().partition(|path| list_paths.contains(path));
+            self.0.remove(&lists).await?;
+            self.0.remove(&others).await?;
+            self.move_packages(catalog, plan, false).await
+        })
     }
 
     fn staging_path(&self, path: &MirrorPath) -> RootedPath {
         self.0.staging_path(path)
     }
 
-    async fn put(&self, file: &PackageFile, content: TempFile) -> Result<bool, Diagnostic> {
-        self.put_package(file, content, Overwrite::Refuse).await
+    fn put<'a>(
+        &'a self,
+        file: &'a PackageFile,
+        content: TempFile,
+    ) -> BoxFuture<'a, Result<bool, Diagnostic>> {
+        Box::pin(async move { self.put_package(file, content, Overwrite::Refuse).await })
     }
 
     /// Publishing would move an old file from the other path over the new one.
-    async fn replace(&self, file: &PackageFile, content: TempFile) -> Result<(), Diagnostic> {
-        self.put_package(file, content, Overwrite::Replace).await?;
-        self.delete(&file.catalog, &[file.other_path()]).await
+    fn replace<'a>(
+        &'a self,
+        file: &'a PackageFile,
+        content: TempFile,
+    ) -> BoxFuture<'a, Result<(), Diagnostic>> {
+        Box::pin(async move {
+            self.put_package(file, content, Overwrite::Replace).await?;
+            self.delete(&file.catalog, &[file.other_path()]).await
+        })
     }
 
-    async fn size(&self, file: &PackageFile) -> Result<Option<u64>, Diagnostic> {
-        self.0.size(&file.path).await
+    fn size<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<Option<u64>, Diagnostic>> {
+        Box::pin(async move { self.0.size(&file.path).await })
     }
 
-    async fn fetch(&self, file: &PackageFile) -> Result<LocalCopy, Diagnostic> {
-        self.0.fetch(&file.path).await
+    fn fetch<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<LocalCopy, Diagnostic>> {
+        Box::pin(async move { self.0.fetch(&file.path).await })
     }
 
-    async fn open(&self, file: &PackageFile, range: Range<u64>) -> Result<ByteStream, Diagnostic> {
-        self.0.open(&file.path, range).await
+    fn open<'a>(
+        &'a self,
+        file: &'a PackageFile,
+        range: Range<u64>,
+    ) -> BoxFuture<'a, Result<ByteStream, Diagnostic>> {
+        Box::pin(async move { self.0.open(&file.path, range).await })
     }
 
-    async fn delete(&self, id: &CatalogId, paths: &[MirrorPath]) -> Result<(), Diagnostic> {
-        self.0.remove_leftovers(id).await;
-        self.0.remove(paths).await
+    fn delete<'a>(
+        &'a self,
+        id: &'a CatalogId,
+        paths: &'a [MirrorPath],
+    ) -> BoxFuture<'a, Result<(), Diagnostic>> {
+        Box::pin(async move {
+            self.0.remove_leftovers(id).await;
+            self.0.remove(paths).await
+        })
     }
 }
 

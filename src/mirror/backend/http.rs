@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 
-use async_trait::async_trait;
+use futures_util::future::BoxFuture;
 use url::Url;
 
 use crate::credentials::Credentials;
@@ -111,7 +111,6 @@ fn is_no_catalog(response: &Response) -> bool {
     }
 }
 
-#[async_trait]
 impl MirrorBackend for HttpBackend {
     fn location(&self) -> String {
         RedactedUrl::new(&self.base).to_string()
@@ -121,110 +120,149 @@ impl MirrorBackend for HttpBackend {
         RedactedUrl::new(&self.url(path)).to_string()
     }
 
-    async fn check(&self) -> Result<(), Diagnostic> {
-        Ok(())
+    fn check(&self) -> BoxFuture<'_, Result<(), Diagnostic>> {
+        Box::pin(async move { Ok(()) })
     }
 
-    async fn pullable_versions(&self, id: &CatalogId) -> Result<Option<Vec<u8>>, Diagnostic> {
-        if !self.pulls_through.load(Relaxed) {
-            return Ok(None);
-        }
-        let [_, versions, _] = index::list_paths(id);
-        let response = self.get(self.url(&versions)).await?;
-        match response.status {
-            200 => Ok(Some(response.body)),
-            404 => Ok(None),
-            _ => Err(self.pull_error("a list of versions", &response)),
-        }
-    }
-
-    async fn pull(&self, target: &PullTarget) -> Result<bool, Diagnostic> {
-        let path = MirrorPath::new(PULL_PATH).filter(|_| self.pulls_through.load(Relaxed));
-        let Some(mut url) = path.map(|path| self.url(&path)) else { return Ok(false) };
-        url.set_query(Some(&target.to_query()));
-        for _ in 0..MAX_PULL_REQUESTS {
-            let response = self.get(url.clone()).await?;
-            match response.status {
-                202 => tracing::info!("waiting for the server to fetch {target}"),
-                204 | 404 => return Ok(true),
-                _ => return Err(self.pull_error(target, &response)),
+    fn pullable_versions<'a>(
+        &'a self,
+        id: &'a CatalogId,
+    ) -> BoxFuture<'a, Result<Option<Vec<u8>>, Diagnostic>> {
+        Box::pin(async move {
+            if !self.pulls_through.load(Relaxed) {
+                return Ok(None);
             }
-        }
-        let message = format!("the server `{}` is still fetching {target}", self.location());
-        Err(ExitCode::Remote.error(message).hint("try again later"))
+            let [_, versions, _] = index::list_paths(id);
+            let response = self.get(self.url(&versions)).await?;
+            match response.status {
+                200 => Ok(Some(response.body)),
+                404 => Ok(None),
+                _ => Err(self.pull_error("a list of versions", &response)),
+            }
+        })
     }
 
-    async fn catalog_ids(&self) -> Result<Vec<CatalogId>, Diagnostic> {
-        self.unsupported()
+    fn pull<'a>(&'a self, target: &'a PullTarget) -> BoxFuture<'a, Result<bool, Diagnostic>> {
+        Box::pin(async move {
+            let path = MirrorPath::new(PULL_PATH).filter(|_| self.pulls_through.load(Relaxed));
+            let Some(mut url) = path.map(|path| self.url(&path)) else { return Ok(false) };
+            url.set_query(Some(&target.to_query()));
+            for _ in 0..MAX_PULL_REQUESTS {
+                let response = self.get(url.clone()).await?;
+                match response.status {
+                    202 => tracing::info!("waiting for the server to fetch {target}"),
+                    204 | 404 => return Ok(true),
+                    _ => return Err(self.pull_error(target, &response)),
+                }
+            }
+            let message = format!("the server `{}` is still fetching {target}", self.location());
+            Err(ExitCode::Remote.error(message).hint("try again later"))
+        })
     }
 
-    async fn read_catalog(
-        &self,
-        id: &CatalogId,
-    ) -> Result<Option<(Vec<u8>, Revision)>, Diagnostic> {
-        let response = self.get(self.url(&id.public_path())).await?;
-        self.pulls_through.fetch_or(response.header(PULL_THROUGH_HEADER).is_some(), Relaxed);
-        if is_no_catalog(&response) {
-            return Ok(None);
-        }
-        require_mirror_success(&response, "a catalog")?;
-        let revision = Revision(Sha256Digest::compute(&response.body).to_string());
-        Ok(Some((response.body, revision)))
+    fn catalog_ids(&self) -> BoxFuture<'_, Result<Vec<CatalogId>, Diagnostic>> {
+        Box::pin(async move { self.unsupported() })
     }
 
-    async fn revision(&self, id: &CatalogId) -> Result<Option<Revision>, Diagnostic> {
-        Ok(self.read_catalog(id).await?.map(|(_, revision)| revision))
+    fn read_catalog<'a>(
+        &'a self,
+        id: &'a CatalogId,
+    ) -> BoxFuture<'a, Result<Option<(Vec<u8>, Revision)>, Diagnostic>> {
+        Box::pin(async move {
+            let response = self.get(self.url(&id.public_path())).await?;
+            self.pulls_through.fetch_or(response.header(PULL_THROUGH_HEADER).is_some(), Relaxed);
+            if is_no_catalog(&response) {
+                return Ok(None);
+            }
+            require_mirror_success(&response, "a catalog")?;
+            let revision = Revision(Sha256Digest::compute(&response.body).to_string());
+            Ok(Some((response.body, revision)))
+        })
     }
 
-    async fn write_catalog(
-        &self,
-        _: &Arc<Catalog>,
-        _: Option<&Revision>,
-    ) -> Result<Option<Revision>, Diagnostic> {
-        self.unsupported()
+    fn revision<'a>(
+        &'a self,
+        id: &'a CatalogId,
+    ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>> {
+        Box::pin(async move { Ok(self.read_catalog(id).await?.map(|(_, revision)| revision)) })
     }
 
-    async fn plan(&self, _: &Arc<Catalog>, _: &IndexCheck) -> Result<MirrorPlan, Diagnostic> {
-        self.unsupported()
+    fn write_catalog<'a>(
+        &'a self,
+        _: &'a Arc<Catalog>,
+        _: Option<&'a Revision>,
+    ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>> {
+        Box::pin(async move { self.unsupported() })
     }
 
-    async fn publish(&self, _: &Arc<Catalog>, _: &MirrorPlan) -> Result<(), Diagnostic> {
-        self.unsupported()
+    fn plan<'a>(
+        &'a self,
+        _: &'a Arc<Catalog>,
+        _: &'a IndexCheck,
+    ) -> BoxFuture<'a, Result<MirrorPlan, Diagnostic>> {
+        Box::pin(async move { self.unsupported() })
+    }
+
+    fn publish<'a>(
+        &'a self,
+        _: &'a Arc<Catalog>,
+        _: &'a MirrorPlan,
+    ) -> BoxFuture<'a, Result<(), Diagnostic>> {
+        Box::pin(async move { self.unsupported() })
     }
 
     fn staging_path(&self, path: &MirrorPath) -> RootedPath {
         self.scratch.staging_path(path)
     }
 
-    async fn put(&self, _: &PackageFile, _: TempFile) -> Result<bool, Diagnostic> {
-        self.unsupported()
+    fn put<'a>(
+        &'a self,
+        _: &'a PackageFile,
+        _: TempFile,
+    ) -> BoxFuture<'a, Result<bool, Diagnostic>> {
+        Box::pin(async move { self.unsupported() })
     }
 
-    async fn size(&self, file: &PackageFile) -> Result<Option<u64>, Diagnostic> {
-        let token = self.token().await;
-        Ok(self.http.content_length(&self.url(&file.path), token.as_ref(), MAX_REDIRECTS).await?)
+    fn size<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<Option<u64>, Diagnostic>> {
+        Box::pin(async move {
+            let token = self.token().await;
+            Ok(self
+                .http
+                .content_length(&self.url(&file.path), token.as_ref(), MAX_REDIRECTS)
+                .await?)
+        })
     }
 
-    async fn fetch(&self, file: &PackageFile) -> Result<LocalCopy, Diagnostic> {
-        let request = DownloadRequest {
-            url: self.url(&file.path),
-            digest: None,
-            expected_size: None,
-            bearer: self.token().await,
-            max_size: file.size.min(MAX_PACKAGE_LEN),
-            max_redirects: MAX_REDIRECTS,
-            retry: self.retry,
-        };
-        let download = self.scratch.new_download()?;
-        self.http.download(&request, &download.file, &NoProgress).await?;
-        Ok(download.finish()?)
+    fn fetch<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<LocalCopy, Diagnostic>> {
+        Box::pin(async move {
+            let request = DownloadRequest {
+                url: self.url(&file.path),
+                digest: None,
+                expected_size: None,
+                bearer: self.token().await,
+                max_size: file.size.min(MAX_PACKAGE_LEN),
+                max_redirects: MAX_REDIRECTS,
+                retry: self.retry,
+            };
+            let download = self.scratch.new_download()?;
+            self.http.download(&request, &download.file, &NoProgress).await?;
+            Ok(download.finish()?)
+        })
     }
 
-    async fn open(&self, file: &PackageFile, range: Range<u64>) -> Result<ByteStream, Diagnostic> {
-        stream_file(self.fetch(file).await?, range).await
+    fn open<'a>(
+        &'a self,
+        file: &'a PackageFile,
+        range: Range<u64>,
+    ) -> BoxFuture<'a, Result<ByteStream, Diagnostic>> {
+        Box::pin(async move { stream_file(self.fetch(file).await?, range).await })
     }
 
-    async fn delete(&self, _: &CatalogId, _: &[MirrorPath]) -> Result<(), Diagnostic> {
-        self.unsupported()
+    fn delete<'a>(
+        &'a self,
+        _: &'a CatalogId,
+        _: &'a [MirrorPath],
+    ) -> BoxFuture<'a, Result<(), Diagnostic>> {
+        Box::pin(async move { self.unsupported() })
     }
 }

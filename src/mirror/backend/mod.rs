@@ -18,8 +18,8 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use bytes::Bytes;
+use futures_util::future::BoxFuture;
 use futures_util::stream::BoxStream;
 
 pub(crate) use bucket::BucketStore;
@@ -51,7 +51,6 @@ pub type ByteStream = BoxStream<'static, Result<Bytes, Diagnostic>>;
 pub struct Revision(pub String);
 
 /// The storage of a mirror. A mirror that does not exist yet is empty.
-#[async_trait]
 pub trait MirrorBackend: fmt::Debug + Send + Sync {
     /// The directory or URL, for messages. Has no secrets.
     fn location(&self) -> String;
@@ -65,100 +64,132 @@ pub trait MirrorBackend: fmt::Debug + Send + Sync {
     }
 
     /// Fails if the storage cannot be accessed, or holds a mirror of the old format.
-    async fn check(&self) -> Result<(), Diagnostic>;
+    fn check(&self) -> BoxFuture<'_, Result<(), Diagnostic>>;
 
     /// The `versions` document of a server that pulls through, which lists more than the catalog.
     /// `None` for other mirrors. Read a catalog first.
-    async fn pullable_versions(&self, _id: &CatalogId) -> Result<Option<Vec<u8>>, Diagnostic> {
-        Ok(None)
+    fn pullable_versions<'a>(
+        &'a self,
+        _id: &'a CatalogId,
+    ) -> BoxFuture<'a, Result<Option<Vec<u8>>, Diagnostic>> {
+        Box::pin(async move { Ok(None) })
     }
 
     /// Asks a server that pulls through to add `target`, and waits for it. Returns whether the
     /// catalog may have changed. Read a catalog first.
-    async fn pull(&self, _target: &PullTarget) -> Result<bool, Diagnostic> {
-        Ok(false)
+    fn pull<'a>(&'a self, _target: &'a PullTarget) -> BoxFuture<'a, Result<bool, Diagnostic>> {
+        Box::pin(async move { Ok(false) })
     }
 
     /// All catalogs, sorted.
-    async fn catalog_ids(&self) -> Result<Vec<CatalogId>, Diagnostic>;
+    fn catalog_ids(&self) -> BoxFuture<'_, Result<Vec<CatalogId>, Diagnostic>>;
 
     /// The stored bytes of a catalog, if it exists.
-    async fn read_catalog(&self, id: &CatalogId)
-    -> Result<Option<(Vec<u8>, Revision)>, Diagnostic>;
+    fn read_catalog<'a>(
+        &'a self,
+        id: &'a CatalogId,
+    ) -> BoxFuture<'a, Result<Option<(Vec<u8>, Revision)>, Diagnostic>>;
 
     /// The revision of a catalog, if it exists. Cheaper than reading it.
-    async fn revision(&self, id: &CatalogId) -> Result<Option<Revision>, Diagnostic>;
+    fn revision<'a>(
+        &'a self,
+        id: &'a CatalogId,
+    ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>>;
 
     /// Compare-and-swap: stores `catalog` if the stored one has the `expected` revision, or if
     /// neither exists. Returns the new revision, or `None` if another writer came first.
-    async fn write_catalog(
-        &self,
-        catalog: &Arc<Catalog>,
-        expected: Option<&Revision>,
-    ) -> Result<Option<Revision>, Diagnostic>;
+    fn write_catalog<'a>(
+        &'a self,
+        catalog: &'a Arc<Catalog>,
+        expected: Option<&'a Revision>,
+    ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>>;
 
     /// Announces that this process makes files differ from their catalog, until the lock is dropped.
     /// Any number of writers can hold it. `None` if the storage has no locks.
-    async fn lock_for_writing(&self) -> Result<Option<FileLock>, Diagnostic> {
-        Ok(None)
+    fn lock_for_writing(&self) -> BoxFuture<'_, Result<Option<FileLock>, Diagnostic>> {
+        Box::pin(async move { Ok(None) })
     }
 
     /// Waits until no process holds [`Self::lock_for_writing`], and keeps it that way. Writes nothing.
     /// `None` if the storage has no locks.
-    async fn exclude_writers(&self) -> Option<FileLock> {
-        None
+    fn exclude_writers(&self) -> BoxFuture<'_, Option<FileLock>> {
+        Box::pin(async move { None })
     }
 
     /// Whether [`Self::write_catalog`] notices writers on other machines.
-    async fn allows_concurrent_writers(&self) -> Result<bool, Diagnostic> {
-        Ok(false)
+    fn allows_concurrent_writers(&self) -> BoxFuture<'_, Result<bool, Diagnostic>> {
+        Box::pin(async move { Ok(false) })
     }
 
     /// The stored list of what a server's clients have missed, if there is one.
-    async fn read_misses(&self) -> Result<Option<(Vec<u8>, Revision)>, Diagnostic> {
-        Ok(None)
+    fn read_misses(&self) -> BoxFuture<'_, Result<Option<(Vec<u8>, Revision)>, Diagnostic>> {
+        Box::pin(async move { Ok(None) })
     }
 
     /// Stores that list by compare-and-swap, if the storage has a place for it. Returns `false` if
     /// another writer came first.
-    async fn write_misses(&self, _: Vec<u8>, _: Option<&Revision>) -> Result<bool, Diagnostic> {
-        Ok(true)
+    fn write_misses<'a>(
+        &'a self,
+        _: Vec<u8>,
+        _: Option<&'a Revision>,
+    ) -> BoxFuture<'a, Result<bool, Diagnostic>> {
+        Box::pin(async move { Ok(true) })
     }
 
     /// Observes what exists of a catalog, and compares. Packages are not read.
-    async fn plan(
-        &self,
-        catalog: &Arc<Catalog>,
-        check: &IndexCheck,
-    ) -> Result<MirrorPlan, Diagnostic>;
+    fn plan<'a>(
+        &'a self,
+        catalog: &'a Arc<Catalog>,
+        check: &'a IndexCheck,
+    ) -> BoxFuture<'a, Result<MirrorPlan, Diagnostic>>;
 
     /// Applies the moves, writes and deletes of a plan, in an order in which clients can use the
     /// mirror at every moment.
-    async fn publish(&self, catalog: &Arc<Catalog>, plan: &MirrorPlan) -> Result<(), Diagnostic>;
+    fn publish<'a>(
+        &'a self,
+        catalog: &'a Arc<Catalog>,
+        plan: &'a MirrorPlan,
+    ) -> BoxFuture<'a, Result<(), Diagnostic>>;
 
     /// The local path beside which the temporary file for a package at `path` has to be created.
     fn staging_path(&self, path: &MirrorPath) -> RootedPath;
 
     /// Stores a finished file from beside its [`Self::staging_path`], for a package that was
     /// missing. Returns `false`, and changes nothing, if another writer came first.
-    async fn put(&self, file: &PackageFile, content: TempFile) -> Result<bool, Diagnostic>;
+    fn put<'a>(
+        &'a self,
+        file: &'a PackageFile,
+        content: TempFile,
+    ) -> BoxFuture<'a, Result<bool, Diagnostic>>;
 
     /// Like [`Self::put`], but replaces the package, also where it was under another status.
-    async fn replace(&self, file: &PackageFile, content: TempFile) -> Result<(), Diagnostic> {
-        self.put(file, content).await.map(drop)
+    fn replace<'a>(
+        &'a self,
+        file: &'a PackageFile,
+        content: TempFile,
+    ) -> BoxFuture<'a, Result<(), Diagnostic>> {
+        Box::pin(async move { self.put(file, content).await.map(drop) })
     }
 
     /// The size of the stored file, if it exists.
-    async fn size(&self, file: &PackageFile) -> Result<Option<u64>, Diagnostic>;
+    fn size<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<Option<u64>, Diagnostic>>;
 
     /// The file on this machine's disk, unverified. In a directory, that is the file itself.
-    async fn fetch(&self, file: &PackageFile) -> Result<LocalCopy, Diagnostic>;
+    fn fetch<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<LocalCopy, Diagnostic>>;
 
     /// Streams a range of the file's bytes, unverified.
-    async fn open(&self, file: &PackageFile, range: Range<u64>) -> Result<ByteStream, Diagnostic>;
+    fn open<'a>(
+        &'a self,
+        file: &'a PackageFile,
+        range: Range<u64>,
+    ) -> BoxFuture<'a, Result<ByteStream, Diagnostic>>;
 
     /// Deletes packages or stray files of a catalog, if they exist.
-    async fn delete(&self, id: &CatalogId, paths: &[MirrorPath]) -> Result<(), Diagnostic>;
+    fn delete<'a>(
+        &'a self,
+        id: &'a CatalogId,
+        paths: &'a [MirrorPath],
+    ) -> BoxFuture<'a, Result<(), Diagnostic>>;
 }
 
 impl Mirror {

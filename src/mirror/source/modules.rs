@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use futures_util::future::BoxFuture;
 use tokio::sync::OnceCell;
 
 use crate::address::{ModuleAddr, PackageDir};
@@ -83,62 +83,68 @@ impl MirrorModules {
     }
 }
 
-#[async_trait]
 impl ModuleMirror for MirrorModules {
-    async fn versions(
-        &self,
-        addr: &ModuleAddr,
-    ) -> Result<Vec<(ModuleVersion, Option<Diagnostic>)>, Diagnostic> {
-        let version = |entry: &Entry| {
-            let Contents::Module(release) = &entry.contents else { return None };
-            Some((release.version.clone(), self.unlisted(addr, &release.version, entry)))
-        };
-        let catalog = self.reader.catalog(&CatalogId::Module(addr.clone())).await?;
-        let pullable = self.reader.pullable_versions(&catalog.id, AvailableModuleVersions::parse);
-        let pullable = pullable.await?.flatten().unwrap_or_default().versions;
-        if pullable.is_empty() {
-            self.require_module(addr, &catalog)?;
-        }
-        let mut versions: BTreeMap<_, _> = catalog.entries().filter_map(version).collect();
-        versions.extend(pullable.into_iter().map(|version| (version, None)));
-        Ok(versions.into_iter().collect())
+    fn versions<'a>(
+        &'a self,
+        addr: &'a ModuleAddr,
+    ) -> BoxFuture<'a, Result<Vec<(ModuleVersion, Option<Diagnostic>)>, Diagnostic>> {
+        Box::pin(async move {
+            let version = |entry: &Entry| {
+                let Contents::Module(release) = &entry.contents else { return None };
+                Some((release.version.clone(), self.unlisted(addr, &release.version, entry)))
+            };
+            let catalog = self.reader.catalog(&CatalogId::Module(addr.clone())).await?;
+            let pullable =
+                self.reader.pullable_versions(&catalog.id, AvailableModuleVersions::parse);
+            let pullable = pullable.await?.flatten().unwrap_or_default().versions;
+            if pullable.is_empty() {
+                self.require_module(addr, &catalog)?;
+            }
+            let mut versions: BTreeMap<_, _> = catalog.entries().filter_map(version).collect();
+            versions.extend(pullable.into_iter().map(|version| (version, None)));
+            Ok(versions.into_iter().collect())
+        })
     }
 
-    async fn ref_names(
-        &self,
-        source: &GitSource,
-        getter: &ModuleFetcher,
-    ) -> Result<Vec<String>, Diagnostic> {
-        self.sources(getter).await?.ref_names(source).await
+    fn ref_names<'a>(
+        &'a self,
+        source: &'a GitSource,
+        getter: &'a ModuleFetcher,
+    ) -> BoxFuture<'a, Result<Vec<String>, Diagnostic>> {
+        Box::pin(async move { self.sources(getter).await?.ref_names(source).await })
     }
 
-    async fn locate(
-        &self,
-        addr: &ModuleAddr,
-        version: &ModuleVersion,
-    ) -> Result<(MirroredRelease, PackageDir), ModuleFetchError> {
-        let (ModulePackage { sha256, subdir, .. }, _) = self.package(addr, version).await?;
-        let release = MirroredRelease { addr: addr.clone(), version: version.clone(), sha256 };
-        Ok((release, subdir.unwrap_or_default().parse()?))
+    fn locate<'a>(
+        &'a self,
+        addr: &'a ModuleAddr,
+        version: &'a ModuleVersion,
+    ) -> BoxFuture<'a, Result<(MirroredRelease, PackageDir), ModuleFetchError>> {
+        Box::pin(async move {
+            let (ModulePackage { sha256, subdir, .. }, _) = self.package(addr, version).await?;
+            let release = MirroredRelease { addr: addr.clone(), version: version.clone(), sha256 };
+            Ok((release, subdir.unwrap_or_default().parse()?))
+        })
     }
 
-    async fn fetch_release(
-        &self,
-        release: &MirroredRelease,
-        getter: &ModuleFetcher,
-        dest: &RootedPath,
-    ) -> Result<PackageIdentity, ModuleFetchError> {
-        let (package, file) = self.package(&release.addr, &release.version).await?;
-        unpack_package(&self.reader.mirror().await?, &file, dest, getter.limits).await?;
-        Ok(package.identity())
+    fn fetch_release<'a>(
+        &'a self,
+        release: &'a MirroredRelease,
+        getter: &'a ModuleFetcher,
+        dest: &'a RootedPath,
+    ) -> BoxFuture<'a, Result<PackageIdentity, ModuleFetchError>> {
+        Box::pin(async move {
+            let (package, file) = self.package(&release.addr, &release.version).await?;
+            unpack_package(&self.reader.mirror().await?, &file, dest, getter.limits).await?;
+            Ok(package.identity())
+        })
     }
 
-    async fn fetch_source(
-        &self,
-        module: &SpecifiedModule,
-        getter: &ModuleFetcher,
-        dest: &RootedPath,
-    ) -> Result<PackageIdentity, ModuleFetchError> {
-        Ok(self.sources(getter).await?.fetch_remote(module, dest).await?)
+    fn fetch_source<'a>(
+        &'a self,
+        module: &'a SpecifiedModule,
+        getter: &'a ModuleFetcher,
+        dest: &'a RootedPath,
+    ) -> BoxFuture<'a, Result<PackageIdentity, ModuleFetchError>> {
+        Box::pin(async move { Ok(self.sources(getter).await?.fetch_remote(module, dest).await?) })
     }
 }

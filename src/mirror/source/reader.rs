@@ -3,7 +3,6 @@
 use std::fmt;
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use futures_util::future::{BoxFuture, FutureExt, Shared};
 
 use crate::diagnostic::{Diagnostic, ExitCode};
@@ -100,10 +99,14 @@ impl fmt::Display for MirroredArchive {
     }
 }
 
-#[async_trait]
 impl StoredArchive for MirroredArchive {
-    async fn copy_to(&self, file: &TempFile) -> Result<(Sha256Digest, u64), Diagnostic> {
-        let copy = self.mirror.backend().fetch(&self.file).await?;
-        Ok(copy_hashed_to(&copy, file).await?)
+    fn copy_to<'a>(
+        &'a self,
+        file: &'a TempFile,
+    ) -> BoxFuture<'a, Result<(Sha256Digest, u64), Diagnostic>> {
+        Box::pin(async move {
+            let copy = self.mirror.backend().fetch(&self.file).await?;
+            Ok(copy_hashed_to(&copy, file).await?)
+        })
     }
 }

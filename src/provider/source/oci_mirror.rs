@@ -4,7 +4,6 @@
 use std::fmt;
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use futures_util::future::{BoxFuture, FutureExt};
 
 use crate::address::{
@@ -139,12 +138,16 @@ impl fmt::Display for Blob {
     }
 }
 
-#[async_trait]
 impl StoredArchive for Blob {
-    async fn copy_to(&self, file: &TempFile) -> Result<(Sha256Digest, u64), Diagnostic> {
-        let blob = (self.digest, self.size);
-        self.client.pull_file(&self.repository, blob, file).await?;
-        Ok(blob)
+    fn copy_to<'a>(
+        &'a self,
+        file: &'a TempFile,
+    ) -> BoxFuture<'a, Result<(Sha256Digest, u64), Diagnostic>> {
+        Box::pin(async move {
+            let blob = (self.digest, self.size);
+            self.client.pull_file(&self.repository, blob, file).await?;
+            Ok(blob)
+        })
     }
 }
 

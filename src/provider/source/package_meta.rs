@@ -5,7 +5,7 @@ use std::fmt;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use futures_util::future::BoxFuture;
 use jiff::Timestamp;
 use url::Url;
 
@@ -36,10 +36,12 @@ pub enum PackageLocation {
 }
 
 /// An archive in a mirror or an OCI registry. `Display` gives its location, without secrets.
-#[async_trait]
 pub trait StoredArchive: fmt::Debug + fmt::Display + Send + Sync {
     /// Writes the archive to the empty `file`. Returns the digest and the size of what was written.
-    async fn copy_to(&self, file: &TempFile) -> Result<(Sha256Digest, u64), Diagnostic>;
+    fn copy_to<'a>(
+        &'a self,
+        file: &'a TempFile,
+    ) -> BoxFuture<'a, Result<(Sha256Digest, u64), Diagnostic>>;
 }
 
 impl fmt::Display for PackageLocation {

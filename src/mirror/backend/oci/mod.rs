@@ -20,7 +20,6 @@ use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use futures_util::future::BoxFuture;
 use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
 use tokio::sync::Mutex;
@@ -83,7 +82,6 @@ impl OciBackend {
     }
 }
 
-#[async_trait]
 impl MirrorBackend for OciBackend {
     fn location(&self) -> String {
         self.location.to_string()
@@ -93,102 +91,142 @@ impl MirrorBackend for OciBackend {
         format!("{}/{path}", self.location)
     }
 
-    async fn check(&self) -> Result<(), Diagnostic> {
-        if self.catalogs().tags().await?.iter().any(|tag| tag.starts_with("wanted__")) {
-            return Err(old_format_error(&self.location()));
-        }
-        Ok(())
+    fn check(&self) -> BoxFuture<'_, Result<(), Diagnostic>> {
+        Box::pin(async move {
+            if self.catalogs().tags().await?.iter().any(|tag| tag.starts_with("wanted__")) {
+                return Err(old_format_error(&self.location()));
+            }
+            Ok(())
+        })
     }
 
-    async fn catalog_ids(&self) -> Result<Vec<CatalogId>, Diagnostic> {
-        let catalogs = &self.catalogs();
-        let mut tags = catalogs.tags().await?;
-        tags.retain(|tag| tag.starts_with(CATALOG_PREFIX));
-        let id = |tag: String| async move {
-            let layer = catalogs.layer(&tag).await?;
-            Ok(layer.and_then(|(layer, _)| CatalogId::from_path(&MirrorPath::new(layer.name()?)?)))
-        };
-        let ids: BTreeSet<_> = try_map(tags, id).await?.into_iter().flatten().collect();
-        Ok(ids.into_iter().collect())
+    fn catalog_ids(&self) -> BoxFuture<'_, Result<Vec<CatalogId>, Diagnostic>> {
+        Box::pin(async move {
+            let catalogs = &self.catalogs();
+            let mut tags = catalogs.tags().await?;
+            tags.retain(|tag| tag.starts_with(CATALOG_PREFIX));
+            let id = |tag: String| async move {
+                let layer = catalogs.layer(&tag).await?;
+                Ok(layer
+                    .and_then(|(layer, _)| CatalogId::from_path(&MirrorPath::new(layer.name()?)?)))
+            };
+            let ids: BTreeSet<_> = try_map(tags, id).await?.into_iter().flatten().collect();
+            Ok(ids.into_iter().collect())
+        })
     }
 
-    async fn read_catalog(
-        &self,
-        id: &CatalogId,
-    ) -> Result<Option<(Vec<u8>, Revision)>, Diagnostic> {
-        let found = self.catalogs().read(&catalog_tag(id)).await?;
-        Ok(found.map(|(bytes, digest)| (bytes, Revision(digest.to_string()))))
+    fn read_catalog<'a>(
+        &'a self,
+        id: &'a CatalogId,
+    ) -> BoxFuture<'a, Result<Option<(Vec<u8>, Revision)>, Diagnostic>> {
+        Box::pin(async move {
+            let found = self.catalogs().read(&catalog_tag(id)).await?;
+            Ok(found.map(|(bytes, digest)| (bytes, Revision(digest.to_string()))))
+        })
     }
 
-    async fn revision(&self, id: &CatalogId) -> Result<Option<Revision>, Diagnostic> {
-        let found = self.catalogs().layer(&catalog_tag(id)).await?;
-        Ok(found.map(|(_, digest)| Revision(digest.to_string())))
+    fn revision<'a>(
+        &'a self,
+        id: &'a CatalogId,
+    ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>> {
+        Box::pin(async move {
+            let found = self.catalogs().layer(&catalog_tag(id)).await?;
+            Ok(found.map(|(_, digest)| Revision(digest.to_string())))
+        })
     }
 
-    async fn write_catalog(
-        &self,
-        catalog: &Arc<Catalog>,
-        expected: Option<&Revision>,
-    ) -> Result<Option<Revision>, Diagnostic> {
-        let _guard = self.swap_guard.lock().await;
-        if self.revision(&catalog.id).await?.as_ref() != expected {
-            return Ok(None);
-        }
-        let (tag, path) = (catalog_tag(&catalog.id), catalog.id.path());
-        let digest = self.catalogs().write(&tag, path.as_str(), catalog.render()).await?;
-        Ok(Some(Revision(digest.to_string())))
+    fn write_catalog<'a>(
+        &'a self,
+        catalog: &'a Arc<Catalog>,
+        expected: Option<&'a Revision>,
+    ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>> {
+        Box::pin(async move {
+            let _guard = self.swap_guard.lock().await;
+            if self.revision(&catalog.id).await?.as_ref() != expected {
+                return Ok(None);
+            }
+            let (tag, path) = (catalog_tag(&catalog.id), catalog.id.path());
+            let digest = self.catalogs().write(&tag, path.as_str(), catalog.render()).await?;
+            Ok(Some(Revision(digest.to_string())))
+        })
     }
 
-    async fn plan(
-        &self,
-        catalog: &Arc<Catalog>,
-        check: &IndexCheck,
-    ) -> Result<MirrorPlan, Diagnostic> {
-        plan::plan(&self.packages(&catalog.id)?, catalog, check).await
+    fn plan<'a>(
+        &'a self,
+        catalog: &'a Arc<Catalog>,
+        check: &'a IndexCheck,
+    ) -> BoxFuture<'a, Result<MirrorPlan, Diagnostic>> {
+        Box::pin(async move { plan::plan(&self.packages(&catalog.id)?, catalog, check).await })
     }
 
-    async fn publish(&self, catalog: &Arc<Catalog>, plan: &MirrorPlan) -> Result<(), Diagnostic> {
-        plan::publish(&self.packages(&catalog.id)?, catalog, plan).await
+    fn publish<'a>(
+        &'a self,
+        catalog: &'a Arc<Catalog>,
+        plan: &'a MirrorPlan,
+    ) -> BoxFuture<'a, Result<(), Diagnostic>> {
+        Box::pin(async move { plan::publish(&self.packages(&catalog.id)?, catalog, plan).await })
     }
 
     fn staging_path(&self, path: &MirrorPath) -> RootedPath {
         self.scratch.staging_path(path)
     }
 
-    async fn put(&self, file: &PackageFile, content: TempFile) -> Result<bool, Diagnostic> {
-        let repository = self.packages(&file.catalog)?;
-        self.client.push_file(&repository.name, &content, (file.sha256, file.size)).await?;
-        content.discard();
-        repository.push(&package_manifest(file)).await?;
-        Ok(true)
+    fn put<'a>(
+        &'a self,
+        file: &'a PackageFile,
+        content: TempFile,
+    ) -> BoxFuture<'a, Result<bool, Diagnostic>> {
+        Box::pin(async move {
+            let repository = self.packages(&file.catalog)?;
+            self.client.push_file(&repository.name, &content, (file.sha256, file.size)).await?;
+            content.discard();
+            repository.push(&package_manifest(file)).await?;
+            Ok(true)
+        })
     }
 
-    async fn size(&self, file: &PackageFile) -> Result<Option<u64>, Diagnostic> {
-        let tag = package_tag(&file.catalog, &file.path);
-        Ok(self.packages(&file.catalog)?.stored_layer(&tag).await?.map(|layer| layer.size))
+    fn size<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<Option<u64>, Diagnostic>> {
+        Box::pin(async move {
+            let tag = package_tag(&file.catalog, &file.path);
+            Ok(self.packages(&file.catalog)?.stored_layer(&tag).await?.map(|layer| layer.size))
+        })
     }
 
-    async fn fetch(&self, file: &PackageFile) -> Result<LocalCopy, Diagnostic> {
-        let (repository, tag) =
-            (self.packages(&file.catalog)?, package_tag(&file.catalog, &file.path));
-        let Some((layer, _)) = repository.layer(&tag).await? else {
-            return Err(ExitCode::NotFound
-                .error(format!("`{}:{tag}` does not exist", repository.name))
-                .hint("to restore it, run `provender verify --mirror MIRROR --fix`"));
-        };
-        let download = self.scratch.new_download()?;
-        self.client.pull_file(&repository.name, (layer.digest, layer.size), &download.file).await?;
-        Ok(download.finish()?)
+    fn fetch<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<LocalCopy, Diagnostic>> {
+        Box::pin(async move {
+            let (repository, tag) =
+                (self.packages(&file.catalog)?, package_tag(&file.catalog, &file.path));
+            let Some((layer, _)) = repository.layer(&tag).await? else {
+                return Err(ExitCode::NotFound
+                    .error(format!("`{}:{tag}` does not exist", repository.name))
+                    .hint("to restore it, run `provender verify --mirror MIRROR --fix`"));
+            };
+            let download = self.scratch.new_download()?;
+            self.client
+                .pull_file(&repository.name, (layer.digest, layer.size), &download.file)
+                .await?;
+            Ok(download.finish()?)
+        })
     }
 
-    async fn open(&self, file: &PackageFile, range: Range<u64>) -> Result<ByteStream, Diagnostic> {
-        stream_file(self.fetch(file).await?, range).await
+    fn open<'a>(
+        &'a self,
+        file: &'a PackageFile,
+        range: Range<u64>,
+    ) -> BoxFuture<'a, Result<ByteStream, Diagnostic>> {
+        Box::pin(async move { stream_file(self.fetch(file).await?, range).await })
     }
 
-    async fn delete(&self, id: &CatalogId, paths: &[MirrorPath]) -> Result<(), Diagnostic> {
-        let repository = &self.packages(id)?;
-        let tags: BTreeSet<_> = paths.iter().map(|path| package_tag(id, path)).collect();
-        try_map(tags, |tag| async move { repository.delete(&tag).await }).await.map(drop)
+    fn delete<'a>(
+        &'a self,
+        id: &'a CatalogId,
+        paths: &'a [MirrorPath],
+    ) -> BoxFuture<'a, Result<(), Diagnostic>> {
+        Box::pin(async move {
+            let repository = &self.packages(id)?;
+            let tags: BTreeSet<_> = paths.iter().map(|path| package_tag(id, path)).collect();
+            try_map(tags, |tag| async move { repository.delete(&tag).await }).await.map(drop)
+        })
     }
 }
 
