@@ -9,7 +9,7 @@ use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-use crate::fs::{DiskError, RootedPath, create_new_file, require_space};
+use crate::fs::{DiskError, RootedPath, create_new_file};
 use crate::hash::{PackageHash, Sha256Digest};
 
 use crate::archive::error::ArchiveError;
@@ -63,7 +63,6 @@ pub(crate) fn unpack_archive(
     let layout = PackageLayout::from_archive(archive, ty)?;
     let dest = dest.checked().map_err(write_error)?;
     create_empty_dir(dest)?;
-    require_space(dest, archive.unpacked_size()).map_err(write_error)?;
     for item in &layout.items {
         create_item_dir(dest, item)?;
     }

@@ -89,10 +89,7 @@ impl Detacher<'_> {
         for entry in children {
             // Skips broken links.
             let Ok(target) = crate::fs::canonicalize(&entry) else {
-                self.add_to_totals(
-                    entry.symlink_metadata().map_or(1, |link| lookup_cost(&link)),
-                    0,
-                )?;
+                self.add_to_totals(1, 0)?;
                 continue;
             };
             if !target.starts_with(self.tree) {
@@ -130,15 +127,6 @@ fn list_dir(dir: &Path) -> Result<Vec<PathBuf>, DiskError> {
         .map_err(read_error())?
         .map(|entry| Ok(entry.map_err(read_error())?.path()))
         .collect()
-}
-
-/// The weight of a file or symlink in a limit on their number: 1, plus 1 for each 64 bytes of a
-/// link's target. Following a link takes time for each component, and again for each link that
-/// leads to it.
-pub(crate) fn lookup_cost(metadata: &fs::Metadata) -> usize {
-    const TYPICAL_LINK_LEN: u64 = 64;
-    let length = if metadata.is_symlink() { metadata.len() } else { 0 };
-    usize::try_from(length / TYPICAL_LINK_LEN).unwrap_or(usize::MAX).saturating_add(1)
 }
 
 /// Whether a link with this text stays below the root at every step. `dir` is the link's directory

@@ -10,16 +10,11 @@ use crate::fs::error::DiskError;
 use crate::fs::read::open_file;
 use crate::fs::read_buffer::ReadBuffer;
 use crate::fs::resolved_path::real_path;
-use crate::fs::system;
 use crate::hash::Sha256Digest;
 
 /// The maximum size of a package. A sparse file takes no disk space, but reading it could take
 /// days.
 pub(super) const MAX_PACKAGE_SIZE: u64 = 8 << 30;
-
-/// From this size on, a package must take some disk space, so that a small disk cannot bring
-/// thousands of large files. No archive is compressed better than 1:1000.
-const SPARSE_CHECK_THRESHOLD: u64 = 1 << 30;
 
 /// Opens a package for reading, if it is not too large.
 fn open_package(path: &Path) -> io::Result<io::Take<File>> {
@@ -29,19 +24,10 @@ fn open_package(path: &Path) -> io::Result<io::Take<File>> {
         let text = format!("it is larger than {} GiB", MAX_PACKAGE_SIZE >> 30);
         return Err(io::Error::new(io::ErrorKind::FileTooLarge, text));
     }
-    if metadata.len() > SPARSE_CHECK_THRESHOLD
-        && system::allocated_bytes(&metadata) < metadata.len() / 1000
-    {
-        return Err(io::Error::new(
-            io::ErrorKind::InvalidData,
-            "it is an almost empty sparse file",
-        ));
-    }
     Ok(file)
 }
 
-/// The SHA-256 of the package at `path`. Refuses files above 8 GiB and large, almost empty sparse
-/// files (promise 8).
+/// The SHA-256 of the package at `path`. Refuses files above 8 GiB (promise 8).
 pub(crate) fn sha256_file(path: &Path) -> Result<Sha256Digest, DiskError> {
     let (digest, _) = hash_package(path, io::sink()).map_err(DiskError::wrap("read", path))?;
     Ok(digest)
@@ -80,11 +66,5 @@ mod tests {
         sparse.set_len(MAX_PACKAGE_SIZE + 1).unwrap();
         let error = sha256_file(&dir.path().join("sparse")).unwrap_err();
         assert_eq!(error.source.to_string(), "it is larger than 8 GiB");
-        #[cfg(unix)]
-        {
-            sparse.set_len(SPARSE_CHECK_THRESHOLD + 1).unwrap();
-            let error = sha256_file(&dir.path().join("sparse")).unwrap_err();
-            assert_eq!(error.source.to_string(), "it is an almost empty sparse file");
-        }
     }
 }

@@ -51,7 +51,6 @@ mod read_root;
 mod resolved_path;
 mod rooted_path;
 mod safe_path;
-mod space;
 mod stale;
 mod temp;
 mod temp_name;
@@ -75,7 +74,7 @@ pub(crate) use case::is_case_insensitive;
 pub(crate) use chunks::ChunkReader;
 pub(crate) use copy::{copy_hashed_to, copy_into};
 pub(crate) use copy_tree::{CopyMethod, CopyOptions, copy_tree, copy_tree_hashed};
-pub(crate) use detach::{detach_subtree, lookup_cost};
+pub(crate) use detach::detach_subtree;
 pub(crate) use digest::{sha256_file, sha256_path_text};
 pub(crate) use directory::{
     TempDir, create_dir_all, is_incomplete, move_creating_parents, move_dir, remove_dir_all,
@@ -107,7 +106,6 @@ pub(crate) use resolved_path::{ResolvedPath, real_path, resolve_links, to_slash_
 pub use rooted_path::RootedPath;
 pub use safe_path::SafePath;
 pub(crate) use safe_path::UnsafePathReason;
-pub(crate) use space::require_space;
 pub(crate) use stale::{remove_stale_temps, remove_stale_temps_below};
 pub(crate) use system::{canonicalize, is_owner_executable, name_to_bytes, read_at};
 pub use temp::TempFile;

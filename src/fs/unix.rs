@@ -28,11 +28,6 @@ pub(super) fn set_private_dir_mode(builder: &mut tempfile::Builder<'_, '_>) {
     builder.permissions(Permissions::from_mode(0o700));
 }
 
-/// The bytes that a file takes on disk, which are few if most of it is a hole.
-pub(super) fn allocated_bytes(metadata: &Metadata) -> u64 {
-    metadata.blocks() * 512
-}
-
 /// Syncs the entries of `dir` to disk, so that a rename survives a power failure.
 ///
 /// File systems that cannot sync a directory return "invalid" or "unsupported". These errors are
@@ -130,13 +125,6 @@ pub(super) fn set_no_follow(options: &mut OpenOptions) {
 /// Makes a new file executable by everyone whom the umask allows.
 pub(super) fn set_executable(options: &mut OpenOptions) {
     options.mode(0o777);
-}
-
-/// The bytes available on the file system of `dir`, if known.
-pub(super) fn available_space(dir: &Path) -> Option<u64> {
-    let metadata = rustix::fs::statvfs(dir).ok()?;
-    // File systems that do not count blocks report a total of 0.
-    (metadata.f_blocks > 0).then(|| metadata.f_bavail.saturating_mul(metadata.f_frsize))
 }
 
 /// Reads at `offset` as far as the page cache has the bytes. `None` if it has none, or on an error,
@@ -248,23 +236,7 @@ pub(super) fn mount_point(path: &Path) -> &Path {
     path.ancestors().take_while(|it| device(it) == path_device).last().unwrap_or(path)
 }
 
-/// The absolute path, with all links followed. The standard library resolves one component at a
-/// time, which takes seconds for a long chain of links. Linux can do it in one step.
-#[cfg(target_os = "linux")]
-#[expect(clippy::disallowed_methods, reason = "this is the replacement")]
-pub(crate) fn canonicalize(path: impl AsRef<Path>) -> io::Result<PathBuf> {
-    use std::os::fd::AsRawFd;
-
-    use rustix::fs::{Mode, OFlags, open};
-
-    let path = path.as_ref();
-    let file = open(path, OFlags::PATH | OFlags::CLOEXEC, Mode::empty())?;
-    let target = std::fs::read_link(format!("/proc/self/fd/{}", file.as_raw_fd()));
-    // Not every container has `/proc`, and a pipe has no path there.
-    target.ok().filter(|it| it.is_absolute()).map_or_else(|| path.canonicalize(), Ok)
-}
-
-#[cfg(not(target_os = "linux"))]
+/// The absolute path, with all links followed.
 #[expect(clippy::disallowed_methods, reason = "this is the replacement")]
 pub(crate) fn canonicalize(path: impl AsRef<Path>) -> io::Result<PathBuf> {
     path.as_ref().canonicalize()

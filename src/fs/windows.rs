@@ -61,16 +61,6 @@ pub(super) fn create_dir_like(_original: &Metadata, path: &Path) -> io::Result<(
     fs::create_dir(path)
 }
 
-/// No file counts as sparse.
-pub(super) fn allocated_bytes(metadata: &Metadata) -> u64 {
-    metadata.len()
-}
-
-/// There is no safe function for this.
-pub(super) fn available_space(_dir: &Path) -> Option<u64> {
-    None
-}
-
 /// Directories cannot be opened for syncing. The file system journals renames.
 pub(super) fn sync_dir(_dir: &Path) -> io::Result<()> {
     Ok(())

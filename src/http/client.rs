@@ -10,7 +10,6 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use url::Url;
 
 use crate::http::access::{AccessLevel, AccessRules, SpecifiedBy, host_and_port};
-use crate::http::disk_reservation::DiskReservations;
 use crate::http::error::HttpError;
 use crate::http::options::{BasicCredentials, ClientOptions};
 use crate::http::origin;
@@ -42,7 +41,6 @@ struct Inner {
     document_pool: Pool,
     package_pool: Pool,
     rate_limiters: HostRateLimiters,
-    reservations: DiskReservations,
     /// See [`MEMORY_PERMITS`].
     memory_permits: Arc<Semaphore>,
     options: ClientOptions,
@@ -137,7 +135,6 @@ impl Client {
             document_pool: Pool::new(Protocol::Any, &certificates),
             package_pool: Pool::new(Protocol::Http1Only, &certificates),
             rate_limiters: HostRateLimiters::default(),
-            reservations: DiskReservations::default(),
             memory_permits: Arc::new(Semaphore::new(MEMORY_PERMITS)),
             options,
         };
@@ -248,11 +245,6 @@ impl Client {
     /// The request limit of the host of `url`.
     pub(crate) fn rate_limiter(&self, url: &Url) -> Arc<RateLimiter> {
         self.inner.rate_limiters.for_url(url)
-    }
-
-    /// The disk space that running downloads still need.
-    pub(crate) fn reservations(&self) -> &DiskReservations {
-        &self.inner.reservations
     }
 
     /// Takes `count` memory permits, if that many are available.

@@ -2,7 +2,7 @@
 
 use std::fs::File;
 use std::io::{self, BufWriter, Seek, Write};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use bytes::Bytes;
 use sha2::{Digest, Sha256};
@@ -61,10 +61,6 @@ impl HashingWriter {
         let worker = spawn_blocking(move || run_worker(file, queue));
         let writer = Self { commands, worker: Some(worker), path };
         Ok((writer, kept))
-    }
-
-    pub(crate) fn path(&self) -> &Path {
-        &self.path
     }
 
     /// Appends `bytes`. Waits if the disk is slower than the network.

@@ -17,7 +17,7 @@
 //! | a redirect leads from https to plain http | refused, unless it stays on its host |
 //! | a redirect leads to `file:` or another scheme | refused |
 //! | endless redirects | refused beyond the limit of the request |
-//! | a body larger than memory or disk, announced or not | reading stops at the limit of the request; a download that is announced as larger than the free disk space is not started |
+//! | a body larger than memory or disk, announced or not | reading stops at the limit of the request |
 //! | a compressed body that expands endlessly | the limit applies to the decompressed bytes |
 //! | a body that trickles or never ends | timeouts for connecting, for silence, and for whole documents |
 //! | an incomplete body is taken for a complete one | the announced length and the expected size of a package are checked |
@@ -30,7 +30,6 @@ mod access;
 mod attempt;
 mod basic_auth;
 mod client;
-mod disk_reservation;
 mod download;
 mod download_request;
 mod encoding;

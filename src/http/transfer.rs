@@ -12,7 +12,6 @@ use crate::http::attempt::{
     AttemptError, OutgoingRequest, ResponseStream, send_following_redirects,
 };
 use crate::http::client::Client;
-use crate::http::disk_reservation::DiskReservation;
 use crate::http::download_request::{DownloadProgress, DownloadRequest, DownloadedFile};
 use crate::http::error::HttpError;
 use crate::http::hashing_writer::HashingWriter;
@@ -37,8 +36,6 @@ pub(crate) struct Transfer<'a> {
     sink: HashingWriter,
     /// `None` if there are more downloads than memory permits.
     _memory_permit: Option<OwnedSemaphorePermit>,
-    /// The disk space for the remaining bytes, once their number is known.
-    reservation: Option<DiskReservation>,
     /// The number of bytes written since the last restart.
     offset: u64,
     /// The offset at which progress was last counted.
@@ -108,7 +105,6 @@ impl<'a> Transfer<'a> {
             progress,
             sink,
             _memory_permit: client.try_acquire_memory(1),
-            reservation: None,
             offset,
             progress_offset: offset,
             restarts: 0,
@@ -247,17 +243,8 @@ impl<'a> Transfer<'a> {
             if let Some(expected) = self.request.expected_size.filter(|size| *size != total) {
                 return Err(self.size_mismatch(expected, total).into());
             }
-            self.reserve_disk_space(total)?;
             self.progress.set_total(total);
         }
-        Ok(())
-    }
-
-    /// Checks that the disk has enough space for this download and all others.
-    fn reserve_disk_space(&mut self, total: u64) -> Result<(), HttpError> {
-        self.reservation = None;
-        let remaining = total.saturating_sub(self.offset);
-        self.reservation = Some(self.client.reservations().reserve(self.sink.path(), remaining)?);
         Ok(())
     }
 
@@ -286,7 +273,7 @@ impl<'a> Transfer<'a> {
                     self.progress.set_total(total);
                 }
                 self.total = Some(total);
-                Ok(self.reserve_disk_space(total)?)
+                Ok(())
             }
             _ => Err(self.reject_range(&stream.url)),
         }
@@ -386,9 +373,6 @@ impl<'a> Transfer<'a> {
         self.check_size(self.offset.saturating_add(count))?;
         self.sink.append(bytes).await?;
         self.offset += count;
-        if let Some(reservation) = &mut self.reservation {
-            reservation.release(count);
-        }
         self.progress.advance(count);
         Ok(())
     }

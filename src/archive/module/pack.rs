@@ -167,7 +167,7 @@ impl FileCollector {
     /// Returns whether `path` leads to a directory that has to be entered.
     fn collect_entry(&mut self, path: &Path, name: &str) -> Result<bool, Diagnostic> {
         let link_metadata = path.symlink_metadata().map_err(DiskError::wrap("read", path))?;
-        self.entries += crate::fs::lookup_cost(&link_metadata);
+        self.entries += 1;
         if self.entries > self.limits.entries {
             let message = format!("the module has more than {} files", self.limits.entries);
             return Err(ExitCode::Verification.error(message));

@@ -55,10 +55,7 @@ fn full_disk_is_reported_and_nothing_partial_stays() {
         return;
     };
     let outcome = fixture.mirror().outcome.expect_code(1);
-    assert!(
-        outcome.stderr.contains(" bytes are needed, but the file system has only "),
-        "{outcome}"
-    );
+    assert!(outcome.stderr.contains("No space left on device"), "{outcome}");
     assert!(outcome.stderr.contains("\nhint: free some disk space"), "{outcome}");
     assert_eq!(fixture.mirrored(), [""; 0]);
     mount.change("size=10m");
@@ -75,10 +72,7 @@ fn disk_that_is_full_when_unpacking_is_reported_too() {
     };
     let arguments = [install_arguments(), args(["--no-cache"])].concat();
     let outcome = fixture.measure(&arguments).outcome.expect_code(1);
-    assert!(
-        outcome.stderr.contains(" bytes are needed, but the file system has only "),
-        "{outcome}"
-    );
+    assert!(outcome.stderr.contains("No space left on device"), "{outcome}");
     assert!(outcome.stderr.contains("\nhint: free some disk space"), "{outcome}");
     let names = tree::names(&fixture.cx.work_dir().join("plugins"));
     assert!(names.iter().all(|name| name.ends_with('/')), "{names:?}");
