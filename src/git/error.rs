@@ -1,7 +1,9 @@
 //! The errors of git sources, and how git's messages map to exit codes and hints.
 
 use std::io;
+use std::sync::LazyLock;
 
+use regex::Regex;
 use url::Url;
 
 use crate::address::Organisation;
@@ -121,9 +123,17 @@ enum GitErrorKind {
     Server,
 }
 
+/// A URL, path or ref in a message of git.
+static QUOTED_NAME: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(" '[^']*'").expect("the pattern is valid"));
+
 impl GitErrorKind {
+    /// Git has one exit code for all of these, so only its messages tell them apart. The names in
+    /// them are ignored.
     fn from_stderr(stderr: &str) -> Self {
+        let stderr = QUOTED_NAME.replace_all(stderr, " ''");
         let contains_any = |parts: &[&str]| parts.iter().any(|part| stderr.contains(part));
+
         if contains_any(&["dubious ownership"]) {
             Self::DubiousOwnership
         } else if contains_any(&[
@@ -142,8 +152,6 @@ impl GitErrorKind {
             Self::Credentials
         } else if contains_any(&["Host key verification failed"]) {
             Self::HostKey
-        } else if contains_any(&["certificate"]) {
-            Self::Certificate
         } else if contains_any(&[
             "did not match any file(s) known to git",
             "not found in upstream",
@@ -163,6 +171,10 @@ impl GitErrorKind {
             "Repository not found",
         ]) {
             Self::NoRepository
+        } else if stderr.split([' ', ',', ';', ':']).any(|word| word == "certificate") {
+            // TLS libraries have only this word in common. It comes last, because the messages
+            // above can have a name without quotes.
+            Self::Certificate
         } else {
             Self::Server
         }
@@ -213,6 +225,10 @@ mod tests {
                 GitErrorKind::NoRef,
             ),
             ("fatal: couldn't find remote ref nothere", GitErrorKind::NoRef),
+            ("fatal: couldn't find remote ref certificate", GitErrorKind::NoRef),
+            ("fatal: repository 'https://h/certificate/' not found", GitErrorKind::NoRepository),
+            ("fatal: repository '/No space left' does not exist", GitErrorKind::NoRepository),
+            ("ssh: Could not resolve hostname certificate.example", GitErrorKind::Server),
             ("fatal: invalid reference: nope", GitErrorKind::NoRef),
             (
                 "remote: Not Found; fatal: repository 'https://h/a.git/' not found",
