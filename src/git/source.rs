@@ -296,9 +296,13 @@ fn split_credentials(address: &str) -> Result<(String, Option<UrlCredentials>), 
             "its user or host contains characters that ssh could interpret as commands",
         ));
     }
+
+    // The tools encode spaces, which git refuses over HTTP. Azure DevOps allows them in names.
+    let path = if is_local { path.to_owned() } else { path.replace(' ', "%20") };
+
     let Some((user, host)) = authority.rsplit_once('@') else {
         check_host(address)?;
-        return Ok((format!("{scheme}://{rest}"), None));
+        return Ok((format!("{scheme}://{authority}{path}"), None));
     };
     // Git ends the login at the first `@`.
     let encoded = Secret::new(user.replace('@', "%40"));
@@ -443,6 +447,17 @@ mod tests {
     fn host_whose_address_cannot_be_pinned_is_rejected() {
         for host in ["-a.example", "u:p@%2Da.example", "－a.example", "+a.example"] {
             assert!(is_refused(&format!("http://{host}/a.git")), "{host}");
+        }
+    }
+
+    #[test]
+    fn spaces_in_the_path_are_encoded() {
+        for (url, expected) in [
+            ("https://h/a b/c?ref=v1", "https://h/a%20b/c"),
+            ("https://ci:pw@h/a b/c%20d", "https://h/a%20b/c%20d"),
+            ("ssh://git@h/a b", "ssh://git@h/a%20b"),
+        ] {
+            assert_eq!(parse(url).unwrap().url, expected);
         }
     }
 
