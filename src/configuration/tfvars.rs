@@ -19,7 +19,7 @@ use crate::configuration::eval::{
 use crate::fs;
 use crate::fs::{LinkedFile, ReadRoot, ResolvedPath};
 use crate::hcl;
-use crate::hcl::MAX_HCL_BYTES;
+use crate::hcl::MAX_CONFIG_BYTES;
 
 /// Adds the values of the files in `dir` to `inputs`. As in the tools, later files take precedence.
 pub(crate) fn load_auto_tfvars(dir: &Path, repository: &ReadRoot, inputs: &mut ModuleInputs) {
@@ -37,13 +37,13 @@ pub(crate) fn load_var_file(file: &Path, repository: &ReadRoot, inputs: &mut Mod
     if ResolvedPath::resolve(file).map_or(true, is_linked) {
         return load_tfvars_in_repository(file, repository, inputs);
     }
-    let bytes = fs::read_capped(file, MAX_HCL_BYTES).map_err(|error| error.source.to_string());
+    let bytes = fs::read_capped(file, MAX_CONFIG_BYTES).map_err(|error| error.source.to_string());
     merge_values(file, bytes.and_then(|bytes| parse_values(file, bytes)), inputs);
 }
 
 fn load_tfvars_in_repository(file: &Path, repository: &ReadRoot, inputs: &mut ModuleInputs) {
     let read =
-        repository.read_following_links(file, MAX_HCL_BYTES).map_err(|error| error.to_string());
+        repository.read_following_links(file, MAX_CONFIG_BYTES).map_err(|error| error.to_string());
     let parsed = read.and_then(|LinkedFile { bytes, outside }| {
         let is_secret = outside.is_some() || (file.is_symlink() && is_state_file(&bytes));
         let mut values = parse_values(file, bytes)?;

@@ -75,7 +75,7 @@ impl Constant {
     }
 }
 
-/// JSON files, and thus their strings, may exceed the size limit for HCL.
+/// A file may be larger than the limit for one expression.
 fn evaluate_text(text: &str, parse: fn(&str) -> Result<Expression, SyntaxError>) -> Constant {
     if text.len() as u64 > MAX_HCL_BYTES {
         return Constant::Dynamic;

@@ -4,6 +4,7 @@
 //! - *Nesting and chains of operators that exhaust the stack*, here or where the tree is used:
 //!   refused beyond [`MAX_DEPTH`], which also limits the depth of the tree.
 
+use crate::hcl::MAX_HCL_BYTES;
 use crate::hcl::expression::{
     BinaryOperator, Conditional, Expression, ForExpression, FunctionCall, Splat, TemplatePart,
     UnaryOperator,
@@ -11,7 +12,12 @@ use crate::hcl::expression::{
 use crate::hcl::lexer::{Lexer, MAX_DEPTH, SyntaxError, Token, TokenKind};
 
 /// Parses a text that consists of one expression, apart from whitespace, empty lines and comments.
+/// Fails for more than [`MAX_HCL_BYTES`].
 pub fn parse_expression(text: &str) -> Result<Expression, SyntaxError> {
+    if text.len() as u64 > MAX_HCL_BYTES {
+        return Err(SyntaxError { offset: 0, message: "the expression is too long" });
+    }
+
     let mut parser = Parser::new(Lexer::new(text));
     parser.skip_newlines();
     let expression = parser.expression()?;

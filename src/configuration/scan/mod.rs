@@ -8,7 +8,7 @@
 //!
 //! Untrusted modules are read as well. Attacks and their defences:
 //! - *A configuration file too large to parse*: more than
-//!   [`MAX_HCL_BYTES`](crate::hcl::MAX_HCL_BYTES) are refused, and expressions are kept only
+//!   [`MAX_CONFIG_BYTES`](crate::hcl::MAX_CONFIG_BYTES) are refused, and expressions are kept only
 //!   as text.
 //! - *Nesting deep enough to exhaust the stack*: the HCL reader has its own limit and runs on a
 //!   stack that is large enough for it. JSON is parsed level by level, only as deep as the known

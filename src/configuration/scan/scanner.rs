@@ -285,7 +285,7 @@ impl Scanner<'_> {
 mod tests {
     use super::*;
     use crate::configuration::scan::module_call::CallSource;
-    use crate::hcl::MAX_HCL_BYTES;
+    use crate::hcl::MAX_CONFIG_BYTES;
 
     fn scan(files: &[(&str, &str)], tool: Tool) -> Result<ModuleScan, ScanError> {
         let directory = tempfile::tempdir().unwrap();
@@ -552,7 +552,7 @@ mod tests {
     fn refuses_a_file_that_is_too_large() {
         let directory = tempfile::tempdir().unwrap();
         let file = std::fs::File::create(directory.path().join("a.tf")).unwrap();
-        file.set_len(MAX_HCL_BYTES + 1).unwrap();
+        file.set_len(MAX_CONFIG_BYTES + 1).unwrap();
         let error = scan_module(directory.path(), Tool::Terraform, ModuleKind::Root).unwrap_err();
         assert!(error.problems()[0].message.starts_with("cannot read the file: "));
     }

@@ -9,10 +9,7 @@ use crate::diagnostic::{Location, Position, SourceText, with_causes};
 use crate::fs;
 use crate::fs::{LinkedFile, ReadRoot};
 use crate::hcl;
-use crate::hcl::MAX_HCL_BYTES;
-
-/// The maximum size of a JSON file in bytes. Generated files can be several megabytes large.
-const MAX_JSON_BYTES: u64 = 16 << 20;
+use crate::hcl::MAX_CONFIG_BYTES;
 
 pub(super) struct SourceFile {
     path: Arc<Path>,
@@ -37,13 +34,9 @@ impl SourceFile {
             Arc::from(path.as_path())
         };
         let location = Location { column: Some(1), ..Location::new(&display_path, 1) };
-        let max_bytes = match file.syntax {
-            Syntax::Native => MAX_HCL_BYTES,
-            Syntax::Json => MAX_JSON_BYTES,
-        };
         let read = match read_root {
-            Some(read_root) => read_root.read_following_links(&path, max_bytes),
-            None => fs::read_capped(&path, max_bytes)
+            Some(read_root) => read_root.read_following_links(&path, MAX_CONFIG_BYTES),
+            None => fs::read_capped(&path, MAX_CONFIG_BYTES)
                 .map(|bytes| LinkedFile { bytes, outside: None })
                 .map_err(|error| error.source.into()),
         };

@@ -10,7 +10,7 @@ use crate::configuration::RootModule;
 use crate::diagnostic::{Diagnostic, ExitCode, Location};
 use crate::fs;
 use crate::fs::RootedPath;
-use crate::hcl::{MAX_HCL_BYTES, argument_literals};
+use crate::hcl::{MAX_CONFIG_BYTES, argument_literals};
 
 /// The bytes of a constraint, or of the version in a source. The path has no links, so root modules
 /// that share a file have equal spans.
@@ -57,7 +57,7 @@ impl ConfigFiles {
         if self.frozen.contains(&file) {
             return Err("a root module that has failed uses the file, too");
         }
-        let read = || String::from_utf8(fs::read_capped(&file, MAX_HCL_BYTES).ok()?).ok();
+        let read = || String::from_utf8(fs::read_capped(&file, MAX_CONFIG_BYTES).ok()?).ok();
         let text = self.texts.entry(file.clone()).or_insert_with(read);
         let text = text.as_deref().ok_or("the file is too large, or not UTF-8 text")?;
         let range = find_range(text, location, find_version).ok_or("it is not a plain string")?;
@@ -89,7 +89,7 @@ impl EditedFile {
     }
 
     fn replace(&self, from: &str, to: &str) -> Result<(), Diagnostic> {
-        let current = fs::read_capped(&self.path, 2 * MAX_HCL_BYTES)?;
+        let current = fs::read_capped(&self.path, 2 * MAX_CONFIG_BYTES)?;
         if current == from.as_bytes() {
             fs::replace_atomically(&RootedPath::from_file(&self.path), to.as_bytes())?;
         } else if current != to.as_bytes() {

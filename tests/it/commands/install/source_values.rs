@@ -208,3 +208,17 @@ fn tofu_knows_the_current_directory() {
         assert_eq!(resolved_dir(&fixture, ["--tool", "tofu"]), "a", "{path}");
     }
 }
+
+#[test]
+fn large_generated_files_are_read() {
+    let fixture = Fixture::standard();
+    let large = format!("unused = \"{}\"\n", "x".repeat(3 << 20));
+    fixture.cx.write("generated.tf", format!("variable \"dir\" {{}}\nlocals {{\n{large}}}\n"));
+    fixture.cx.write("terraform.tfvars", format!("{large}dir = \"net\"\n"));
+    fixture.cx.write("main.tf", "module \"m\" { source = \"./${var.dir}\" }\n");
+    fixture.cx.write("net/main.tf", "");
+
+    fixture.install(["--tool=tofu"]).expect_code(0);
+
+    assert!(fixture.cx.read(".terraform/modules/modules.json").contains("./net"));
+}
