@@ -57,16 +57,12 @@ fn only_the_characters_of_versions_change() {
     --- stdout
     --- a/main.tf
     +++ b/main.tf
-    @@ -5,3 +5,3 @@
-           source  = "registry.example.test/acme/net"
+    @@ -6 +6 @@
     -      version = "=1.0.0"
     +      version = "=1.1.0"
-         }
-    @@ -11,3 +11,3 @@
-       source  = "registry.example.test/acme/far/any"
+    @@ -12 +12 @@
     -  version = "~> 1.0" # "1.0.0"
     +  version = "~> 1.1" # "1.0.0"
-     }
     --- stderr
     would upgrade `registry.example.test/acme/net` from 1.0.0 to 1.1.0
     would upgrade `registry.example.test/acme/far/any` from 1.0.0 to 1.1.0

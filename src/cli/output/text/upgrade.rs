@@ -54,13 +54,14 @@ fn code(text: &str) -> String {
     format!("`{}`", text.replace(['`', '|'], "?"))
 }
 
-/// Prints a unified diff with the file's path relative to `dir`.
+/// Prints a unified diff with the file's path relative to `dir`. It has no context lines, since
+/// the arguments beside a version may be secrets (promise 5).
 pub(crate) fn print_diff(printer: &Printer, file: &EditedFile, dir: &Path) {
     let dir = fs::canonicalize(dir).unwrap_or_else(|_| dir.to_owned());
     let path = sanitize_line(&fs::to_slash_string(&fs::relative_path(&dir, &file.path)));
     // `Lines` would escape these prefixes.
     printer.document(&format!("--- a/{path}\n+++ b/{path}\n"));
     let diff = TextDiff::from_lines(file.old.as_str(), file.new.as_str());
-    let hunks = diff.unified_diff().context_radius(1).to_string();
+    let hunks = diff.unified_diff().context_radius(0).to_string();
     printer.output(hunks.lines().map(|line| line.replace('\t', " ")).collect::<Lines>());
 }
