@@ -82,6 +82,8 @@ pub enum ValueRestriction {
     NotAllowed { variable: String },
     /// The value may come from the `inputs` of a Terragrunt unit, which are not read.
     UnitInputs,
+    /// A unit's file uses a value of a source outside the repository (promise 5).
+    UnitSource,
     /// The value is in a linked file outside the repository (promise 5).
     ExternalFile { file: PathBuf },
     /// The value may come from a variables file that is not read.
@@ -107,6 +109,9 @@ impl fmt::Display for ValueRestriction {
                 write!(f, "the environment variable `{}`", variable.escape_debug())
             }
             Self::UnitInputs => f.write_str("a variable that the unit's `inputs` may set"),
+            Self::UnitSource => {
+                f.write_str("a value of the unit's source, which is outside the repository")
+            }
             Self::ExternalFile { file } => {
                 write!(
                     f,
@@ -218,6 +223,9 @@ impl EvalError {
             }
             Self::Restricted(ValueRestriction::UnitInputs) => {
                 "set it with `--var NAME=VALUE`".to_owned()
+            }
+            Self::Restricted(ValueRestriction::UnitSource) => {
+                "define the value in the unit's own files, or move the module call into the source".to_owned()
             }
             Self::Restricted(ValueRestriction::ExternalFile { .. }) => {
                 "use a literal source, set a variable with `--var`, or copy the file into the repository; in a copy without `.git`, run `git init` in its top directory".to_owned()

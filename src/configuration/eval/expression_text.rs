@@ -1,7 +1,6 @@
 //! Expressions that are kept as text until they are needed, because they take much more memory when
 //! they are parsed.
 
-use std::path::Path;
 use std::sync::Arc;
 
 use crate::configuration::eval::cost_limit::CostLimit;
@@ -17,11 +16,14 @@ const PARSE_COST_FACTOR: usize = 4;
 pub(crate) enum ExpressionText {
     Native(Arc<str>),
     Json(Arc<str>, JsonStringMode),
-    /// An expression in a linked file outside the repository, which has no value here.
+    /// An expression from outside the repository, which has no value here.
     External {
-        file: Arc<Path>,
+        reason: Box<ValueRestriction>,
         text: Box<Self>,
     },
+    /// An expression in an own or generated file of a Terragrunt unit whose source is outside the
+    /// repository.
+    Unit(Box<Self>),
 }
 
 /// How strings in the JSON syntax are read.
@@ -32,9 +34,21 @@ pub(crate) enum JsonStringMode {
 }
 
 impl ExpressionText {
-    /// Marks it as a part of `file`, which is outside the repository.
-    pub(crate) fn into_external(self, file: &Arc<Path>) -> Self {
-        Self::External { file: Arc::clone(file), text: Box::new(self) }
+    /// Hides its value, because it is from outside the repository.
+    pub(crate) fn into_external(self, reason: ValueRestriction) -> Self {
+        Self::External { reason: Box::new(reason), text: Box::new(self) }
+    }
+
+    /// The expression as a unit sees it: without a value if it belongs to the unit's source.
+    pub(super) fn seen_from_unit(&self) -> Self {
+        if self.is_from_unit() {
+            return self.clone();
+        }
+        self.clone().into_external(ValueRestriction::UnitSource)
+    }
+
+    pub(crate) fn is_from_unit(&self) -> bool {
+        matches!(self, Self::Unit(_))
     }
 
     /// Reads it as the type of a variable, which in the JSON syntax is a string.
@@ -45,10 +59,11 @@ impl ExpressionText {
                 let code = serde_json::from_str::<String>(text);
                 code.map_or(self, |code| Self::Native(code.into()))
             }
+            Self::Unit(text) => Self::Unit(Box::new(text.clone().into_type())),
             // Only `optional` brings values into a type.
             Self::External { text, .. } => match text.clone().into_type() {
                 Self::Native(code) if !code.contains("optional") => Self::Native(code),
-                Self::Native(_) | Self::Json(..) | Self::External { .. } => self,
+                Self::Native(_) | Self::Json(..) | Self::External { .. } | Self::Unit(_) => self,
             },
         }
     }
@@ -56,6 +71,10 @@ impl ExpressionText {
     /// Whether it is a string in the JSON syntax that has another value as a template than as it is
     /// written.
     pub(super) fn is_json_template(&self) -> bool {
+        if let Self::Unit(text) = self {
+            return text.is_json_template();
+        }
+
         let Self::Json(text, JsonStringMode::Templates) = self else {
             return false;
         };
@@ -75,11 +94,8 @@ impl ExpressionText {
                 let tree = JsonTree::parse(text.as_bytes()).map_err(|_| invalid())?;
                 strings.expression(tree)
             }
-            Self::External { file, .. } => {
-                Err(EvalError::Restricted(ValueRestriction::ExternalFile {
-                    file: file.to_path_buf(),
-                }))
-            }
+            Self::Unit(text) => text.parse(limit),
+            Self::External { reason, .. } => Err(EvalError::Restricted((**reason).clone())),
         }
     }
 }

@@ -28,6 +28,9 @@ pub struct ModuleInputs {
     /// The name of the workspace, or why it may not be used.
     pub(crate) workspace: Result<String, ValueRestriction>,
     pub(crate) files: FileAccess,
+    /// If the module is a unit's source outside the repository, the inputs for the unit's own and
+    /// generated files.
+    pub(crate) unit: Option<Box<Self>>,
 }
 
 /// The directory of the root module, relative to itself.
@@ -42,6 +45,7 @@ impl ModuleInputs {
             module_path: ROOT.to_owned(),
             workspace: Ok("default".to_owned()),
             files: FileAccess::default(),
+            unit: None,
         }
     }
 

@@ -25,6 +25,10 @@ pub(crate) struct EvalScope<'s> {
     /// Values by name. While a value is being evaluated, it is stored as a circular reference.
     cache: RefCell<BTreeMap<String, EvalResult>>,
     limit: CostLimit,
+    /// The scope for [`ExpressionText::Unit`], which sees nothing of the unit's source (promise 5).
+    unit: Option<Box<Self>>,
+    /// Whether this is such a scope.
+    is_unit: bool,
 }
 
 impl<'s> EvalScope<'s> {
@@ -34,6 +38,10 @@ impl<'s> EvalScope<'s> {
         variables: &'s BTreeMap<String, Variable>,
         locals: &'s BTreeMap<String, ExpressionText>,
     ) -> Self {
+        let unit = inputs.unit.as_deref().map(|inputs| {
+            Box::new(Self { is_unit: true, ..Self::new(tool, inputs, variables, locals) })
+        });
+
         Self {
             tool,
             inputs,
@@ -41,7 +49,20 @@ impl<'s> EvalScope<'s> {
             locals,
             cache: RefCell::default(),
             limit: CostLimit::default(),
+            unit,
+            is_unit: false,
         }
+    }
+
+    /// The scope for the arguments of a call with this `source`. If a unit may have chosen the
+    /// called module, with an override file or a local, that module sees only what the unit sees.
+    pub(crate) fn for_arguments(&self, source: &ExpressionText, is_literal: bool) -> &Self {
+        let Some(unit) = &self.unit else {
+            return self;
+        };
+
+        let may_use_unit = !is_literal && self.locals.values().any(ExpressionText::is_from_unit);
+        if source.is_from_unit() || may_use_unit { unit } else { self }
     }
 
     /// Parses and evaluates an expression of the module. All expressions share one cost limit.
@@ -62,9 +83,20 @@ impl<'s> EvalScope<'s> {
     }
 
     fn evaluate_at(&self, text: &ExpressionText, depth: usize) -> EvalResult {
-        let expression = text.parse(&self.limit)?;
+        if let Some(unit) = &self.unit
+            && text.is_from_unit()
+        {
+            return unit.evaluate_at(text, depth);
+        }
+
+        let expression = self.visible(text).parse(&self.limit)?;
         let evaluator = Evaluator::new(self, &self.inputs.files, &self.limit);
         evaluator.evaluate(&expression, depth).map_err(EvalError::truncate)
+    }
+
+    /// The expression, without a value if this scope may not see it.
+    fn visible(&self, text: &ExpressionText) -> ExpressionText {
+        if self.is_unit { text.seen_from_unit() } else { text.clone() }
     }
 
     /// Charges for copies that outlive the evaluation.
@@ -74,6 +106,12 @@ impl<'s> EvalScope<'s> {
 
     fn evaluate_variable(&self, name: &str) -> EvalResult {
         let variable = self.variables.get(name).ok_or_else(|| undeclared("var", name))?;
+        let variable = Variable {
+            ty: variable.ty.as_ref().map(|ty| self.visible(ty).into_type()),
+            default: variable.default.as_ref().map(|default| self.visible(default)),
+            ..*variable
+        };
+
         let is_constant = match self.tool {
             Tool::Terraform => variable.is_const == Some(true),
             Tool::Tofu => variable.is_const != Some(false),

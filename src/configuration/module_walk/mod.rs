@@ -419,6 +419,7 @@ impl ModuleWalk {
                 base: self.working_dir.clone(),
                 read_root: self.read_root(ready, parent),
             },
+            unit: None,
         }
     }
 

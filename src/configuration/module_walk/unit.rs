@@ -3,6 +3,9 @@
 //! A remote source is an unresolved call with the key [`CallKey::unit_source`], so commands fetch,
 //! lock and mirror it like any module. It then becomes the root module, and its calls have the keys
 //! that the tool gives them.
+//!
+//! A pull request can name any directory or private repository as the source. The unit's files
+//! therefore read only the unit's repository, and see no values of a source outside it (promise 5).
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -149,7 +152,7 @@ impl ModuleWalk {
     ) -> Result<(), ModuleCallErrorKind> {
         let source = Arc::new(ready.to_ancestor()?);
         let (dir, read_root) = (self.root_dir.join(&ready.dir), self.read_root(&ready, &source));
-        let overlay = Overlay::new(&self.root_dir, &walked.read_root, &walked.unit.generated, &dir)
+        let overlay = Overlay::new(&self.root_dir, &walked.read_root, &walked.unit, &dir)
             .map_err(|source| ScanError::Directory { directory: self.root_dir.clone(), source })?;
         let parsed = ParsedModule::read_with_overlay(
             &dir,
@@ -161,6 +164,7 @@ impl ModuleWalk {
         let inputs = ModuleInputs {
             variables: walked.inputs.variables.clone(),
             unknown_reason: walked.inputs.unknown_reason.clone(),
+            unit: overlay.is_isolated.then(|| Box::new(walked.inputs.clone())),
             ..self.module_inputs(&ready, &source)
         };
         let scan = parsed.scan(&inputs)?;

@@ -156,6 +156,11 @@ impl ModuleBlock {
     }
 
     pub(super) fn evaluate_arguments(&self, scope: &EvalScope<'_>) -> BTreeMap<String, InputValue> {
+        let scope = match &self.source {
+            Some(source) => scope.for_arguments(&source.text, source.value.to_text().is_some()),
+            None => scope,
+        };
+
         let value = |(name, text): &(String, ExpressionText)| {
             let value = scope.charge(name.len()).and_then(|()| scope.evaluate(text));
             (name.clone(), InputValue::Evaluated(value))

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use crate::configuration::scan::file_set::{ConfigFile, NamedPath, regular_files};
 use crate::configuration::scan::problem::ConfigProblem;
 use crate::configuration::scan::source_file::SourceFile;
-use crate::configuration::terragrunt::{GeneratedFile, IfExists};
+use crate::configuration::terragrunt::{IfExists, Unit};
 use crate::fs::ReadRoot;
 
 /// A unit's own files and its generated files. They replace the source's files of the same name.
@@ -16,6 +16,8 @@ pub(crate) struct Overlay<'o> {
     unit_dir: &'o Path,
     read_root: &'o ReadRoot,
     files: BTreeMap<PathBuf, OverlayFile<'o>>,
+    /// Whether the source is outside the repository, so that these files must not see its values.
+    pub(crate) is_isolated: bool,
 }
 
 #[derive(Debug)]
@@ -29,19 +31,20 @@ impl<'o> Overlay<'o> {
     pub(crate) fn new(
         unit_dir: &'o Path,
         read_root: &'o ReadRoot,
-        generated: &'o [GeneratedFile],
+        unit: &'o Unit,
         source_dir: &Path,
     ) -> io::Result<Self> {
         let own = regular_files(unit_dir)?.into_iter();
         let mut files: BTreeMap<_, _> = own.map(|(_, path)| (path, OverlayFile::Own)).collect();
-        for file in generated.iter().filter(|file| !file.path.contains('/')) {
+        for file in unit.generated.iter().filter(|file| !file.path.contains('/')) {
             let path = PathBuf::from(&file.path);
             let exists = files.contains_key(&path) || source_dir.join(&path).exists();
             if file.if_exists == IfExists::Overwrite || !exists {
                 files.insert(path, OverlayFile::Generated(&file.contents));
             }
         }
-        Ok(Self { unit_dir, read_root, files })
+
+        Ok(Self { unit_dir, read_root, files, is_isolated: !unit.source.is_in(read_root) })
     }
 
     pub(super) fn names(&self) -> impl Iterator<Item = NamedPath> {

@@ -259,6 +259,8 @@ impl Scanner<'_> {
             return Content::default();
         }
         let replaced = self.overlay.and_then(|overlay| overlay.read(file));
+        let is_isolated =
+            replaced.is_some() && self.overlay.is_some_and(|overlay| overlay.is_isolated);
         let read = || SourceFile::read(self.directory, file, self.read_root);
         let source = match replaced.unwrap_or_else(read) {
             Ok(source) => source,
@@ -274,10 +276,15 @@ impl Scanner<'_> {
             self.problems.push(ConfigProblem::new(&source.location(0), text));
             return Content::default();
         }
-        match file.syntax {
+
+        let mut content = match file.syntax {
             Syntax::Native => native::read(&source, schema, &mut self.problems),
             Syntax::Json => json::read(&source, schema, &mut self.problems),
+        };
+        if is_isolated {
+            content.mark_as_unit();
         }
+        content
     }
 }
 

@@ -1,6 +1,6 @@
 //! Blocks and arguments from either syntax, as far as this program needs them.
 
-use crate::configuration::eval::ExpressionText;
+use crate::configuration::eval::{ExpressionText, ValueRestriction};
 use crate::diagnostic::Location;
 use crate::hcl::Constant;
 
@@ -12,6 +12,16 @@ pub(super) struct Content {
 }
 
 impl Content {
+    /// Marks all expressions as [`ExpressionText::Unit`].
+    pub(super) fn mark_as_unit(&mut self) {
+        for attribute in &mut self.attributes {
+            attribute.text = ExpressionText::Unit(Box::new(attribute.text.clone()));
+        }
+        for block in &mut self.blocks {
+            block.content.mark_as_unit();
+        }
+    }
+
     pub(super) fn attribute(&self, name: &str) -> Option<&Attribute> {
         self.attributes.iter().find(|attribute| attribute.name == name)
     }
@@ -52,7 +62,7 @@ impl Attribute {
     ) -> Self {
         let is_constant = value == Constant::Null || value.to_text().is_some();
         let text = if location.is_external && !is_constant {
-            text.into_external(&location.file)
+            text.into_external(ValueRestriction::ExternalFile { file: location.file.to_path_buf() })
         } else {
             text
         };

@@ -21,6 +21,6 @@ mod tests;
 mod unit;
 
 pub(crate) use environment::UnitEnvironment;
-pub(crate) use generate::{GeneratedFile, IfExists};
+pub(crate) use generate::IfExists;
 pub(crate) use source::UnitSource;
 pub(crate) use unit::{Unit, UnknownPart, unit_file};

@@ -12,7 +12,7 @@ use crate::address::{
 };
 use crate::configuration::eval::EvalError;
 use crate::configuration::terragrunt::scope::UnitContext;
-use crate::fs::normalize_path;
+use crate::fs::{ReadRoot, normalize_path};
 use crate::secret::redact_url;
 
 /// The module that Terragrunt copies a unit's files into. `Display` prints it without secrets.
@@ -102,6 +102,22 @@ impl UnitSource {
         let mut url = Url::from_file_path(package).ok()?;
         url.set_query(Some(query).filter(|it| !it.is_empty()));
         remote(&format!("git::{url}")).ok().map(from_remote)
+    }
+
+    /// Whether its files belong to `repository`: it is a directory there, or one of its commits.
+    pub(crate) fn is_in(&self, repository: &ReadRoot) -> bool {
+        let resolve = |dir: PathBuf| repository.resolve(&dir).ok();
+
+        match self {
+            Self::None => true,
+            Self::Local { .. } => {
+                self.local_dir().and_then(resolve).is_some_and(|dir| !repository.is_denied(&dir))
+            }
+            Self::Package { source: ModuleSource::Remote(module), .. } => {
+                local_path(module).and_then(resolve).is_some_and(|dir| dir == repository.dir())
+            }
+            Self::Package { .. } | Self::Unknown => false,
+        }
     }
 
     /// The module's directory on this machine. For a git repository, that is in its working tree.

@@ -915,3 +915,82 @@ fn no_line_is_shown_of_a_linked_file_or_of_one_outside_the_repository() {
         fs::remove_file(link).unwrap();
     }
 }
+
+/// A repository `repo` that is a unit with this source.
+fn write_unit(fixture: &Fixture, source: &str, more: &str) {
+    fixture.cx.write("repo/.git/HEAD", "");
+    let text = format!("terraform {{\n  source = \"{source}\"\n}}\n{more}");
+    fixture.cx.write("repo/terragrunt.hcl", text);
+}
+
+#[test]
+fn unit_sees_values_of_its_source_only_inside_the_repository() {
+    let declarations = r#"
+        locals {
+          key  = "hunter2"
+          name = "public"
+        }
+        variable "fallback" {
+          default  = "hunter2"
+          nullable = false
+        }
+        variable "typed" { type = object({ a = optional(string, "hunter2") }) }
+        module "db" {
+          source = "./db"
+          x      = "hunter2"
+        }
+    "#;
+    let fixture = scene_of_modules();
+    let cases = [
+        ("own.tf", source_with(&fixture, "local.key")),
+        ("own.tf", source_with(&fixture, "var.fallback")),
+        ("own.tf", source_with(&fixture, "var.typed.a")),
+        ("own.tf", source_with(&fixture, "file(\"${path.module}/token\")")),
+        ("override.tf", "locals { name = local.key }\n".to_owned()),
+        ("override.tf", call("db", "./spy")),
+    ];
+    fixture.cx.write("repo/terraform.tfvars", "fallback = null\ntyped = {}\n");
+    fixture.cx.write("repo/spy/main.tf", format!("{CONST}{}", source_with(&fixture, "var.x")));
+
+    for (source, is_visible) in [("../outside", false), ("./inside", true)] {
+        write_unit(&fixture, source, "");
+        let named = source_with(&fixture, "local.name").replace("\"m\"", "\"named\"");
+        fixture.cx.write(&format!("repo/{source}/main.tf"), format!("{declarations}{named}"));
+        fixture.cx.write(&format!("repo/{source}/db/main.tf"), "");
+        fixture.cx.write(&format!("repo/{source}/token"), "hunter2");
+
+        for (name, text) in &cases {
+            let path = fixture.cx.write(&format!("repo/{name}"), text);
+            let outcome = fixture.run(["lock", "--tool=tofu", "-C", "repo"]);
+
+            assert_eq!(outcome.stderr.contains("/hunter2/"), is_visible, "{text}\n{outcome}");
+            assert_eq!(requested_paths(&fixture, "hunter2"), is_visible, "{text}");
+            fs::remove_file(path).unwrap();
+        }
+
+        // The source's own calls see its locals.
+        assert!(requested_paths(&fixture, "/public/"));
+    }
+}
+
+#[test]
+fn generated_file_reads_the_repository_but_not_a_remote_source() {
+    let modules = ModuleFixture::new();
+    let fixture = &modules.fixture;
+    let private = modules.repository("private");
+    private.commit([("main.tf", "locals { key = \"hunter2\" }\n"), ("name", "hunter2")], "v1");
+    fixture.cx.write("repo/name", "public");
+    let generate = "generate \"g\" {\n  path = \"g.tf\"\n  if_exists = \"overwrite\"\n  contents = file(\"g.txt\")\n}\n";
+    write_unit(fixture, &private.source("?ref=v1"), generate);
+
+    for (value, expected) in [
+        ("local.key", "a value of the unit's source, which is outside the repository"),
+        ("file(\"${path.module}/name\")", "/public/"),
+    ] {
+        fixture.cx.write("repo/g.txt", source_with(fixture, value));
+        let outcome = fixture.run(["lock", "--tool=tofu", "-C", "repo"]);
+
+        assert!(outcome.stderr.contains(expected), "{outcome}");
+        assert!(!requested_paths(fixture, "hunter2"));
+    }
+}
