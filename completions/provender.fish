@@ -78,7 +78,7 @@ warn\t'Accept them with a warning'
 reject\t'Reject them'"
 complete -c provender -n "__fish_provender_using_subcommand install" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand install" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand install" -l allow-env -d 'Let `get_env` in Terragrunt units read this variable; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand install" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand install" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand install" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand install" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
@@ -154,7 +154,7 @@ warn\t'Accept them with a warning'
 reject\t'Reject them'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l allow-env -d 'Let `get_env` in Terragrunt units read this variable; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
@@ -311,7 +311,7 @@ complete -c provender -n "__fish_provender_using_subcommand prune" -l lock -d 'K
 complete -c provender -n "__fish_provender_using_subcommand prune" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand prune" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand prune" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand prune" -l allow-env -d 'Let `get_env` in Terragrunt units read this variable; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand prune" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand prune" -l wanted-within -d 'How long a version stays needed after a run of `provender mirror` wanted it' -r
 complete -c provender -n "__fish_provender_using_subcommand prune" -l grace -d 'How long to keep the files of a version that is no longer listed' -r
 complete -c provender -n "__fish_provender_using_subcommand prune" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
@@ -391,7 +391,7 @@ warn\t'Accept them with a warning'
 reject\t'Reject them'"
 complete -c provender -n "__fish_provender_using_subcommand lock" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand lock" -l allow-env -d 'Let `get_env` in Terragrunt units read this variable; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand lock" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand lock" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand lock" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
@@ -426,7 +426,7 @@ complete -c provender -n "__fish_provender_using_subcommand outdated" -l exclude
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l from -d 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand outdated" -l allow-env -d 'Let `get_env` in Terragrunt units read this variable; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand outdated" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand outdated" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
@@ -467,7 +467,7 @@ warn\t'Accept them with a warning'
 reject\t'Reject them'"
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l allow-env -d 'Let `get_env` in Terragrunt units read this variable; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
@@ -503,7 +503,7 @@ complete -c provender -n "__fish_provender_using_subcommand tree" -l exclude -d 
 complete -c provender -n "__fish_provender_using_subcommand tree" -l from -d 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand tree" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand tree" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand tree" -l allow-env -d 'Let `get_env` in Terragrunt units read this variable; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand tree" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand tree" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand tree" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand tree" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
@@ -536,7 +536,7 @@ cyclonedx\t''"
 complete -c provender -n "__fish_provender_using_subcommand list" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand list" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand list" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand list" -l allow-env -d 'Let `get_env` in Terragrunt units read this variable; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand list" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand list" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand list" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand list" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
@@ -573,7 +573,7 @@ warn\t'Accept them with a warning'
 reject\t'Reject them'"
 complete -c provender -n "__fish_provender_using_subcommand verify" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand verify" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand verify" -l allow-env -d 'Let `get_env` in Terragrunt units read this variable; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand verify" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand verify" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand verify" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand verify" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r

@@ -176,7 +176,8 @@ const ENVIRONMENT: &[(&str, &str)] = &[
     ("TG_TF_PATH", "The program that Terragrunt runs. Its name is a hint for `--tool`."),
     (
         "TF_VAR_*",
-        "Values of variables. They are used in module sources only if `--tool` or `PROVENDER_TOOL` is set.",
+        "Values of variables. Module sources use those that `--allow-env` names. `--tool` or `PROVENDER_TOOL` \
+         allows all, except in `verify --registry`.",
     ),
     (
         "TF_CLI_ARGS, TF_CLI_ARGS_init",

@@ -52,17 +52,21 @@ pub struct RootModule {
     env_variables: BTreeMap<String, String>,
     /// Values from the arguments that the environment adds to the tools' commands.
     env_variable_args: Result<Vec<VariableArg>, &'static str>,
+    /// The names of the environment variables that have such arguments.
+    env_args_names: Vec<&'static str>,
+    /// The environment variables that `--allow-env` names.
+    allowed_env: Vec<String>,
+    env_policy: EnvValuePolicy,
     /// Values from command-line options.
     cli_variable_args: Vec<VariableArg>,
 }
 
-/// Whether module sources may use variable values from the environment (promise 5).
+/// Whether module sources may use environment variables that `--allow-env` does not name
+/// (promise 5).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum EnvValuePolicy {
-    /// They may be used in sources. The user chose the tool, and thereby accepts what it evaluates.
-    Allow,
-    /// They may not be used. The repository chose the tool, and would also choose where the values
-    /// are sent.
+    /// They may if the user chose the tool, and thereby accepts what it evaluates.
+    AllowIfToolIsNamed,
     Deny,
 }
 
@@ -75,6 +79,9 @@ impl RootModule {
             let name = name.strip_prefix(environment::TF_VAR_PREFIX)?;
             Some((name.to_owned(), value.to_owned()))
         });
+        let mut env_args_names = vec![environment::TF_CLI_ARGS, environment::TF_CLI_ARGS_INIT];
+        env_args_names.retain(|name| environment.non_empty(name).is_some());
+
         let home = home_dir(environment);
         let repository_root = find_repository_root(&dir, home.as_deref());
         let data_dir =
@@ -91,6 +98,9 @@ impl RootModule {
             is_in_repository: repository_root.is_some(),
             env_variables: env_variables.collect(),
             env_variable_args: VariableArg::from_environment(environment),
+            env_args_names,
+            allowed_env: Vec::new(),
+            env_policy: EnvValuePolicy::AllowIfToolIsNamed,
             cli_variable_args: Vec::new(),
             data_dir,
             state_addresses: StateAddressMode::from_environment(choice.tool, environment),
@@ -120,11 +130,30 @@ impl RootModule {
         ToolChoice { tool: self.tool, chosen_by: self.chosen_by }
     }
 
-    fn env_value_policy(&self) -> EnvValuePolicy {
-        if self.is_first_party && self.chosen_by == ChosenBy::User {
-            EnvValuePolicy::Allow
-        } else {
-            EnvValuePolicy::Deny
+    /// Lets module sources use the environment variables with these names.
+    #[must_use]
+    pub(crate) fn with_allowed_env(self, allowed_env: Vec<String>) -> Self {
+        Self { allowed_env, ..self }
+    }
+
+    /// Keeps all other environment variables out of module sources, even if the user named the tool.
+    pub(crate) fn deny_other_env(&mut self) {
+        self.env_policy = EnvValuePolicy::Deny;
+    }
+
+    /// Why module sources may not use this environment variable; `None` if they may.
+    fn env_restriction(&self, variable: &str) -> Option<ValueRestriction> {
+        let variable = variable.to_owned();
+        if self.is_first_party && self.allowed_env.contains(&variable) {
+            return None;
+        }
+
+        match self.env_policy {
+            EnvValuePolicy::AllowIfToolIsNamed => {
+                let is_allowed = self.is_first_party && self.chosen_by == ChosenBy::User;
+                (!is_allowed).then_some(ValueRestriction::Environment { variable })
+            }
+            EnvValuePolicy::Deny => Some(ValueRestriction::NotAllowed { variable }),
         }
     }
 
@@ -183,28 +212,29 @@ impl RootModule {
     /// replace earlier ones.
     pub fn inputs(&self) -> ModuleInputs {
         let mut inputs = ModuleInputs::for_root();
-        inputs.workspace = match (&self.env_workspace, self.env_value_policy()) {
-            (Some(_), EnvValuePolicy::Deny) => {
-                Err(environment_restriction(environment::TF_WORKSPACE))
-            }
-            (None, _) | (_, EnvValuePolicy::Allow) => self.workspace(),
+        inputs.workspace = match self.env_restriction(environment::TF_WORKSPACE) {
+            Some(restriction) if self.env_workspace.is_some() => Err(restriction),
+            Some(_) | None => self.workspace(),
         };
         inputs.files =
             FileAccess { base: self.working_dir.clone(), read_root: Some(self.repository.clone()) };
+
         for (name, text) in &self.env_variables {
             let variable = format!("{}{name}", environment::TF_VAR_PREFIX);
-            let input = text_input(text, self.env_value_policy(), &variable);
+            let input = text_input(text, self.env_restriction(&variable));
             inputs.variables.insert(name.clone(), input);
         }
         load_auto_tfvars(&self.dir, &self.repository, &mut inputs);
         if let Err(variable) = self.env_variable_args {
             inputs.mark_all_unknown(ValueRestriction::UnparsableArguments { variable });
         }
+
+        let restriction = self.env_args_names.iter().find_map(|name| self.env_restriction(name));
         for arg in self.env_variable_args.iter().flatten() {
-            self.add_variable_arg(arg, self.env_value_policy(), &mut inputs);
+            self.add_variable_arg(arg, restriction.clone(), &mut inputs);
         }
         for arg in &self.cli_variable_args {
-            self.add_variable_arg(arg, EnvValuePolicy::Allow, &mut inputs);
+            self.add_variable_arg(arg, None, &mut inputs);
         }
         inputs
     }
@@ -212,19 +242,19 @@ impl RootModule {
     fn add_variable_arg(
         &self,
         arg: &VariableArg,
-        policy: EnvValuePolicy,
+        restriction: Option<ValueRestriction>,
         inputs: &mut ModuleInputs,
     ) {
-        match (arg, policy) {
-            (VariableArg::Value { name, text }, _) => {
-                let input = text_input(text, policy, environment::TF_CLI_ARGS);
+        match (arg, restriction) {
+            (VariableArg::Value { name, text }, restriction) => {
+                let input = text_input(text, restriction);
                 inputs.variables.insert(name.clone(), input);
             }
-            (VariableArg::File(file), EnvValuePolicy::Allow) => {
+            (VariableArg::File(file), None) => {
                 load_var_file(&self.dir.join(file), &self.repository, inputs);
             }
-            (VariableArg::File(_), EnvValuePolicy::Deny) => {
-                inputs.mark_all_unknown(environment_restriction(environment::TF_CLI_ARGS));
+            (VariableArg::File(_), Some(restriction)) => {
+                inputs.mark_all_unknown(restriction);
             }
         }
     }
@@ -251,16 +281,9 @@ fn is_unpacked_provider(dir: &Path) -> bool {
         && fs::file_names(dir).is_ok_and(|names| names.iter().any(is_plugin))
 }
 
-/// A value from the environment variable `variable` or from an option.
-fn text_input(text: &str, policy: EnvValuePolicy, variable: &str) -> InputValue {
-    match policy {
-        EnvValuePolicy::Allow => InputValue::Unparsed(text.to_owned()),
-        EnvValuePolicy::Deny => InputValue::restricted(environment_restriction(variable)),
-    }
-}
-
-fn environment_restriction(variable: &str) -> ValueRestriction {
-    ValueRestriction::Environment { variable: variable.to_owned() }
+/// A value from an environment variable or from an option.
+fn text_input(text: &str, restriction: Option<ValueRestriction>) -> InputValue {
+    restriction.map_or_else(|| InputValue::Unparsed(text.to_owned()), InputValue::restricted)
 }
 
 /// The data directory of the root module in `dir`. One that the user configured may be a symlink,

@@ -14,7 +14,7 @@ pub struct VariableArgs {
     /// The values, in the order of the command line. Later ones take precedence. Paths are relative
     /// to `--chdir`.
     pub variables: Vec<VariableArg>,
-    /// The environment variables that Terragrunt units may read.
+    /// The environment variables that module sources and Terragrunt units may read.
     pub allowed_env: Vec<String>,
 }
 
@@ -39,7 +39,9 @@ impl Args for VariableArgs {
             .value_name("NAME")
             .action(ArgAction::Append)
             .value_delimiter(',')
-            .help("Let `get_env` in Terragrunt units read this variable; repeatable");
+            .help(
+                "Let module sources and Terragrunt units use this environment variable; repeatable",
+            );
         command.arg(value).arg(file).arg(allow_env)
     }
 

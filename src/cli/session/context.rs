@@ -201,6 +201,7 @@ impl<'e> Session<'e> {
             root
         };
         let root = root.with_denied_dirs(self.cache_dirs()).with_variables(self.variables.clone());
+        let root = root.with_allowed_env(self.unit_environment.allowed_names());
         root.with_detected_kind(&self.unit_environment)
     }
 

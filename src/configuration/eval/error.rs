@@ -78,7 +78,7 @@ pub enum ValueRestriction {
         /// The environment variable.
         variable: String,
     },
-    /// Terragrunt's `get_env` reads a variable that the user has not allowed (promise 5).
+    /// The value is in an environment variable that `--allow-env` has to name (promise 5).
     NotAllowed { variable: String },
     /// The value may come from the `inputs` of a Terragrunt unit, which are not read.
     UnitInputs,

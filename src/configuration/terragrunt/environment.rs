@@ -25,6 +25,11 @@ impl UnitEnvironment {
         }
     }
 
+    /// The names from `--allow-env`.
+    pub(crate) fn allowed_names(&self) -> Vec<String> {
+        self.allowed.keys().cloned().collect()
+    }
+
     /// The value of `name`. Fails unless it is allowed, whether or not it is set (promise 5).
     pub(super) fn get(&self, name: &str) -> Result<Option<&str>, EvalError> {
         let not_allowed =

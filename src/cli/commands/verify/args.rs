@@ -31,6 +31,7 @@ pub struct VerifyArgs {
     ///
     /// Compares the lock file with the registries, and the module lock with the sources of its
     /// modules. Trusts nothing in the checkout, and downloads packages to compute their hashes.
+    /// Module sources use `TF_VAR_*` only with `--allow-env`.
     #[arg(long)]
     pub registry: bool,
 

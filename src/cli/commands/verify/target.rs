@@ -65,6 +65,12 @@ impl VerifyArgs {
             None if self.registry => {
                 let mut roots = self.root_modules(session, SearchMode::Strict).await?;
                 roots.extend(self.find_hidden_roots(session, &roots).await?);
+
+                // A job that checks a pull request does not run its configuration (promise 5).
+                for (_, root) in &mut roots {
+                    root.deny_other_env();
+                }
+
                 let lock_files = self.lock_file_locations(session, &roots);
                 roots.retain(|(_, root)| root.dir.join(MODULE_LOCK_NAME).exists());
                 VerifyTarget::Published(lock_files, roots)

@@ -994,3 +994,25 @@ fn generated_file_reads_the_repository_but_not_a_remote_source() {
         assert!(!requested_paths(fixture, "hunter2"));
     }
 }
+
+#[test]
+fn verify_registry_uses_only_allowed_environment_variables() {
+    for (name, value, reference) in [
+        ("TF_VAR_x", "hunter2", "var.x"),
+        ("TF_CLI_ARGS_init", "-var=x=hunter2", "var.x"),
+        ("TF_WORKSPACE", "hunter2", "terraform.workspace"),
+    ] {
+        let mut fixture = scene_of_modules();
+        fixture.cx.env(name, value);
+        fixture.cx.write("main.tf", format!("{CONST}{}", source_with(&fixture, reference)));
+        fixture.cx.write(".provender.lock.hcl", "");
+
+        let outcome = fixture.run(["verify", "--registry", "--tool=tofu", "--allow-env=OTHER"]);
+        assert_ne!(outcome.code, 0);
+        assert!(outcome.stderr.contains(&format!("`--allow-env {name}`")), "{outcome}");
+        assert!(!outcome.stderr.contains("hunter2") && !requested_paths(&fixture, "hunter2"));
+
+        fixture.run(["verify", "--registry", "--tool=tofu", "--allow-env", name]);
+        assert!(requested_paths(&fixture, "hunter2"), "{name}");
+    }
+}
