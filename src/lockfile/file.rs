@@ -63,9 +63,11 @@ impl LockFileText {
         path: &Path,
         read_root: Option<&ReadRoot>,
     ) -> Result<Option<Self>, DiskError> {
-        if !path.exists() {
+        // Behind a link through `/proc`, another process may find a file (promise 3).
+        if !path.exists() && fs::ResolvedPath::resolve(path).is_ok() {
             return Ok(None);
         }
+
         let to_error = |error| DiskError::wrap("read", path)(io::Error::other(error));
         let LinkedFile { bytes, outside: outside_error } = match read_root {
             Some(read_root) => {

@@ -29,6 +29,7 @@ pub(crate) use error::RootModulesError;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
 use std::fs;
+use std::io::ErrorKind;
 use std::path::{Component, Path, PathBuf};
 
 use crate::address::{DirPattern, Tool};
@@ -226,8 +227,13 @@ impl<'s> Walk<'s> {
                 link: queued.link.clone(),
             };
             self.to_visit.extend(entries.dirs.iter().map(child));
-            let resolve = |name| resolve_symlink(&dir.join(name), queued.relative.join(name));
-            self.links.extend(entries.links.iter().filter_map(resolve));
+
+            for name in &entries.links {
+                match resolve_symlink(&dir.join(name), queued.relative.join(name)) {
+                    Ok(target) => self.links.extend(target),
+                    Err(error) => self.skipped.push(SkippedDirectory::Unreadable(error)),
+                }
+            }
         }
         if entries.has_lock_file || entries.has_config_files || entries.marker.is_some() {
             self.add_candidate(queued, dir, &entries);
@@ -355,11 +361,19 @@ fn choose_tools(roots: &mut [DiscoveredRootModule]) {
     }
 }
 
-/// The directory behind `link`, if it leads to one.
-fn resolve_symlink(link: &Path, relative: PathBuf) -> Option<QueuedDir> {
-    let real = crate::fs::real_path(link).ok().filter(|real| real.is_dir())?;
+/// The directory behind `link`; `None` if it leads to a file or to nothing. Fails if the target is
+/// unknown, as for a link through `/proc`, which the tools may still follow (promise 3).
+fn resolve_symlink(link: &Path, relative: PathBuf) -> Result<Option<QueuedDir>, DiskError> {
+    let real = match crate::fs::real_path(link) {
+        Ok(real) if real.is_dir() => real,
+        Err(error) if !matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {
+            return Err(DiskError::wrap("follow the link", link)(error));
+        }
+        Ok(_) | Err(_) => return Ok(None),
+    };
+
     let link = Link { relative: relative.clone(), target: real.clone() };
-    Some(QueuedDir { relative, real, link: Some(link) })
+    Ok(Some(QueuedDir { relative, real, link: Some(link) }))
 }
 
 /// The relevant names in a directory.
@@ -397,7 +411,8 @@ fn list_dir(dir: &Path) -> Result<DirEntries, DiskError> {
         let name = entry.file_name();
         let kind = entry.file_type().map_err(unreadable())?;
         if name == LOCK_FILE_NAME || name == MODULE_LOCK_NAME {
-            entries.has_lock_file |= entry.path().is_file();
+            // A broken link counts, because it may lead somewhere when the tools run.
+            entries.has_lock_file |= !kind.is_dir();
         }
         if is_hidden(&name) && name != GENERATED_UNITS_DIR {
             continue;

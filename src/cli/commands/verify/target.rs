@@ -1,6 +1,7 @@
 //! Decides from the arguments what `verify` checks, and finds its root modules and lock files.
 
 use std::collections::BTreeMap;
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use crate::cli::args::{has_file_access, truncate_url};
@@ -72,7 +73,7 @@ impl VerifyArgs {
                 }
 
                 let lock_files = self.lock_file_locations(session, &roots);
-                roots.retain(|(_, root)| root.dir.join(MODULE_LOCK_NAME).exists());
+                roots.retain(|(_, root)| has_entry(&root.dir, MODULE_LOCK_NAME));
                 VerifyTarget::Published(lock_files, roots)
             }
             None if !self.lock.is_empty() => {
@@ -128,7 +129,7 @@ impl VerifyArgs {
     ) -> Vec<LockFileLocation> {
         if self.lock.is_empty() {
             let needs_lock_file = |root: &RootModule| {
-                root.dir.join(LOCK_FILE_NAME).exists() || requires_providers(root).unwrap_or(true)
+                has_entry(&root.dir, LOCK_FILE_NAME) || requires_providers(root).unwrap_or(true)
             };
             let expected = roots.iter().filter(|(_, root)| needs_lock_file(root));
             return expected
@@ -176,12 +177,14 @@ impl VerifyArgs {
             excluded,
             &session.unit_environment,
         )
-        .await?;
+        .await?
+        .require_complete()?;
+
         let is_inside =
             |dir: &Path| real_path(dir).is_ok_and(|dir| session.checkout.contains(&dir));
         let indirect = all.indirect.into_iter().filter(|root| is_inside(&root.dir));
         let hidden = all.roots.into_iter().chain(indirect).filter(|root| {
-            [LOCK_FILE_NAME, MODULE_LOCK_NAME].iter().any(|lock| root.dir.join(lock).exists())
+            [LOCK_FILE_NAME, MODULE_LOCK_NAME].iter().any(|lock| has_entry(&root.dir, lock))
                 && discovered.iter().all(|(name, _)| name.as_ref() != Some(&root.name))
         });
         Ok(hidden.map(|it| (Some(it.name), session.root_module(it.dir, it.tool))).collect())
@@ -211,4 +214,10 @@ impl VerifyArgs {
         let root = |(dir, name)| (name, session.root_module(dir, session.tool_choice()));
         Ok(dirs.into_iter().map(root).collect())
     }
+}
+
+/// Whether `dir` may have a file of this name. A broken link counts, because it may lead somewhere
+/// when the tools run (promise 3).
+fn has_entry(dir: &Path, name: &str) -> bool {
+    !dir.join(name).symlink_metadata().is_err_and(|error| error.kind() == ErrorKind::NotFound)
 }

@@ -906,3 +906,28 @@ fn archive_in_a_plugin_directory_of_the_checkout_enters_no_cache() {
         assert!(names.iter().all(|name| !name.contains(EXECUTABLE)), "{names:?}");
     }
 }
+
+#[cfg(target_os = "linux")]
+#[test]
+fn verify_registry_fails_for_links_that_it_cannot_follow() {
+    for (link, project_file) in [
+        ("prod/app", ""),
+        ("prod/app", "exclude = [\"prod\"]\n"),
+        ("prod/.terraform.lock.hcl", ""),
+        ("prod/.provender.lock.hcl", ""),
+    ] {
+        let fixture = Fixture::standard();
+        fixture.root_in("dev", [("acme/net", "")]);
+        fixture.install_in("dev", []).expect_code(0);
+        fixture.cx.write("prod/main.tf", "");
+        fixture.cx.write("provender.hcl", project_file);
+        let verify = ["verify", "--registry", "--recursive", "--platform", LINUX];
+        fixture.run(verify).expect_code(0);
+
+        let path = fixture.cx.work_dir().join(link);
+        std::os::unix::fs::symlink("/proc/self/cwd/.hidden", path).unwrap();
+
+        let outcome = fixture.run(verify);
+        assert!(outcome.code != 0 && outcome.stderr.contains(link), "{link}: {outcome}");
+    }
+}
