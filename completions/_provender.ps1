@@ -114,7 +114,7 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             break
         }
         'provender;exec' {
-            [CompletionResult]::new('--stand-ins', '--stand-ins', [CompletionResultType]::ParameterName, 'Write the stand-ins into DIR instead, for programs that take a path, e.g. `TG_TF_PATH`')
+            [CompletionResult]::new('--stand-ins', '--stand-ins', [CompletionResultType]::ParameterName, 'Write the shims into DIR instead, for programs that take a path, e.g. `TG_TF_PATH`')
             [CompletionResult]::new('--from', '--from', [CompletionResultType]::ParameterName, 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]')
             [CompletionResult]::new('--expired-keys', '--expired-keys', [CompletionResultType]::ParameterName, 'How to treat signatures made by expired keys [default: same as the tool]')
             [CompletionResult]::new('-C', '-C ', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')

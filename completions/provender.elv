@@ -109,7 +109,7 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --version 'Print version'
         }
         &'provender;exec'= {
-            cand --stand-ins 'Write the stand-ins into DIR instead, for programs that take a path, e.g. `TG_TF_PATH`'
+            cand --stand-ins 'Write the shims into DIR instead, for programs that take a path, e.g. `TG_TF_PATH`'
             cand --from 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]'
             cand --expired-keys 'How to treat signatures made by expired keys [default: same as the tool]'
             cand -C 'Run as if `provender` was started in DIR (the root module)'

@@ -109,7 +109,7 @@ complete -c provender -n "__fish_provender_using_subcommand install" -l json -d 
 complete -c provender -n "__fish_provender_using_subcommand install" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand install" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand install" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_using_subcommand exec" -l stand-ins -d 'Write the stand-ins into DIR instead, for programs that take a path, e.g. `TG_TF_PATH`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand exec" -l stand-ins -d 'Write the shims into DIR instead, for programs that take a path, e.g. `TG_TF_PATH`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand exec" -l from -d 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand exec" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
 warn\t'Accept them with a warning'

@@ -54,14 +54,17 @@ pub enum Command {
     Install(InstallArgs),
     /// Run a command in which `terraform init` and `tofu init` use `provender`
     ///
-    /// Puts stand-ins for `terraform` and `tofu` first on `PATH`, so it works with Terragrunt, Atmos,
-    /// Terramate and Makefiles. On `init` and `get`, a stand-in installs modules and providers from
-    /// the package cache or the mirror, and then becomes the real tool. Other commands go straight to
+    /// Puts shims for `terraform` and `tofu` first on `PATH`, so it works with Terragrunt, Atmos,
+    /// Terramate and Makefiles. On `init` and `get`, a shim installs modules and providers from
+    /// the package cache or the mirror, and then runs the real tool. Other commands go straight to
     /// the tool. The exit code is that of the command.
     ///
-    /// Under Terragrunt, the module lock beside `terragrunt.hcl` applies. If a configuration cannot
-    /// be read, the stand-in warns and leaves it to the tool. If a package cannot be downloaded or
-    /// verified, or the project file denies it, the tool is not started.
+    /// Under Terragrunt, the module lock beside `terragrunt.hcl` applies. If a package cannot be
+    /// downloaded or verified, or the project file denies it, the tool is not started, and the shim
+    /// exits with 1 like the tool. A configuration that cannot be read is left to the tool with a
+    /// warning, unless there is a module lock, a mirror, a release policy or `--offline`.
+    ///
+    /// Warns if the command bypasses the shims.
     Exec(ExecArgs),
     /// Create or update a mirror of providers and modules
     ///

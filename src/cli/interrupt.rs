@@ -10,7 +10,7 @@ use tokio::sync::oneshot;
 use crate::cli::output::restore_terminal;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs::cancel_lock_waits;
-use crate::process::kill_all;
+use crate::process::{has_foreground_command, kill_all};
 
 /// How long blocking work may continue after an interruption to remove its temporary files. Any
 /// leftovers are harmless.
@@ -41,6 +41,9 @@ impl InterruptListener {
         thread::Builder::new().spawn(move || {
             runtime.block_on(async {
                 wait_for_signal().await;
+                if has_foreground_command() {
+                    std::future::pending::<()>().await;
+                }
                 if let Some(timeout) = drain_timeout {
                     tokio::time::sleep(DEBOUNCE).await;
                     let _elapsed = tokio::time::timeout(timeout, wait_for_signal()).await;

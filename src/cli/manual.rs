@@ -175,6 +175,10 @@ const ENVIRONMENT: &[(&str, &str)] = &[
     ),
     ("TG_TF_PATH", "The program that Terragrunt runs. Its name is a hint for `--tool`."),
     (
+        "TERRAGRUNT_TFPATH, ATMOS_COMPONENTS_TERRAFORM_COMMAND",
+        "`exec` warns if one of these or `TG_TF_PATH` bypasses its shims.",
+    ),
+    (
         "TF_VAR_*",
         "Values of variables. Module sources use those that `--allow-env` names. `--tool` or `PROVENDER_TOOL` \
          allows all, except in `verify --registry`.",
@@ -182,7 +186,8 @@ const ENVIRONMENT: &[(&str, &str)] = &[
     (
         "TF_CLI_ARGS, TF_CLI_ARGS_init",
         "Arguments for the tools. `-var` and `-var-file` work like `TF_VAR_*`. With `-plugin-dir`, `install` \
-         takes providers only from these directories. Other arguments are ignored.",
+         takes providers only from these directories. `-test-directory` says where the tests are. Other \
+         arguments are ignored.",
     ),
     (
         "GIT_SSH_COMMAND",
@@ -207,7 +212,7 @@ const ENVIRONMENT: &[(&str, &str)] = &[
         "Seconds without any data after which a connection is closed. `git` may take ten times as long \
          for a small repository. Default 30. Must be a whole number above 0.",
     ),
-    ("PROVENDER_EXEC", "Set by `exec`, to pass its options to the stand-ins."),
+    ("PROVENDER_EXEC", "Set by `exec`, to pass its options to the shims."),
     ("PROVENDER_TRUST_FILENAMES", "If `1` or `true`, same as `--trust-filenames`."),
     (
         "OPENTOFU_ENFORCE_GPG_VALIDATION",

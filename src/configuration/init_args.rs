@@ -1,8 +1,10 @@
-//! The `-var`, `-var-file` and `-plugin-dir` arguments of `init`, from the command line and from
-//! `TF_CLI_ARGS` and `TF_CLI_ARGS_init`.
+//! The `-var`, `-var-file`, `-plugin-dir` and `-test-directory` arguments of `init`, from the
+//! command line and from `TF_CLI_ARGS` and `TF_CLI_ARGS_init`.
 
 use std::path::PathBuf;
 
+use crate::address::clean_path;
+use crate::configuration::scan::DEFAULT_TEST_DIR;
 use crate::settings::{Environment, environment};
 
 /// The variables with arguments for `init`. The tools add them in this order, and later values win.
@@ -62,13 +64,24 @@ pub(crate) fn plugin_dirs(environment: &Environment) -> Result<Vec<PathBuf>, &'s
     Ok(flags.filter(|(flag, _)| *flag == "plugin-dir").map(|(_, dir)| dir.into()).collect())
 }
 
+/// The last `-test-directory` in the arguments that the environment adds to `init`, as a clean
+/// relative path. The tools append even an absolute one to the root module's directory.
+pub(super) fn test_dir(environment: &Environment) -> String {
+    let flags = parse_init_flags(environment).unwrap_or_default();
+
+    match flags.iter().rfind(|(flag, _)| flag == "test-directory") {
+        Some((_, dir)) => clean_path(&format!("./{}", dir.replace(std::path::MAIN_SEPARATOR, "/"))),
+        None => DEFAULT_TEST_DIR.to_owned(),
+    }
+}
+
 /// The flags with values in [`CLI_ARGS_VARIABLES`].
 fn parse_init_flags(environment: &Environment) -> Result<Vec<(String, String)>, &'static str> {
     let mut words = Vec::new();
     for name in CLI_ARGS_VARIABLES {
         words.extend(split_words(environment.get(name).unwrap_or_default()).ok_or(name)?);
     }
-    Ok(parse_flags(words).into_iter().filter_map(|it| Some((it.name, it.value?))).collect())
+    Ok(parse_flags(words).flags.into_iter().filter_map(|it| Some((it.name, it.value?))).collect())
 }
 
 /// A flag of `init`, without its dashes.
@@ -78,22 +91,43 @@ pub(crate) struct Flag {
     pub(crate) value: Option<String>,
 }
 
+/// The arguments of `init`.
+#[derive(Debug, Default)]
+pub(crate) struct ParsedFlags {
+    pub(crate) flags: Vec<Flag>,
+    /// Whether a word is neither a flag nor a value, or a value is missing. The tools refuse both.
+    pub(crate) is_malformed: bool,
+    /// Whether there is a `--`, after which no flag may follow.
+    pub(crate) has_terminator: bool,
+}
+
 /// Parses `-FLAG`, `-FLAG VALUE` and `-FLAG=VALUE`, with one or two dashes.
-pub(crate) fn parse_flags(words: impl IntoIterator<Item = String>) -> Vec<Flag> {
-    let (mut words, mut flags) = (words.into_iter(), Vec::new());
+pub(crate) fn parse_flags(words: impl IntoIterator<Item = String>) -> ParsedFlags {
+    let mut words = words.into_iter();
+    let mut parsed = ParsedFlags::default();
+
     while let Some(word) = words.next() {
+        parsed.is_malformed |= parsed.has_terminator;
+        if word == "--" {
+            parsed.has_terminator = true;
+            continue;
+        }
         let Some(flag) = word.strip_prefix('-') else {
+            parsed.is_malformed = true;
             continue;
         };
+
         let flag = flag.strip_prefix('-').unwrap_or(flag);
         let (name, value) = match flag.split_once('=') {
             Some((name, value)) => (name, Some(value.to_owned())),
             None if FLAGS_WITH_VALUES.contains(&flag) => (flag, words.next()),
             None => (flag, None),
         };
-        flags.push(Flag { name: name.to_owned(), value });
+        parsed.is_malformed |= value.is_none() && FLAGS_WITH_VALUES.contains(&name);
+        parsed.flags.push(Flag { name: name.to_owned(), value });
     }
-    flags
+
+    parsed
 }
 
 /// Splits arguments as the tools do. Unlike in a shell, `\` escapes every character in double

@@ -26,7 +26,7 @@ mod tool_choice;
 mod working_copy;
 
 pub use eval::ModuleInputs;
-pub(crate) use init_args::{Flag, VariableArg, parse_flags, plugin_dirs, split_words};
+pub(crate) use init_args::{Flag, ParsedFlags, VariableArg, parse_flags, plugin_dirs, split_words};
 pub(crate) use module_call_error::ModuleCallError;
 pub use module_call_error::ModuleCallErrorKind;
 pub(crate) use module_walk::{

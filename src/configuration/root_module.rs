@@ -5,7 +5,7 @@ use std::path::{Component, Path, PathBuf};
 
 use crate::address::{Platform, Tool};
 use crate::configuration::eval::{FileAccess, InputValue, ModuleInputs, ValueRestriction};
-use crate::configuration::init_args::VariableArg;
+use crate::configuration::init_args::{VariableArg, test_dir};
 use crate::configuration::root_kind::RootKind;
 use crate::configuration::state_address_mode::StateAddressMode;
 use crate::configuration::tfvars::{load_auto_tfvars, load_var_file};
@@ -46,6 +46,8 @@ pub struct RootModule {
     is_in_repository: bool,
     /// The Terragrunt unit whose module lock applies, if this is its working directory.
     pub(crate) module_lock_owner: Option<Box<RootModule>>,
+    /// The directory with its test files, relative to `dir`.
+    pub(super) test_dir: String,
     /// The workspace in `TF_WORKSPACE`.
     pub(crate) env_workspace: Option<String>,
     /// Values of variables from `TF_VAR_*`.
@@ -95,6 +97,7 @@ impl RootModule {
             repository,
             is_first_party: true,
             module_lock_owner: None,
+            test_dir: test_dir(environment),
             is_in_repository: repository_root.is_some(),
             env_variables: env_variables.collect(),
             env_variable_args: VariableArg::from_environment(environment),

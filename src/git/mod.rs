@@ -43,6 +43,6 @@ pub(crate) use error::GitError;
 pub(crate) use prompt::PromptTerminal;
 pub(crate) use refs::{BRANCH_PREFIX, Head, Refs, TAG_PREFIX};
 pub(crate) use repository::{GitRepository, no_such_ref_error};
-pub(crate) use source::GitSource;
+pub(crate) use source::{GitSource, parse_pinned_commit};
 pub(crate) use upload_pack::WireProtocol;
 pub(crate) use user_config::secrets_in_address;

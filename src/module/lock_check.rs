@@ -55,6 +55,13 @@ fn lock_hint() -> Hint {
     hint!("run ", ["lock"], ", then commit the file")
 }
 
+/// The note for a user who asks an installation to upgrade locked modules.
+pub(crate) fn locked_versions_note() -> String {
+    format!(
+        "note: the modules in `{MODULE_LOCK_NAME}` keep their versions; run `provender lock --upgrade` to upgrade them"
+    )
+}
+
 /// The error of `install --locked` and `lock --check`.
 pub(crate) fn module_lock_differs(changes: &[String]) -> Diagnostic {
     let changes = changes.join("; ");
@@ -188,15 +195,12 @@ impl ModuleLockCheck {
         }
         match self.mode {
             LockMode::Locked => {}
-            LockMode::Upgrade => reporter.note(&format!(
-                "note: the modules in `{MODULE_LOCK_NAME}` keep their versions; run `provender lock --upgrade` to upgrade them"
-            )),
+            LockMode::Upgrade => reporter.note(&locked_versions_note()),
             LockMode::Keep if self.unlocked.is_empty() => {}
             LockMode::Keep => {
                 let unlocked = describe_unlocked(&self.unlocked);
                 let text = format!("note: {unlocked}; run `provender lock` to lock them");
-                let for_all =
-                    "note: some modules are not locked; run `provender lock --recursive` to lock them";
+                let for_all = "note: some modules are not locked; run `provender lock --recursive` to lock them";
                 reporter.note_in_root(&text, Some(for_all));
             }
         }

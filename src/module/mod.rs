@@ -45,8 +45,8 @@ pub(crate) use install::{InstalledModules, ModuleInstaller, start_walk};
 pub(crate) use install_by_address::{InstallModuleRequest, copy_module, install_module};
 pub(crate) use job::{ModuleJob, ModulePackage, ResolvedModuleJob};
 pub(crate) use lock_check::{
-    ModuleLockGap, find_lock_entry, find_lock_gap, module_lock_differs, pins_package,
-    read_module_lock, read_module_lock_in,
+    ModuleLockGap, find_lock_entry, find_lock_gap, locked_versions_note, module_lock_differs,
+    pins_package, read_module_lock, read_module_lock_in,
 };
 pub use manifest_format::{ModuleRecord, ModulesManifest, ModulesManifestError};
 pub use mirror::{MirroredRelease, ModuleMirror};

@@ -13,7 +13,7 @@ mod upgrade;
 mod verify;
 
 pub(crate) use install::{InstallDirRequest, install_into_directory};
-pub use install::{InstallRequest, install_roots};
+pub use install::{InstallRequest, UnusedLocks, install_roots};
 pub(crate) use list::{ListedPackage, RootLocks, list_root};
 pub(crate) use lock::{LockRequest, ModuleSelector, lock_roots};
 pub(crate) use outdated::{

@@ -99,6 +99,12 @@ pub const TF_WORKSPACE: &str = "TF_WORKSPACE";
 /// The program that Terragrunt runs. Ignored if empty.
 pub const TG_TF_PATH: &str = "TG_TF_PATH";
 
+/// The former name of [`TG_TF_PATH`]. Ignored if empty.
+pub const TERRAGRUNT_TFPATH: &str = "TERRAGRUNT_TFPATH";
+
+/// The program that Atmos runs. Ignored if empty.
+pub const ATMOS_COMPONENTS_TERRAFORM_COMMAND: &str = "ATMOS_COMPONENTS_TERRAFORM_COMMAND";
+
 /// The registry of Terragrunt's `tfr:///` sources. Ignored if empty.
 pub const TG_TF_DEFAULT_REGISTRY_HOST: &str = "TG_TF_DEFAULT_REGISTRY_HOST";
 
@@ -133,7 +139,7 @@ pub const PROVENDER_CONFIG: &str = "PROVENDER_CONFIG";
 /// The mirror to read from and write to, like `mirror` in the project file. Ignored if empty.
 pub const PROVENDER_MIRROR: &str = "PROVENDER_MIRROR";
 
-/// The options of `provender exec`, for its stand-ins. Ignored if empty.
+/// The options of `provender exec`, for its shims. Ignored if empty.
 pub const PROVENDER_EXEC: &str = "PROVENDER_EXEC";
 
 /// The minimum age of releases, like `--min-age`. Ignored if empty.

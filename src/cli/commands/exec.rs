@@ -4,15 +4,19 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueHint};
+use tempfile::{NamedTempFile, TempPath};
 
 use crate::address::Tool;
 use crate::cli::args::{FromArgs, KeyArgs};
 use crate::cli::output::Lines;
 use crate::cli::session::{Session, resolve_mirror};
-use crate::cli::stand_in::{Invocation, ToolSearchPath, write_stand_ins};
+use crate::cli::stand_in::{
+    Invocation, ToolSearchPath, tool_named, warn_about_tool_variables, warn_about_unused_shims,
+    write_stand_ins,
+};
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs;
-use crate::process::{replace_with, user_command};
+use crate::process::{replace_with, run_and_exit, user_command};
 use crate::settings::{environment, temp_dir, user_data_dir};
 
 #[derive(Debug, Args)]
@@ -22,9 +26,9 @@ pub struct ExecArgs {
     #[arg(value_hint = ValueHint::CommandWithArguments)]
     pub command: Vec<OsString>,
 
-    /// Write the stand-ins into DIR instead, for programs that take a path, e.g. `TG_TF_PATH`
+    /// Write the shims into DIR instead, for programs that take a path, e.g. `TG_TF_PATH`
     ///
-    /// DIR must be empty or hold earlier stand-ins. They take their settings from the project file
+    /// DIR must be empty or hold earlier shims. They take their settings from the project file
     /// and the environment.
     #[arg(long, value_name = "DIR", conflicts_with_all = ["command", "from", "expired_keys"])]
     pub stand_ins: Option<PathBuf>,
@@ -52,21 +56,53 @@ impl ExecArgs {
             session.printer.summary(lines.collect::<Lines>());
             return Ok(());
         };
-        let options = &args[..args.len().saturating_sub(self.command.len())];
+        Invocation::record_call(session.environment);
+
         let mut command = user_command(name);
         command.args(command_args).envs(absolute_variables(session));
-        command.env(environment::PROVENDER_EXEC, Invocation::new(&session.dir, options).encode());
-        if let Some(path) = path_with_stand_ins(session, &program)? {
-            command.env(environment::PATH, path);
-        }
         if session.dir != session.working_dir {
             command.current_dir(&session.dir).env_remove(environment::PWD);
         }
-        Err(replace_with(command))
+
+        let mut marker = None;
+        if let Some(path) = path_with_stand_ins(session, &program)? {
+            command.env(environment::PATH, path);
+            marker = detect_bypass(session, Path::new(name));
+        }
+
+        let options = &args[..args.len().saturating_sub(self.command.len())];
+        let invocation = Invocation::new(&session.dir, options, marker.as_deref());
+        command.env(environment::PROVENDER_EXEC, invocation.encode());
+
+        let Some(marker) = marker else {
+            return Err(replace_with(command));
+        };
+        Err(run_and_exit(command, move |_| {
+            if marker.close().is_ok() {
+                warn_about_unused_shims();
+            }
+        }))
     }
 }
 
-/// Our variables with paths, made valid for stand-ins that run in other directories.
+/// Warns if `program` is known to bypass the shims. If only running it can tell, returns a file that
+/// the first shim removes.
+fn detect_bypass(session: &Session<'_>, program: &Path) -> Option<TempPath> {
+    let is_shim = program.components().count() == 1 && tool_named(program).is_some();
+    if is_shim || warn_about_tool_variables(session.environment, &session.dir) {
+        return None;
+    }
+
+    match NamedTempFile::with_prefix_in("provender-", temp_dir(session.environment)) {
+        Ok(file) => Some(file.into_temp_path()),
+        Err(error) => {
+            tracing::info!("cannot check whether the command calls a shim: {error}");
+            None
+        }
+    }
+}
+
+/// Our variables with paths, made valid for shims that run in other directories.
 fn absolute_variables(session: &Session<'_>) -> Vec<(&'static str, OsString)> {
     let (base, value) = (&session.working_dir, |name| session.environment.non_empty(name));
     let paths = [environment::PROVENDER_CACHE_DIR, environment::PROVENDER_CONFIG].into_iter();
@@ -75,7 +111,7 @@ fn absolute_variables(session: &Session<'_>) -> Vec<(&'static str, OsString)> {
     paths.chain(value(name).map(|mirror| (name, resolve_mirror(base, mirror).into()))).collect()
 }
 
-/// `PATH` with stand-ins first. Only installed tools get one, because Terragrunt and scripts choose
+/// `PATH` with shims first. Only installed tools get one, because Terragrunt and scripts choose
 /// the tool by what they find.
 fn path_with_stand_ins(
     session: &Session<'_>,
@@ -85,14 +121,16 @@ fn path_with_stand_ins(
     let tools: Vec<Tool> =
         Tool::ALL.into_iter().filter(|tool| search_path.find(*tool).is_some()).collect();
     if tools.is_empty() {
-        tracing::warn!("neither `terraform` nor `tofu` is on `PATH`, so there are no stand-ins");
+        tracing::warn!(
+            "neither `terraform` nor `tofu` is on `PATH`, so there are no shims; start a version manager first, as in `mise exec -- provender exec -- COMMAND`"
+        );
         return Ok(None);
     }
     let dir = stand_in_dir(session, program, &tools)?;
     search_path.join(Some(&dir)).map(Some)
 }
 
-/// A directory with the stand-ins, which later runs reuse. A checkout must not add programs to it
+/// A directory with the shims, which later runs reuse. A checkout must not add programs to it
 /// (promise 1), and containers often have no writable home directory: then it is a new one.
 fn stand_in_dir(
     session: &Session<'_>,
@@ -111,7 +149,7 @@ fn stand_in_dir(
     let dir = tempfile::TempDir::with_prefix_in("provender-", temp_dir(session.environment));
     let dir = dir.map_err(|error| {
         let hint = "set `HOME` or `TMPDIR` to a writable directory";
-        ExitCode::Local.error("cannot create the stand-ins").caused_by(&error).hint(hint)
+        ExitCode::Local.error("cannot create the shims").caused_by(&error).hint(hint)
     })?;
     write_stand_ins(program, dir.path(), tools)?;
     Ok(dir.keep())

@@ -15,8 +15,8 @@ use crate::cli::session::{
 use crate::configuration::RootKind;
 use crate::diagnostic::{Diagnostic, ExitCode, hint};
 use crate::project::{
-    DependencyScope, InstallDirRequest, InstallRequest, RootsSummary, install_into_directory,
-    install_roots,
+    DependencyScope, InstallDirRequest, InstallRequest, RootsSummary, UnusedLocks,
+    install_into_directory, install_roots,
 };
 use crate::provider::LockMode;
 use crate::settings::temp_dir;
@@ -123,6 +123,7 @@ impl InstallArgs {
                 roots: group,
                 platform: platform.clone(),
                 lock_mode: self.lock_mode(),
+                unused_locks: UnusedLocks::Remove,
                 jobs: session.jobs,
                 scope: DependencyScope::from_flags(self.providers_only, self.modules_only),
                 temp_dir: temp_dir(session.environment),

@@ -20,6 +20,7 @@ mod snippet;
 mod table;
 mod terminal;
 mod text;
+mod tool_json;
 mod wrap;
 
 pub(crate) use crate::report::{format_bytes, pluralize};
@@ -44,3 +45,4 @@ pub(crate) use text::{
     logout_lines, markdown_lines, mermaid_lines, mirror_lines, package_lines, plan_lines,
     print_diff, prune_lines, status_lines, tree_lines, verification_lines,
 };
+pub(crate) use tool_json::tool_diagnostic;

@@ -134,6 +134,11 @@ impl Printer {
         }
     }
 
+    /// Prints a JSON value as one line on stdout, with secrets masked.
+    pub(crate) fn json_line(&self, value: &serde_json::Value) {
+        self.write_stdout(&format!("{}\n", sanitize_json(&value.to_string())));
+    }
+
     /// Prints what a run has done on stdout, unless `-q` is given.
     pub(crate) fn summary(&self, lines: impl Into<Lines>) {
         if self.options.verbosity >= Verbosity::Normal {

@@ -1,4 +1,4 @@
-//! Directories of stand-ins, and the search for the real tools.
+//! Directories of shims, and the search for the real tools.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -8,10 +8,10 @@ use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs::{self, RootedPath};
 use crate::settings::{Environment, environment};
 
-/// Marks a directory that holds nothing but stand-ins.
+/// Marks a directory that holds nothing but shims.
 const MARKER: &str = ".provender-stand-ins";
 
-/// Makes `program` the stand-in for each of `tools` in `dir`, and returns the files. Fails if `dir`
+/// Makes `program` the shim for each of `tools` in `dir`, and returns the files. Fails if `dir`
 /// holds anything else, which could be a real tool.
 pub(in crate::cli) fn write_stand_ins(
     program: &Path,
@@ -21,9 +21,7 @@ pub(in crate::cli) fn write_stand_ins(
     // In this order, since another run may be filling the directory.
     if !fs::is_empty_or_missing(dir)? && !has_stand_ins(dir) {
         let message = format!("`{}` is not empty", dir.display());
-        return Err(ExitCode::Local
-            .error(message)
-            .hint("choose a new directory for the stand-ins"));
+        return Err(ExitCode::Local.error(message).hint("choose a new directory for the shims"));
     }
     fs::create_dir_all(&RootedPath::new(dir).join(MARKER))?;
     let write = |tool: &Tool| {
@@ -34,7 +32,7 @@ pub(in crate::cli) fn write_stand_ins(
     tools.iter().map(write).collect()
 }
 
-fn has_stand_ins(dir: &Path) -> bool {
+pub(super) fn has_stand_ins(dir: &Path) -> bool {
     dir.join(MARKER).exists()
 }
 
@@ -42,7 +40,7 @@ fn file_name(tool: Tool) -> String {
     format!("{tool}{}", std::env::consts::EXE_SUFFIX)
 }
 
-/// The directories of `PATH`, without those of stand-ins.
+/// The directories of `PATH`, without those of shims.
 pub(in crate::cli) struct ToolSearchPath(Vec<PathBuf>);
 
 impl ToolSearchPath {
@@ -66,7 +64,7 @@ impl ToolSearchPath {
     pub(in crate::cli) fn join(&self, first: Option<&Path>) -> Result<OsString, Diagnostic> {
         let dirs = first.into_iter().chain(self.0.iter().map(PathBuf::as_path));
         std::env::join_paths(dirs).map_err(|error| {
-            ExitCode::Local.error("cannot add the stand-ins to `PATH`").caused_by(&error)
+            ExitCode::Local.error("cannot add the shims to `PATH`").caused_by(&error)
         })
     }
 }

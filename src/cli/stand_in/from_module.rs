@@ -5,22 +5,28 @@ use std::path::Path;
 
 use crate::address::{ModuleSource, Tool};
 use crate::cli::session::{Session, SourceSelection};
-use crate::diagnostic::{Diagnostic, ResultExt as _};
+use crate::diagnostic::{Diagnostic, ExitCode, ResultExt as _};
 use crate::fs::{file_names, is_temp_name, normalize_path, to_slash_string};
 use crate::module::copy_module;
 use crate::report::SilentReporter;
 
-/// The source in `text`, with a path made absolute. `None` if the tool refuses the call before it
-/// downloads anything: the source is invalid, or the canonical directory `dir` is not empty.
-pub(super) fn source_to_copy(text: &str, dir: &Path, tool: Tool) -> Option<ModuleSource> {
+/// Whether the tools would copy a module into `dir`.
+pub(super) fn is_empty_target(dir: &Path) -> Result<bool, Diagnostic> {
     let is_ignored = |name: &String| name == ".terraform" || is_temp_name(name);
-    if !file_names(dir).ok()?.iter().all(is_ignored) {
-        return None;
-    }
-    if ModuleSource::is_local(text) {
-        return ModuleSource::parse(&to_slash_string(&normalize_path(&dir.join(text))), tool).ok();
-    }
-    ModuleSource::parse(text, tool).ok()
+    Ok(file_names(dir)?.iter().all(is_ignored))
+}
+
+/// The source in `text`. A relative path starts from the canonical directory `dir`.
+pub(super) fn parse_source(text: &str, dir: &Path, tool: Tool) -> Result<ModuleSource, Diagnostic> {
+    let source = if ModuleSource::is_local(text) {
+        ModuleSource::parse(&to_slash_string(&normalize_path(&dir.join(text))), tool)
+    } else {
+        ModuleSource::parse(text, tool)
+    };
+
+    source.map_err(|error| {
+        ExitCode::Usage.error("the source in `-from-module` is invalid").caused_by(&error)
+    })
 }
 
 pub(super) async fn copy_into(

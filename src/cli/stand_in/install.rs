@@ -7,23 +7,35 @@ use crate::address::Platform;
 use crate::cli::args::FromArgs;
 use crate::cli::output::Verbosity;
 use crate::cli::session::{Session, SourceSelection};
-use crate::cli::stand_in::from_module::{copy_into, source_to_copy};
+use crate::cli::stand_in::from_module::{copy_into, is_empty_target, parse_source};
+use crate::cli::stand_in::restrictions::Restriction;
+use crate::cli::stand_in::rollback::{LockFileState, Rollback};
 use crate::cli::stand_in::tool_call::{ToolCall, ToolCommand};
 use crate::cli::stand_in::working_dir::WorkingDir;
-use crate::configuration::{RootKind, RootModule, data_dir};
+use crate::configuration::{ModuleWalk, RootKind, RootModule, data_dir};
 use crate::diagnostic::{Diagnostic, ExitCode, with_causes};
-use crate::module::read_module_lock;
-use crate::project::{DependencyScope, InstallRequest, install_roots, root_requirements};
-use crate::provider::LockMode;
-use crate::report::{Reporter, SilentReporter, Summary, Warnings};
+use crate::fs::RootedPath;
+use crate::lockfile::LOCK_FILE_NAME;
+use crate::module::{ModulesDir, locked_versions_note, read_module_lock};
+use crate::project::{
+    DependencyScope, InstallRequest, UnusedLocks, install_roots, read_locks, root_requirements,
+};
+use crate::provider::{LockMode, ProvidersDir};
+use crate::report::{Action, Reporter, SilentReporter, Summary, Warnings};
 use crate::settings::temp_dir;
 
-/// What a stand-in does after the installation.
+/// What a shim does after the installation.
 pub(super) enum NextStep {
-    /// Becomes the tool, with these arguments after the user's.
-    RunTool(Vec<OsString>),
-    /// Ends, after an error that it has printed.
-    Exit(ExitCode),
+    /// Runs the tool with `args` after the user's. `rollback` is for the case that it fails.
+    RunTool { args: Vec<OsString>, rollback: Option<Box<Rollback>> },
+    /// Fails with these errors, without starting the tool.
+    Stop(Vec<Diagnostic>),
+}
+
+impl NextStep {
+    pub(super) fn run_tool(args: Vec<OsString>) -> Self {
+        Self::RunTool { args, rollback: None }
+    }
 }
 
 /// One run of `install`. Modules and providers get their own if their options differ.
@@ -34,6 +46,22 @@ struct Pass<'a> {
     mirror: Option<&'a str>,
 }
 
+/// Whether the tool has to download modules after a failure.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Modules {
+    Done,
+    Incomplete,
+}
+
+/// The installation for one call of the tool.
+struct CallInstaller<'a> {
+    session: &'a Session<'a>,
+    call: &'a ToolCall,
+    root: RootModule,
+    mirror: Option<&'a str>,
+    has_module_lock: bool,
+}
+
 pub(super) async fn install_for_call(
     session: &Session<'_>,
     call: &ToolCall,
@@ -41,136 +69,297 @@ pub(super) async fn install_for_call(
     from: &FromArgs,
 ) -> Result<NextStep, Diagnostic> {
     let mirror = session.source_mirror(from)?;
-    let (session, mirror) = (&session.with_dir(&dir.path), mirror.as_deref());
-    let Some(source) = call.value("from-module").filter(|_| call.command == ToolCommand::Init)
-    else {
-        return install_root(session, call, dir, mirror).await;
+    let mirror = mirror.as_deref();
+    let session = &session.with_dir(&dir.path);
+    let installer = CallInstaller::new(session, call, dir, mirror)?;
+
+    if let Err(error) = call.validate() {
+        return Ok(installer.leave_to_tool(vec![error], Modules::Incomplete));
+    }
+    let (ToolCommand::Init, Some(source)) = (call.command, call.value("from-module")) else {
+        return installer.install().await;
     };
-    let Some(source) = source_to_copy(source, &dir.path, session.tool) else {
-        return Ok(NextStep::RunTool(Vec::new()));
-    };
-    copy_into(session, &source, &dir.path, mirror).await?;
-    let mut step = install_root(session, call, dir, mirror).await?;
-    if let NextStep::RunTool(args) = &mut step {
+
+    if !is_empty_target(&dir.path)? {
+        // The tool refuses before it downloads anything.
+        return Ok(NextStep::run_tool(Vec::new()));
+    }
+    match parse_source(source, &dir.path, session.tool) {
+        Ok(source) => copy_into(session, &source, &dir.path, mirror).await?,
+        Err(error) => return Ok(installer.leave_to_tool(vec![error], Modules::Incomplete)),
+    }
+
+    let mut step = CallInstaller::new(session, call, dir, mirror)?.install().await?;
+    if let NextStep::RunTool { args, .. } = &mut step {
         args.push("-from-module=".into());
     }
     Ok(step)
 }
 
-async fn install_root(
-    session: &Session<'_>,
-    call: &ToolCall,
-    dir: &WorkingDir,
-    mirror: Option<&str>,
-) -> Result<NextStep, Diagnostic> {
-    let root = root_module(session, dir);
-    // The tool would ignore a broken module lock, like any other (promise 4).
-    read_module_lock(&root)?;
-    for pass in passes(call, mirror) {
-        let summary = match install(session, &root, pass).await? {
-            Ok(summary) => summary,
-            Err(error) if error.exit_code() == ExitCode::Verification => return Err(error),
-            Err(error) => return Ok(leave_to_tool(session, &error)),
+impl<'a> CallInstaller<'a> {
+    /// Fails if the module lock is broken, because the tool would ignore it (promise 4).
+    fn new(
+        session: &'a Session<'a>,
+        call: &'a ToolCall,
+        dir: &WorkingDir,
+        mirror: Option<&'a str>,
+    ) -> Result<Self, Diagnostic> {
+        let read = |dir| session.root_module(dir, session.tool_choice());
+        let mut root = read(dir.path.clone());
+        // Terragrunt has put all files there, and among them its own.
+        root.kind = RootKind::Plain;
+        root.module_lock_owner = dir.unit.clone().map(read).map(Box::new);
+
+        let has_module_lock = read_module_lock(&root)?.is_some_and(|lock| !lock.calls.is_empty());
+        Ok(Self { session, call, root, mirror, has_module_lock })
+    }
+
+    async fn install(&self) -> Result<NextStep, Diagnostic> {
+        let lock_path = self.root.dir.join(LOCK_FILE_NAME);
+        let before = LockFileState::read(&lock_path);
+
+        let mut installed = Vec::new();
+        let mut step = self.run_passes(&mut installed).await?;
+
+        // A lock file that cannot be read is not written, either.
+        if let NextStep::RunTool { rollback, .. } = &mut step
+            && let Ok(before) = before
+        {
+            let after = LockFileState::read(&lock_path)?;
+            if after != before {
+                *rollback = Some(Box::new(Rollback { lock_path, before, after, installed }));
+            }
+        }
+        Ok(step)
+    }
+
+    /// Adds the directories of the providers that it installs to `installed`.
+    async fn run_passes(&self, installed: &mut Vec<RootedPath>) -> Result<NextStep, Diagnostic> {
+        let providers_dir = ProvidersDir::new(self.root.data_dir.join("providers"));
+
+        for pass in self.passes() {
+            let summary = match self.run_pass(pass).await? {
+                Ok(summary) => summary,
+                Err(error) => return Ok(self.after_root_error(error, pass)),
+            };
+
+            let new = summary.packages.iter().filter(|package| package.action == Action::Installed);
+            installed.extend(new.map(|package| providers_dir.dir(&package.id)));
+
+            if summary.errors().next().is_some() {
+                return Ok(self.after_failures(&summary));
+            }
+            self.explain_module_lock(&summary, pass);
+        }
+
+        Ok(NextStep::run_tool(self.tool_args()))
+    }
+
+    fn passes(&self) -> Vec<Pass<'a>> {
+        let call = self.call;
+        let lock_mode = if call.upgrades() { LockMode::Upgrade } else { LockMode::Keep };
+        let modules = Pass { scope: DependencyScope::Modules, lock_mode, mirror: self.mirror };
+        // Unlike `--locked`, `-lockfile=readonly` requires no module lock.
+        let providers = Pass {
+            scope: DependencyScope::Providers,
+            lock_mode: if call.is_read_only() { LockMode::Locked } else { lock_mode },
+            mirror: if call.value("plugin-dir").is_some() { None } else { self.mirror },
         };
-        if let Some(step) = after_failure(session, &root, &summary) {
-            return Ok(step);
+
+        if call.command == ToolCommand::Get {
+            return vec![modules];
+        }
+        if call.gets_modules() && !call.is_read_only() && providers.mirror == self.mirror {
+            return vec![Pass { scope: DependencyScope::All, ..modules }];
+        }
+
+        let mut passes = Vec::new();
+        if call.gets_modules() {
+            passes.push(modules);
+        } else if self.has_module_lock && !self.lacks_modules() {
+            // The tool would accept modules that are not the locked ones (promise 4).
+            passes.push(Pass { lock_mode: LockMode::Keep, ..modules });
+        }
+
+        // The tool rejects this combination, but only after it has downloaded the modules.
+        if !(call.is_read_only() && call.upgrades()) {
+            passes.push(providers);
+        }
+        passes
+    }
+
+    /// Whether a called module has never been installed, so that `init -get=false` fails.
+    fn lacks_modules(&self) -> bool {
+        let required = root_requirements(&self.root, Warnings::Hide);
+        let manifest = ModulesDir::for_root(&self.root).read_manifest(self.root.tool);
+        let (Ok(required), Ok(manifest)) = (required, manifest) else {
+            return false;
+        };
+
+        required.not_installed.iter().any(|call| !manifest.records.contains_key(&call.key))
+    }
+
+    /// The outer error is one of the settings. The inner one concerns the whole root module.
+    async fn run_pass(&self, pass: Pass<'_>) -> Result<Result<Summary, Diagnostic>, Diagnostic> {
+        let session = self.session;
+        let clients =
+            session.clients(SourceSelection::InstallationMethods.or_mirror(pass.mirror))?;
+        let cache = session.writable_cache();
+        let progress = session.reporter();
+        let reporter: &dyn Reporter =
+            if self.shows_progress() { &progress } else { &SilentReporter };
+
+        let request = InstallRequest {
+            roots: vec![clients.attach_sources(None, self.root.clone())],
+            platform: Platform::current(),
+            lock_mode: pass.lock_mode,
+            unused_locks: UnusedLocks::Keep,
+            jobs: session.jobs,
+            scope: pass.scope,
+            temp_dir: temp_dir(session.environment),
+        };
+        Ok(install_roots(&clients.fetcher(reporter, cache.as_ref()), &request).await.remove(0))
+    }
+
+    /// Terragrunt labels every line on stderr as an error.
+    fn shows_progress(&self) -> bool {
+        stderr().is_terminal() || self.session.printer.verbosity() > Verbosity::Normal
+    }
+
+    /// Prints a note if the module lock has overruled an option of the call.
+    fn explain_module_lock(&self, summary: &Summary, pass: Pass<'_>) {
+        if !self.has_module_lock || summary.modules.is_empty() {
+            return;
+        }
+        let printer = &self.session.printer;
+
+        // The progress includes this note.
+        if pass.lock_mode == LockMode::Upgrade && !self.shows_progress() {
+            printer.note(&locked_versions_note());
+        }
+
+        let has_installed = summary.modules.iter().any(|module| module.action == Action::Installed);
+        if has_installed && !self.call.gets_modules() {
+            printer.note(
+                "note: modules were installed despite `-get=false`, to match the module lock",
+            );
         }
     }
-    Ok(NextStep::RunTool(tool_args(session, call, mirror.is_some())))
-}
 
-fn root_module(session: &Session<'_>, dir: &WorkingDir) -> RootModule {
-    let read = |dir| session.root_module(dir, session.tool_choice());
-    let mut root = read(dir.path.clone());
-    // Terragrunt has put all files there, and among them its own.
-    root.kind = RootKind::Plain;
-    root.module_lock_owner = dir.unit.clone().map(read).map(Box::new);
-    root
-}
+    fn after_root_error(&self, error: Diagnostic, pass: Pass<'_>) -> NextStep {
+        if error.exit_code() == ExitCode::Verification {
+            return NextStep::Stop(vec![error]);
+        }
+        if self.has_no_configuration() {
+            return NextStep::run_tool(Vec::new());
+        }
 
-fn passes<'a>(call: &ToolCall, mirror: Option<&'a str>) -> Vec<Pass<'a>> {
-    let upgrades = call.switch(call.upgrade_flag()) == Some(true);
-    let lock_mode = if upgrades { LockMode::Upgrade } else { LockMode::Keep };
-    let modules = Pass { scope: DependencyScope::Modules, lock_mode, mirror };
-    // Unlike `--locked`, `-lockfile=readonly` requires no module lock.
-    let is_read_only = call.value("lockfile") == Some("readonly");
-    let providers = Pass {
-        scope: DependencyScope::Providers,
-        lock_mode: if is_read_only { LockMode::Locked } else { lock_mode },
-        mirror: mirror.filter(|_| call.value("plugin-dir").is_none()),
-    };
-    match call.command {
-        ToolCommand::Get => vec![modules],
-        // The tool rejects this combination.
-        ToolCommand::Init if is_read_only && upgrades => Vec::new(),
-        ToolCommand::Init if call.switch("get") == Some(false) => vec![providers],
-        ToolCommand::Init if is_read_only || providers.mirror != mirror => vec![modules, providers],
-        ToolCommand::Init => vec![Pass { scope: DependencyScope::All, ..modules }],
+        let modules = match pass.scope {
+            DependencyScope::Providers => Modules::Done,
+            DependencyScope::All | DependencyScope::Modules => Modules::Incomplete,
+        };
+        self.leave_to_tool(vec![error], modules)
     }
-}
 
-/// The outer error is one of the settings. The inner one means that `root` cannot be read.
-async fn install(
-    session: &Session<'_>,
-    root: &RootModule,
-    pass: Pass<'_>,
-) -> Result<Result<Summary, Diagnostic>, Diagnostic> {
-    let clients = session.clients(SourceSelection::InstallationMethods.or_mirror(pass.mirror))?;
-    let (progress, cache) = (session.reporter(), session.writable_cache());
-    // Terragrunt labels every line on stderr as an error.
-    let shows_progress = stderr().is_terminal() || session.printer.verbosity() > Verbosity::Normal;
-    let reporter: &dyn Reporter = if shows_progress { &progress } else { &SilentReporter };
-    let request = InstallRequest {
-        roots: vec![clients.attach_sources(None, root.clone())],
-        platform: Platform::current(),
-        lock_mode: pass.lock_mode,
-        jobs: session.jobs,
-        scope: pass.scope,
-        temp_dir: temp_dir(session.environment),
-    };
-    Ok(install_roots(&clients.fetcher(reporter, cache.as_ref()), &request).await.remove(0))
-}
+    /// Unlike `install`, the tools accept a directory without configuration.
+    fn has_no_configuration(&self) -> bool {
+        let Ok(walk) = ModuleWalk::start(&self.root, &self.root.inputs()) else {
+            return false;
+        };
 
-/// `None` if nothing has failed. The tool may try what this program cannot read or write, and reports
-/// an outdated lock file itself. After any other failure it would bypass a check or the mirror.
-fn after_failure(session: &Session<'_>, root: &RootModule, summary: &Summary) -> Option<NextStep> {
-    let first = summary.errors().next()?;
-    let unevaluated = root_requirements(root, Warnings::Hide).map(|it| it.failures);
-    let is_fatal = |error: &&Diagnostic| {
-        !matches!(error.exit_code(), ExitCode::Local | ExitCode::Difference)
-            && !unevaluated.iter().flatten().any(|it| it == *error)
-    };
-    let fatal = summary.errors().filter(is_fatal).map(Diagnostic::exit_code);
-    let Some(code) = ExitCode::most_severe(fatal) else {
-        return Some(leave_to_tool(session, first));
-    };
-    session.printer.errors(summary.errors());
-    Some(NextStep::Exit(code))
-}
-
-fn leave_to_tool(session: &Session<'_>, error: &Diagnostic) -> NextStep {
-    tracing::warn!("`{}` installs without `provender`: {}", session.tool, with_causes(error));
-    NextStep::RunTool(Vec::new())
-}
-
-/// The arguments that make the tool use what is installed. The last value of a flag wins, also over
-/// those from the environment.
-fn tool_args(session: &Session<'_>, call: &ToolCall, has_mirror: bool) -> Vec<OsString> {
-    let mut args = Vec::new();
-    let upgrade = call.upgrade_flag();
-    // The tool would download all modules again, and ignore the module lock and the policy.
-    if call.switch(upgrade) == Some(true) && call.value("lockfile") != Some("readonly") {
-        args.push(format!("-{upgrade}=false").into());
+        let mut scans = walk.modules.values().map(|module| &module.scan);
+        walk.requirements().is_empty()
+            && scans.all(|scan| scan.declarations.files.is_empty() && scan.module_calls.is_empty())
     }
-    // The tool asks the registry for versions even if everything is installed. That stays so if it
-    // can, because only the tool learns which providers a remote state needs.
-    let providers = data_dir(session.environment).join("providers");
-    if call.command == ToolCommand::Init
-        && (has_mirror || !session.is_online())
-        && call.value("plugin-dir").is_none()
-        && session.resolve_path(&providers).is_dir()
-    {
-        args.extend(["-plugin-dir".into(), providers.into()]);
+
+    /// The tool may try what this program cannot read or write, and reports an outdated lock file
+    /// itself. After any other failure it would bypass a check.
+    fn after_failures(&self, summary: &Summary) -> NextStep {
+        let mut errors: Vec<Diagnostic> = summary.errors().cloned().collect();
+        let unevaluated =
+            root_requirements(&self.root, Warnings::Hide).map(|required| required.failures);
+
+        let is_fatal = |error: &Diagnostic| {
+            !matches!(error.exit_code(), ExitCode::Local | ExitCode::Difference)
+                && !unevaluated.as_ref().is_ok_and(|failures| failures.contains(error))
+        };
+        if errors.iter().any(is_fatal) {
+            return NextStep::Stop(errors);
+        }
+        if let Some(restriction) = summary.modules.iter().find_map(Restriction::from_outcome) {
+            errors.push(restriction.error(self.session.tool));
+            return NextStep::Stop(errors);
+        }
+
+        let has_all_modules = unevaluated.is_ok_and(|failures| failures.is_empty())
+            && summary.modules.iter().all(|module| module.error.is_none());
+        self.leave_to_tool(
+            errors,
+            if has_all_modules { Modules::Done } else { Modules::Incomplete },
+        )
     }
-    args
+
+    /// Lets the tool install the rest, unless that would leave a [`Restriction`] unchecked.
+    fn leave_to_tool(&self, mut errors: Vec<Diagnostic>, modules: Modules) -> NextStep {
+        let tool = self.session.tool;
+        let restriction = if self.has_module_lock && modules == Modules::Incomplete {
+            Some(Restriction::ModuleLock)
+        } else {
+            Restriction::from_settings(self.session, self.mirror)
+        };
+        if let Some(restriction) = restriction {
+            errors.push(restriction.error(tool));
+            return NextStep::Stop(errors);
+        }
+
+        if let Some(first) = errors.first() {
+            tracing::warn!("`{tool}` installs without `provender`: {}", with_causes(first));
+        }
+
+        let mut args = Vec::new();
+        if modules == Modules::Done && self.call.upgrades() {
+            args.push(self.call.keep_modules_flag().into());
+        }
+        NextStep::run_tool(args)
+    }
+
+    /// The arguments that make the tool use what is installed. The last value of a flag wins, also
+    /// over those from the environment.
+    fn tool_args(&self) -> Vec<OsString> {
+        let Self { session, call, .. } = self;
+        let is_init = call.command == ToolCommand::Init;
+        let mut args = Vec::new();
+
+        // The tool would download all modules again, and ignore the module lock and the policy.
+        if call.upgrades() {
+            let is_done = is_init && !call.is_read_only() && !self.leaves_upgrade_to_tool();
+            args.push(if is_done { "-upgrade=false" } else { call.keep_modules_flag() }.into());
+        }
+
+        // The tool asks the registry for versions even if everything is installed. That stays so if
+        // it can, because only the tool learns which providers a remote state needs.
+        let providers = data_dir(session.environment).join("providers");
+        if is_init
+            && (self.mirror.is_some() || !session.is_online())
+            && call.value("plugin-dir").is_none()
+            && session.resolve_path(&providers).is_dir()
+        {
+            args.extend(["-plugin-dir".into(), providers.into()]);
+        }
+        args
+    }
+
+    /// Whether the tool has to finish `-upgrade`, because a state that only it reads may need a
+    /// locked provider.
+    fn leaves_upgrade_to_tool(&self) -> bool {
+        if Restriction::from_settings(self.session, self.mirror).is_some() {
+            return false;
+        }
+
+        let required = root_requirements(&self.root, Warnings::Hide);
+        let (Ok(required), Ok(locks)) = (required, read_locks(&self.root)) else {
+            return false;
+        };
+        locks.providers.keys().any(|addr| !required.requirements.contains_key(addr))
+    }
 }

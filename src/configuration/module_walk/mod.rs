@@ -158,8 +158,14 @@ impl ModuleWalk {
             walk.start_unit(WalkedUnit::new(unit, inputs, root.repository.clone(), &caller));
             return Ok(walk);
         }
-        let parsed =
-            ParsedModule::read(&root.dir, read_root.as_ref(), root.tool, ModuleKind::Root)?;
+        let parsed = ParsedModule::read_with(
+            &root.dir,
+            read_root.as_ref(),
+            root.tool,
+            ModuleKind::Root,
+            &root.test_dir,
+            None,
+        )?;
         let scan = parsed.scan(inputs)?;
         walk.call_count = parsed.call_count();
         walk.follow_calls(&CallKey::root(), &scan, &Arc::new(caller));

@@ -17,7 +17,9 @@ use crate::configuration::module_call_error::ModuleCallErrorKind;
 use crate::configuration::module_walk::ancestor::Ancestor;
 use crate::configuration::module_walk::ready_module::ReadyModule;
 use crate::configuration::module_walk::{GraphCall, ModuleWalk, UnresolvedCall, WaitingCall};
-use crate::configuration::scan::{ModuleCall, ModuleKind, Overlay, ParsedModule, ScanError};
+use crate::configuration::scan::{
+    DEFAULT_TEST_DIR, ModuleCall, ModuleKind, Overlay, ParsedModule, ScanError,
+};
 use crate::configuration::terragrunt::{Unit, UnitSource, UnknownPart};
 use crate::diagnostic::Diagnostic;
 use crate::fs;
@@ -154,11 +156,12 @@ impl ModuleWalk {
         let (dir, read_root) = (self.root_dir.join(&ready.dir), self.read_root(&ready, &source));
         let overlay = Overlay::new(&self.root_dir, &walked.read_root, &walked.unit, &dir)
             .map_err(|source| ScanError::Directory { directory: self.root_dir.clone(), source })?;
-        let parsed = ParsedModule::read_with_overlay(
+        let parsed = ParsedModule::read_with(
             &dir,
             read_root.as_ref(),
             self.tool,
             ModuleKind::Root,
+            DEFAULT_TEST_DIR,
             Some(&overlay),
         )?;
         let inputs = ModuleInputs {

@@ -7,6 +7,9 @@ use std::path::{Path, PathBuf};
 use crate::address::Tool;
 use crate::fs;
 
+/// Where a root module has its tests, unless `-test-directory` is given.
+pub(crate) const DEFAULT_TEST_DIR: &str = "tests";
+
 /// The position of a module in its tree.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ModuleKind {
@@ -58,14 +61,15 @@ impl FileSet {
     ///
     /// A missing `tests` directory is not an error.
     pub(super) fn list(directory: &Path, tool: Tool, kind: ModuleKind) -> io::Result<Self> {
-        Self::list_with(directory, tool, kind, Vec::new())
+        Self::list_with(directory, tool, kind, DEFAULT_TEST_DIR, Vec::new())
     }
 
-    /// Like [`Self::list`], as if the directory also had the files `added`.
+    /// Like [`Self::list`], with tests in `test_dir`, as if the directory also had the files `added`.
     pub(super) fn list_with(
         directory: &Path,
         tool: Tool,
         kind: ModuleKind,
+        test_dir: &str,
         added: Vec<NamedPath>,
     ) -> io::Result<Self> {
         let mut names = regular_files(directory)?;
@@ -80,7 +84,7 @@ impl FileSet {
         let is_override = |name: &str| is_override(name, suffixes);
         let is_config_file = |name: &str| strip_any_suffix(name, suffixes).is_some();
         let tests = match kind {
-            ModuleKind::Root => test_files(directory, &names, tool)?,
+            ModuleKind::Root => test_files(directory, test_dir, &names, tool)?,
             ModuleKind::Child => Vec::new(),
         };
         let primary = configuration(&|name| is_config_file(name) && !is_override(name));
@@ -159,14 +163,19 @@ fn is_override(name: &str, suffixes: &[&str]) -> bool {
         .is_some_and(|base| base == "override" || base.ends_with("_override"))
 }
 
-/// Test files in the directory itself and in `tests`, but not deeper.
-fn test_files(directory: &Path, names: &[NamedPath], tool: Tool) -> io::Result<Vec<ConfigFile>> {
-    const TESTS: &str = "tests";
-    let tests = directory.join(TESTS);
+/// Test files in the directory itself and in `test_dir`, but not deeper.
+fn test_files(
+    directory: &Path,
+    test_dir: &str,
+    names: &[NamedPath],
+    tool: Tool,
+) -> io::Result<Vec<ConfigFile>> {
+    let tests = directory.join(test_dir);
     let in_tests_dir = match fs::real_path(&tests).and_then(|tests| regular_files(&tests)) {
+        Ok(_) if test_dir == "." => Vec::new(),
         Ok(names) => names,
         Err(error) if tests.is_symlink() && !tests.is_file() => {
-            return Err(io::Error::other(format!("cannot follow the link `{TESTS}`: {error}")));
+            return Err(io::Error::other(format!("cannot follow the link `{test_dir}`: {error}")));
         }
         Err(error)
             if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) =>
@@ -176,8 +185,8 @@ fn test_files(directory: &Path, names: &[NamedPath], tool: Tool) -> io::Result<V
         Err(error) => return Err(error),
     };
     let in_tests_dir = in_tests_dir.iter();
-    let in_tests_dir =
-        in_tests_dir.map(|(name, path)| (format!("{TESTS}/{name}"), Path::new(TESTS).join(path)));
+    let in_tests_dir = in_tests_dir
+        .map(|(name, path)| (format!("{test_dir}/{name}"), Path::new(test_dir).join(path)));
     let is_test = |(name, _): &NamedPath| strip_any_suffix(name, test_suffixes(tool)).is_some();
     Ok(without_shadowed(names.iter().cloned().chain(in_tests_dir).filter(is_test).collect()))
 }

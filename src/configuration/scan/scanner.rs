@@ -11,7 +11,9 @@ use std::sync::Arc;
 use crate::address::{ProviderAddr, Tool};
 use crate::configuration::eval::{EvalScope, ExpressionText, ModuleInputs, Variable};
 use crate::configuration::scan::declaration::DeclarationDecoder;
-use crate::configuration::scan::file_set::{ConfigFile, FileSet, ModuleKind, Syntax};
+use crate::configuration::scan::file_set::{
+    ConfigFile, DEFAULT_TEST_DIR, FileSet, ModuleKind, Syntax,
+};
 use crate::configuration::scan::module::{Module, StateLocation};
 use crate::configuration::scan::module_call::{ModuleBlock, ModuleCall};
 use crate::configuration::scan::overlay::Overlay;
@@ -111,20 +113,23 @@ impl ParsedModule {
         tool: Tool,
         kind: ModuleKind,
     ) -> Result<Self, ScanError> {
-        Self::read_with_overlay(directory, read_root, tool, kind, None)
+        Self::read_with(directory, read_root, tool, kind, DEFAULT_TEST_DIR, None)
     }
 
-    /// Like [`Self::read`], with the files of a Terragrunt unit on top of those in `directory`.
-    pub(crate) fn read_with_overlay(
+    /// Like [`Self::read`], with tests in `test_dir`, and with the files of a Terragrunt unit on top
+    /// of those in `directory`.
+    pub(crate) fn read_with(
         directory: &Path,
         read_root: Option<&ReadRoot>,
         tool: Tool,
         kind: ModuleKind,
+        test_dir: &str,
         overlay: Option<&Overlay<'_>>,
     ) -> Result<Self, ScanError> {
         let unreadable = |source| ScanError::Directory { directory: directory.to_owned(), source };
         let added = overlay.into_iter().flat_map(Overlay::names).collect();
-        let files = FileSet::list_with(directory, tool, kind, added).map_err(unreadable)?;
+        let files =
+            FileSet::list_with(directory, tool, kind, test_dir, added).map_err(unreadable)?;
         let scanner = Scanner {
             directory,
             read_root,

@@ -13,5 +13,5 @@ mod roots;
 mod units;
 
 pub(crate) use directory::{InstallDirRequest, install_into_directory};
-pub use request::InstallRequest;
+pub use request::{InstallRequest, UnusedLocks};
 pub use roots::install_roots;

@@ -14,9 +14,18 @@ pub struct InstallRequest<'s> {
     pub platform: Platform,
     /// How strictly each lock file applies.
     pub lock_mode: LockMode,
+    pub unused_locks: UnusedLocks,
     /// How many packages are processed at once.
     pub jobs: usize,
     pub scope: DependencyScope,
     /// Directory for the packages of Terragrunt units on their way to the cache.
     pub temp_dir: PathBuf,
+}
+
+/// What happens to the lock of a provider that nothing seems to require.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum UnusedLocks {
+    Remove,
+    /// The tool runs next and decides. It may read another state, as with `-backend-config`.
+    Keep,
 }

@@ -13,7 +13,7 @@ use crate::lockfile::{LOCK_FILE_NAME, ProviderLock};
 use crate::module::InstalledModules;
 use crate::project::install::installer::{InstallJob, InstalledProvider, ProviderInstaller};
 use crate::project::install::plugin_cache::link_if_usable;
-use crate::project::install::request::InstallRequest;
+use crate::project::install::request::{InstallRequest, UnusedLocks};
 use crate::project::install::units::ProviderCacher;
 use crate::project::lock::HashedPackage;
 use crate::project::roots::{
@@ -72,6 +72,9 @@ impl<'a> RootInstall<'a> {
             ProvidersDir::new(module.data_dir.join("providers")).with_hardlink_pool(hardlink_pool);
         require_installed_providers(&mut state, &providers_dir);
         let overridden = exclude_dev_overrides(&mut state.required, root);
+        if request.unused_locks == UnusedLocks::Keep {
+            state.required.is_complete = false;
+        }
         if request.lock_mode == LockMode::Locked {
             ensure_lock_file_current(&state, &overridden)?;
         }

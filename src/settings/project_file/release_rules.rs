@@ -46,6 +46,15 @@ impl ReleaseRules {
         Self { file: String::new(), rules: Vec::new(), age: AgeRules::none() }
     }
 
+    /// Whether any release could be denied or too new.
+    pub(crate) fn can_block(&self) -> bool {
+        let overrides = self.age.min_age_overrides.iter().map(|(_, min_age)| min_age);
+
+        self.rules.iter().any(|rule| rule.action == RuleAction::Deny)
+            || self.age.not_after.is_some()
+            || overrides.chain(&self.age.min_age).any(|min_age| !min_age.is_zero())
+    }
+
     /// Only the `allow` and `deny` blocks.
     #[must_use]
     pub fn without_age_limits(&self) -> Self {

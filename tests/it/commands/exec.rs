@@ -1,8 +1,8 @@
-//! `provender exec` and its stand-ins, with a script in place of the real tool.
+//! `provender exec` and its shims, with a script in place of the real tool.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
-use std::os::unix::process::ExitStatusExt as _;
+use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
 
 use super::fixture::{Fixture, HOST, module};
 use super::module_fixture::{ModuleFixture, call};
@@ -91,10 +91,10 @@ fn from_module_is_copied_first_so_that_the_policy_applies() {
     assert_eq!(outcome.stdout, "-chdir=a init -from-module ../template\n");
     assert_eq!(fixture.cx.read("a/main.tf"), "# edited");
 
-    assert!(init("b", "../missing").expect_code(12).stderr.contains("cannot copy module"));
+    assert!(init("b", "../missing").expect_code(1).stderr.contains("cannot copy module"));
     assert_eq!(fs::read_dir(fixture.cx.work_dir().join("b")).unwrap().count(), 1);
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net\" {{ reason = \"no\" }}\n"));
-    let outcome = init("b", "../template").expect_code(12);
+    let outcome = init("b", "../template").expect_code(1);
     assert!(outcome.stdout.is_empty() && outcome.stderr.contains("acme/net"), "{outcome}");
 }
 
@@ -139,7 +139,7 @@ fn unreadable_configuration_is_left_to_the_tool_but_a_denied_version_is_not() {
     }
     fixture.cx.write("main.tf", module([("acme/net", "1.0.0")]));
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net\" {{ reason = \"no\" }}\n"));
-    assert_eq!(exec(&fixture, "terraform init").expect_code(12).stdout, "");
+    assert_eq!(exec(&fixture, "terraform init").expect_code(1).stdout, "");
 }
 
 #[test]
@@ -157,7 +157,7 @@ fn module_lock_of_the_unit_applies_in_its_working_directory() {
     fixture.run(["lock", "-C", "unit"]).expect_code(0);
     repository.commit([("main.tf", "# moved")], "v1");
     let init = format!("--no-cache -C {working_dir} terraform init -lockfile=readonly");
-    assert_eq!(exec(fixture, &init).expect_code(10).stdout, "");
+    assert_eq!(exec(fixture, &init).expect_code(1).stdout, "");
     exec(fixture, &format!("terraform -chdir={working_dir} get")).expect_code(0);
     assert_eq!(modules.content(working_dir, "net/main.tf"), "# locked");
     fixture.cx.write("unit/.provender.lock.hcl", "<<<<<<<");
@@ -194,4 +194,153 @@ fn stand_in_files_work_alone_and_behind_a_wrapper() {
     assert!(fixture.lock_file().is_some());
     let outcome = fixture.cx.run_program(&fixture.cx.path("place/files/tofu"), ["init"]);
     assert!(outcome.expect_code(1).stderr.contains("the real one is not on `PATH`"));
+}
+
+#[test]
+fn errors_stop_the_tool_if_it_would_ignore_a_restriction() {
+    let mut fixture = fixture();
+    fixture.run(["mirror", &format!("{HOST}/acme/net"), "--to", "mirror"]).expect_code(0);
+    fixture.cx.write("unknown/main.tf", "module \"m\" { source = var.unknown }");
+    fixture.cx.write("broken/main.tf", "module {");
+    fixture.cx.write("empty/README", "");
+    fixture.root_in("good", [("acme/net", "")]);
+
+    for (option, name) in [
+        ("--from=mirror", "the mirror"),
+        ("--offline", "`--offline`"),
+        ("--min-age=7d", "the release policy"),
+    ] {
+        for (dir, flags) in
+            [("unknown", ""), ("broken", ""), ("good", "-var a=b;c"), ("good", "dir")]
+        {
+            fixture.cx.env("TF_CLI_ARGS", flags);
+            let outcome = exec(&fixture, &format!("{option} terraform -chdir={dir} init"));
+
+            assert!(outcome.stderr.contains(&format!("would ignore {name}")), "{outcome}");
+            assert_eq!(outcome.expect_code(1).stdout, "");
+        }
+
+        fixture.cx.env("TF_CLI_ARGS", "");
+        let outcome = exec(&fixture, &format!("{option} terraform -chdir=empty init"));
+        assert_eq!(outcome.expect_code(0).stderr, "");
+    }
+}
+
+#[test]
+fn command_in_tf_cli_args_is_recognized() {
+    let mut fixture = fixture();
+    fixture.root_in("app", [("acme/net", "")]);
+    fixture.cx.env("TF_CLI_ARGS", "init");
+
+    exec(&fixture, "terraform -chdir=app -no-color").expect_code(0);
+
+    assert!(fixture.cx.read("app/.terraform.lock.hcl").contains("acme/net"));
+}
+
+#[test]
+fn module_lock_holds_for_all_options() {
+    let modules = ModuleFixture::new();
+    let fixture = &modules.fixture;
+    let repository = modules.repository("net");
+    write_program(fixture, "bin/terraform", PRINT_ARGS);
+    repository.commit([("main.tf", "# locked")], "v1");
+    fixture.cx.write("main.tf", call("net", &repository.source("?ref=v1")));
+    fixture.run(["lock"]).expect_code(0);
+
+    for (given, passed) in [
+        ("get -update", "get -update -update=false"),
+        ("init -upgrade --", "init -upgrade -upgrade=false --"),
+        ("init -upgrade -lockfile=readonly", "init -upgrade -lockfile=readonly -get=false"),
+    ] {
+        let outcome = exec(fixture, &format!("-- terraform {given}")).expect_code(0);
+        assert_eq!(outcome.stdout.trim(), passed);
+        assert!(outcome.stderr.contains("lock --upgrade"), "{outcome}");
+    }
+
+    repository.commit([("main.tf", "# upgraded")], "v1");
+    fixture.run(["lock", "--upgrade"]).expect_code(0);
+    let outcome = exec(fixture, "terraform init -get=false").expect_code(0);
+    assert!(outcome.stderr.contains("despite `-get=false`"), "{outcome}");
+    assert_eq!(modules.content(".", "net/main.tf"), "# upgraded");
+
+    fixture.cx.write("other.tf", "module \"m\" { source = var.unknown }");
+    let outcome = exec(fixture, "terraform get -update").expect_code(1);
+    assert!(outcome.stderr.contains("would ignore the module lock"), "{outcome}");
+}
+
+#[test]
+fn json_option_turns_errors_into_diagnostics() {
+    let fixture = fixture();
+    fixture.root_in("app", [("acme/net", "")]);
+
+    for project_file in [format!("deny \"{HOST}/acme/net\" {{}}"), "deny {".to_owned()] {
+        fixture.cx.write("app/provender.hcl", project_file);
+        let outcome = exec(&fixture, "terraform -chdir=app init -json").expect_code(1);
+
+        let line = outcome.stdout.lines().next().unwrap();
+        let message: serde_json::Value = serde_json::from_str(line).unwrap();
+        assert_eq!(message["type"], "diagnostic");
+        assert_eq!(message["diagnostic"]["severity"], "error");
+        assert!(line.contains("provender.hcl"), "{outcome}");
+    }
+}
+
+#[test]
+fn failing_tool_gets_its_lock_file_back_unless_it_wrote_one() {
+    let fixture = fixture();
+    let lock = fixture.cx.work_dir().join(".terraform.lock.hcl");
+    fixture.root([("acme/net", "")]);
+    write_program(&fixture, "bin/terraform", "exit 3");
+
+    exec(&fixture, "terraform init").expect_code(3);
+    assert!(!lock.exists());
+    assert_eq!(fixture.names(&format!(".terraform/providers/{HOST}/acme/net/2.0.0")), [""; 0]);
+
+    fixture.cx.write("shared.hcl", "");
+    std::os::unix::fs::symlink("shared.hcl", &lock).unwrap();
+    exec(&fixture, "terraform init").expect_code(3);
+    assert!(lock.is_symlink());
+
+    write_program(&fixture, "bin/terraform", "echo '# own' >.terraform.lock.hcl; exit 3");
+    exec(&fixture, "terraform init").expect_code(3);
+    assert_eq!(fixture.cx.read(".terraform.lock.hcl"), "# own\n");
+}
+
+#[test]
+fn bypassing_the_shims_causes_a_warning() {
+    let mut fixture = fixture();
+    let real = fixture.cx.path("bin/terraform");
+    let stderr = |fixture: &Fixture, script: &str| {
+        fixture.run(["exec", "sh", "-c", &format!("{script}; exit 7")]).expect_code(7).stderr
+    };
+
+    let script = format!("terraform -version; '{}' init", real.display());
+    assert!(stderr(&fixture, &script).contains("--stand-ins DIR"));
+
+    exec(&fixture, "--stand-ins files").expect_code(0);
+    for program in ["terraform", "files/terraform"] {
+        fixture.cx.env("TERRAGRUNT_TFPATH", program);
+        assert_eq!(stderr(&fixture, "$TERRAGRUNT_TFPATH plan"), "");
+    }
+
+    fixture.cx.env("TERRAGRUNT_TFPATH", real);
+    assert!(stderr(&fixture, "terraform plan").contains("set `TERRAGRUNT_TFPATH=terraform`"));
+}
+
+#[test]
+fn command_gets_each_signal_once() {
+    // Signals `exec`, then the group, then `exec` again, which forwards in the order of the numbers.
+    let script = "
+        trap 'echo term; got=1' TERM
+        trap 'echo usr1' USR1
+        send() { got=; kill -TERM $PPID; while [ -z \"$got\" ] && kill -0 $PPID; do :; done; }
+        send; kill -USR1 0; send
+        trap - TERM; kill -TERM $$";
+    let fixture = fixture();
+
+    let output =
+        fixture.cx.command(["exec", "sh", "-c", script]).process_group(0).output().unwrap();
+
+    assert_eq!(String::from_utf8_lossy(&output.stdout), "term\nusr1\nterm\n");
+    assert_eq!(output.status.signal(), Some(15));
 }

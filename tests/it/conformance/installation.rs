@@ -12,7 +12,7 @@ use provender::http::{Client, ClientOptions, RetryPolicy};
 use provender::lockfile::Locks;
 use provender::module::ModuleResolver;
 use provender::project::{
-    ChosenVersions, DependencyScope, InstallRequest, RootContext, install_roots,
+    ChosenVersions, DependencyScope, InstallRequest, RootContext, UnusedLocks, install_roots,
 };
 use provender::provider::{
     LockMode, PackageSizes, PackageSource, ProviderFetcher, SeenSigners, SignaturePolicy,
@@ -127,6 +127,7 @@ pub(super) async fn install_root(
         roots: vec![root],
         platform: platform.parse().expect("a platform"),
         lock_mode: LockMode::Keep,
+        unused_locks: UnusedLocks::Remove,
         jobs: 1,
         scope: kinds,
         temp_dir: std::env::temp_dir(),

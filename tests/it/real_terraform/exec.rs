@@ -1,6 +1,9 @@
-//! The tools and Terragrunt behind `provender exec`, without a registry.
+//! The tools and Terragrunt behind `provender exec`.
 
 use std::os::unix::fs::symlink;
+
+use provender::address::Tool;
+use provender::lockfile::Locks;
 
 use crate::support::serve::MirrorServer;
 use crate::support::{Reply, TestRegistry, programs, terraform};
@@ -80,4 +83,83 @@ fn terragrunt_takes_its_source_from_the_server_and_the_rest_from_the_stand_in() 
     fixture.context.env("TG_DOWNLOAD_DIR", fixture.context.path("downloads"));
     let outcome = fixture.context.run(init);
     assert!(outcome.code != 0 && outcome.stderr.contains("module lock"), "{outcome}");
+}
+
+#[test]
+fn init_leaves_the_same_versions_and_exit_code_as_the_tool_alone() {
+    let registry = TestRegistry::new([provider("acme/net").version("1.0.0").version("2.0.0")]);
+    let address = format!("{HOST}/acme/net");
+    let requirement = configuration(&[(&address, "")]);
+    let backend = "terraform {\n  backend \"local\" {}\n}\n";
+    let with_backend = format!("{requirement}{backend}");
+    let too_new = format!("{requirement}terraform {{ required_version = \">= 99\" }}\n");
+    let state = serde_json::json!({ "version": 4, "resources": [{
+        "mode": "managed", "type": "net_a", "name": "a", "instances": [{ "attributes": {} }],
+        "provider": format!("provider[\"{address}\"]"),
+    }] });
+    let test = "run \"a\" {\n  module { source = \"./setup\" }\n}\n";
+
+    let cases = [
+        (requirement.as_str(), "-upgrade -unknown"),
+        (&requirement, "-upgrade -lockfile=readonly"),
+        (&too_new, "-upgrade"),
+        (&with_backend, "-upgrade -backend-config=missing.hcl"),
+        (&configuration(&[(&address, "7.0.0")]), "-upgrade"),
+        (backend, "-backend-config=path=other.tfstate"),
+        (backend, "-backend-config=path=other.tfstate -upgrade"),
+        ("", "-test-directory ./checks/ -upgrade"),
+        ("", "-no-color"),
+    ];
+    for tool in terraform::all() {
+        let fixture = Fixture::with_tool(&tool, &registry);
+        symlink(&tool.program, fixture.context.path(&format!("bin/{}", tool.name))).unwrap();
+        fixture.root("old", &[(&address, "1.0.0")]);
+        fixture.install("old");
+
+        for (index, (main, flags)) in cases.iter().enumerate() {
+            let [alone, behind_exec] = ["alone", "exec"].map(|side| {
+                let dir = format!("{side}{index}");
+                let write =
+                    |name: &str, text: &str| fixture.context.write(&format!("{dir}/{name}"), text);
+                write("main.tf", main);
+                write(".terraform.lock.hcl", &fixture.lock("old"));
+                write("other.tfstate", &state.to_string());
+                write("checks/a.tftest.hcl", test);
+                write("setup/main.tf", &requirement);
+
+                let args: Vec<&str> = ["init"].into_iter().chain(flags.split(' ')).collect();
+                let outcome = if side == "alone" {
+                    fixture.terraform(&dir, &args)
+                } else {
+                    fixture.context.run(["exec", "-C", &dir, tool.name].into_iter().chain(args))
+                };
+
+                let locks = Locks::parse(&fixture.lock(&dir), Tool::Terraform).unwrap();
+                let versions = locks.providers.values().map(|lock| lock.version.to_string());
+                (outcome.code, versions.collect::<Vec<_>>())
+            });
+
+            assert_eq!(behind_exec, alone, "{} init {flags}\n{main}", tool.name);
+        }
+    }
+}
+
+#[test]
+fn test_directory_needs_only_the_mirror() {
+    for tool in terraform::all() {
+        let fixture = behind_mirror(&tool);
+        let test = format!("run \"a\" {{\n  module {{ source = \"{HOST}/acme/app/any\" }}\n}}\n");
+        fixture.context.write("root/main.tf", "");
+        fixture.context.write("root/checks/unit/a.tftest.hcl", test);
+
+        fixture.provender(&[
+            "exec",
+            tool.name,
+            "-chdir=root",
+            "init",
+            "-test-directory=./checks/unit/",
+        ]);
+
+        assert!(fixture.lock("root").contains("acme/net"));
+    }
 }

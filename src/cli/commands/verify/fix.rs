@@ -16,7 +16,7 @@ use crate::mirror::Mirror;
 use crate::mirror::providers::{PresentCheck, ProviderMirror, ProviderOptions};
 use crate::mirror::trust::TrustPolicy;
 use crate::mirror::verify::{MirrorRepairer, Repairs};
-use crate::project::{DependencyScope, InstallRequest, RootsSummary, install_roots};
+use crate::project::{DependencyScope, InstallRequest, RootsSummary, UnusedLocks, install_roots};
 use crate::provider::{LockMode, ProviderFetcher};
 use crate::report::{Finding, Fixability, Summary, VerifyReport};
 use crate::settings::temp_dir;
@@ -156,6 +156,7 @@ impl Fixer<'_> {
                 roots: roots.collect(),
                 platform: platform.clone(),
                 lock_mode,
+                unused_locks: UnusedLocks::Remove,
                 jobs: self.session.jobs,
                 scope,
                 temp_dir: temp_dir(self.session.environment),

@@ -3,12 +3,18 @@
 //!
 //! The callers choose the program, its arguments and its environment.
 
+mod foreground;
+#[cfg(unix)]
+mod signals;
+
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::io;
 
 use parking_lot::{Mutex, MutexGuard};
 use tokio::process::{Child, Command};
+
+pub(crate) use foreground::{has_foreground_command, run_and_exit};
 
 use crate::diagnostic::{Diagnostic, ExitCode};
 
@@ -25,38 +31,28 @@ pub(crate) fn kill_all() {
     running().take().into_iter().flatten().for_each(kill_group);
 }
 
-/// A command for [`replace_with`].
+/// A command for [`replace_with`] or [`run_and_exit`].
 #[expect(clippy::disallowed_methods, reason = "the user names the program (promise 1)")]
 pub(crate) fn user_command(program: &OsStr) -> std::process::Command {
     std::process::Command::new(program)
 }
 
 /// Runs `command` in place of this process. Returns only if it cannot start.
-pub(crate) fn replace_with(mut command: std::process::Command) -> Diagnostic {
-    let error = exec(&mut command);
-    let message = format!("cannot run `{}`", command.get_program().display());
-    ExitCode::Local.error(message).caused_by(&error)
-}
-
 #[cfg(unix)]
-fn exec(command: &mut std::process::Command) -> io::Error {
-    std::os::unix::process::CommandExt::exec(command)
+pub(crate) fn replace_with(mut command: std::process::Command) -> Diagnostic {
+    let error = std::os::unix::process::CommandExt::exec(&mut command);
+    start_error(&command, &error)
 }
 
-/// Waits for the command, and exits with its code. It gets Ctrl-C itself, and may take its time.
+/// Other systems cannot replace a process, so this one waits for `command`.
 #[cfg(not(unix))]
-#[expect(clippy::exit, reason = "the code of a process has more than 8 bits there")]
-fn exec(command: &mut std::process::Command) -> io::Error {
-    let mut wait = || {
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-        let _guard = runtime.enter();
-        let _ctrl_c = tokio::signal::windows::ctrl_c()?;
-        command.status()
-    };
-    match wait() {
-        Ok(status) => std::process::exit(status.code().unwrap_or(1)),
-        Err(error) => error,
-    }
+pub(crate) fn replace_with(command: std::process::Command) -> Diagnostic {
+    run_and_exit(command, |_| {})
+}
+
+fn start_error(command: &std::process::Command, error: &io::Error) -> Diagnostic {
+    let message = format!("cannot run `{}`", command.get_program().display());
+    ExitCode::Local.error(message).caused_by(error)
 }
 
 /// A child process and its descendants. Dropping it kills all of them if the process is still

@@ -1,0 +1,26 @@
+//! Errors in the machine-readable output of the tools, which has one JSON object on each line.
+
+use jiff::Timestamp;
+use serde_json::{Value, json};
+
+use crate::address::Tool;
+use crate::cli::output::error_report::ErrorReport;
+use crate::diagnostic::Diagnostic;
+
+/// A message of the type `diagnostic`. Its `detail` has a line for each cause, problem and hint.
+pub(crate) fn tool_diagnostic(tool: Tool, error: &Diagnostic) -> Value {
+    let report = ErrorReport::new(error);
+
+    let mut detail = report.causes;
+    detail.extend(report.problems.into_iter().map(|problem| problem.message));
+    detail.extend(report.hints);
+
+    json!({
+        "@level": "error",
+        "@message": format!("Error: {}", report.message),
+        "@module": format!("{tool}.ui"),
+        "@timestamp": format!("{:.6}", Timestamp::now()),
+        "diagnostic": { "severity": "error", "summary": report.message, "detail": detail.join("\n") },
+        "type": "diagnostic",
+    })
+}

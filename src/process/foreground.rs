@@ -1,0 +1,53 @@
+//! Runs the user's command as a child process that behaves as if it had replaced this one.
+
+use std::io;
+use std::process::{Command, ExitStatus};
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use crate::diagnostic::Diagnostic;
+use crate::process::start_error;
+
+static HAS_COMMAND: AtomicBool = AtomicBool::new(false);
+
+/// Whether signals are meant for the user's command. This process must then wait for it.
+pub(crate) fn has_foreground_command() -> bool {
+    HAS_COMMAND.load(Ordering::Relaxed)
+}
+
+/// Runs `command`, calls `after`, and ends this process with the command's exit code or signal.
+/// Returns only if the command cannot start.
+#[expect(clippy::exit, reason = "an exit code has more than 8 bits on Windows")]
+pub(crate) fn run_and_exit(mut command: Command, after: impl FnOnce(ExitStatus)) -> Diagnostic {
+    HAS_COMMAND.store(true, Ordering::Relaxed);
+    let status = match run(&mut command) {
+        Ok(status) => status,
+        Err(error) => return start_error(&command, &error),
+    };
+
+    after(status);
+
+    #[cfg(unix)]
+    if let Some(signal) = std::os::unix::process::ExitStatusExt::signal(&status) {
+        // The first process of a container cannot end by its own signal.
+        if std::process::id() != 1 {
+            let _unknown_signal = signal_hook::low_level::emulate_default_handler(signal);
+        }
+        std::process::exit(128 + signal);
+    }
+    std::process::exit(status.code().unwrap_or(1))
+}
+
+#[cfg(unix)]
+fn run(command: &mut Command) -> io::Result<ExitStatus> {
+    super::signals::run_forwarding_signals(command)
+}
+
+/// The command gets Ctrl-C from the console, and may take its time.
+#[cfg(not(unix))]
+fn run(command: &mut Command) -> io::Result<ExitStatus> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    let _guard = runtime.enter();
+    let _ctrl_c = tokio::signal::windows::ctrl_c()?;
+
+    command.status()
+}
