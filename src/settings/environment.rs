@@ -4,6 +4,7 @@
 //! depend on when variables are read. Variables are read as the tools read them. The comment on
 //! each constant says how an empty value is treated.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -242,13 +243,41 @@ pub const CLICOLOR_FORCE: &str = "CLICOLOR_FORCE";
 /// check look elsewhere, or bypass a proxy.
 fn is_significant(name: &str) -> bool {
     let prefixes = ["TF_", "TERRAFORM_", "OPENTOFU_", "PROVENDER_", "XDG_", "AWS_", HOME];
+    let name = NameCase::default().key(name);
     prefixes.iter().chain(&PROXIES).any(|start| name.starts_with(start))
 }
 
-/// A snapshot of the environment variables, without values that are not Unicode.
+/// Whether `Path` and `PATH` are two variables. The default is this system's rule.
+#[derive(Debug, Clone, Copy)]
+enum NameCase {
+    Sensitive,
+    Insensitive,
+}
+
+impl Default for NameCase {
+    fn default() -> Self {
+        if cfg!(windows) { Self::Insensitive } else { Self::Sensitive }
+    }
+}
+
+impl NameCase {
+    /// The same text for all spellings of one variable's name.
+    fn key(self, name: &str) -> Cow<'_, str> {
+        match self {
+            Self::Sensitive => name.into(),
+            Self::Insensitive => name.to_uppercase().into(),
+        }
+    }
+}
+
+/// A snapshot of the environment variables, without values that are not Unicode. On Windows, names
+/// ignore case.
 #[derive(Debug, Clone, Default)]
 pub struct Environment {
+    case: NameCase,
+    /// The values, by [`NameCase::key`].
     variables: BTreeMap<String, String>,
+    /// The names as they are spelled, which matters for `TF_VAR_*` on all systems.
     order: Vec<String>,
     non_unicode_variable: Option<String>,
 }
@@ -272,7 +301,7 @@ impl Environment {
     /// The same variables, with `name` set to `value`.
     #[must_use]
     pub fn with(mut self, name: &str, value: &str) -> Self {
-        if self.variables.insert(name.to_owned(), value.to_owned()).is_none() {
+        if self.variables.insert(self.case.key(name).into_owned(), value.to_owned()).is_none() {
             self.order.push(name.to_owned());
         }
         self
@@ -285,7 +314,7 @@ impl Environment {
 
     /// The value of `name`, even if it is empty.
     pub fn get(&self, name: &str) -> Option<&str> {
-        self.variables.get(name).map(String::as_str)
+        self.variables.get(&*self.case.key(name)).map(String::as_str)
     }
 
     /// The value of `name`, unless it is empty.
@@ -303,7 +332,9 @@ impl Environment {
     /// All variables in the order of the process's environment. If a name is repeated, its last
     /// value is used.
     pub fn iter(&self) -> impl Iterator<Item = (&str, &str)> {
-        self.order.iter().map(|name| (name.as_str(), self.variables[name].as_str()))
+        self.order
+            .iter()
+            .map(|name| (name.as_str(), self.variables[&*self.case.key(name)].as_str()))
     }
 }
 
@@ -312,5 +343,28 @@ impl FromIterator<(String, String)> for Environment {
         let add =
             |environment: Self, (name, value): (String, String)| environment.with(&name, &value);
         pairs.into_iter().fold(Self::default(), add)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn environment(case: NameCase) -> Environment {
+        Environment { case, ..Environment::default() }.with("Path", "a").with("TF_VAR_name", "b")
+    }
+
+    #[test]
+    fn windows_names_ignore_case_and_keep_their_spelling() {
+        let environment = environment(NameCase::Insensitive);
+        assert_eq!(environment.get(PATH), Some("a"));
+
+        let changed = environment.with("path", "c");
+        assert_eq!(changed.iter().collect::<Vec<_>>(), [("Path", "c"), ("TF_VAR_name", "b")]);
+    }
+
+    #[test]
+    fn unix_names_differ_by_case() {
+        assert_eq!(environment(NameCase::Sensitive).get(PATH), None);
     }
 }

@@ -32,12 +32,11 @@ pub(crate) fn tofu_only_config_file(
 /// The tool's configuration directory. Variables that select another configuration file are
 /// ignored, because `login` writes to this directory anyway.
 fn config_dir(tool: Tool, environment: &Environment, home: Option<&Path>) -> Option<PathBuf> {
-    let selects_config_file = |name: &str| {
-        matches!(name, environment::TF_CLI_CONFIG_FILE | environment::TERRAFORM_CONFIG)
-    };
-    let others = environment.iter().filter(|(name, _)| !selects_config_file(name));
-    let others: Environment =
-        others.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
+    let others = environment
+        .clone()
+        .with(environment::TF_CLI_CONFIG_FILE, "")
+        .with(environment::TERRAFORM_CONFIG, "");
+
     let search = CliConfigSearch {
         tool,
         os: OsFamily::current(),
