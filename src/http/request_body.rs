@@ -1,14 +1,12 @@
 //! The body of a request.
 
-use std::io::SeekFrom;
-use std::ops::Range;
 use std::path::PathBuf;
 
 use bytes::{Bytes, BytesMut};
 use futures_util::stream;
 use reqwest::Body;
 use tokio::fs::File;
-use tokio::io::{AsyncReadExt, AsyncSeekExt};
+use tokio::io::AsyncReadExt;
 
 /// How many bytes of a file are read at once.
 const CHUNK_SIZE: u64 = 256 << 10;
@@ -19,9 +17,10 @@ pub enum RequestBody {
     #[default]
     Empty,
     Bytes(Bytes),
-    FileRange {
-        file: PathBuf,
-        range: Range<u64>,
+    /// A file of `size` bytes, which is streamed.
+    File {
+        path: PathBuf,
+        size: u64,
     },
 }
 
@@ -31,7 +30,7 @@ impl RequestBody {
         match self {
             Self::Empty => 0,
             Self::Bytes(bytes) => bytes.len() as u64,
-            Self::FileRange { range, .. } => range.end - range.start,
+            Self::File { size, .. } => *size,
         }
     }
 
@@ -39,31 +38,30 @@ impl RequestBody {
         match self {
             Self::Empty => Body::default(),
             Self::Bytes(bytes) => bytes.clone().into(),
-            Self::FileRange { file, range } => Body::wrap_stream(stream::try_unfold(
-                (None, file.clone(), range.clone()),
-                read_next_chunk,
-            )),
+            Self::File { path, size } => {
+                Body::wrap_stream(stream::try_unfold((None, path.clone(), *size), read_next_chunk))
+            }
         }
     }
 }
 
-type ReadState = (Option<File>, PathBuf, Range<u64>);
+/// The file once it is open, its path, and the number of bytes left.
+type ReadState = (Option<File>, PathBuf, u64);
 
 async fn read_next_chunk(
     (file, path, remaining): ReadState,
 ) -> std::io::Result<Option<(Bytes, ReadState)>> {
-    if remaining.is_empty() {
+    if remaining == 0 {
         return Ok(None);
     }
-    let mut file = if let Some(file) = file {
-        file
-    } else {
-        let mut file = File::open(&path).await?;
-        file.seek(SeekFrom::Start(remaining.start)).await?;
-        file
+
+    let mut file = match file {
+        Some(file) => file,
+        None => File::open(&path).await?,
     };
-    let size = CHUNK_SIZE.min(remaining.end - remaining.start);
+
+    let size = CHUNK_SIZE.min(remaining);
     let mut chunk = BytesMut::zeroed(usize::try_from(size).unwrap_or_default());
     file.read_exact(&mut chunk).await?;
-    Ok(Some((chunk.freeze(), (Some(file), path, remaining.start + size..remaining.end))))
+    Ok(Some((chunk.freeze(), (Some(file), path, remaining - size))))
 }

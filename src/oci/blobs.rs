@@ -1,5 +1,7 @@
-//! Downloads and uploads blobs. Downloads are verified against their digest, and large uploads
-//! resume after a failure.
+//! Downloads and uploads blobs. Downloads are verified against their digest.
+//!
+//! A blob is uploaded in one request, because large registries limit the size of chunks or accept
+//! none.
 
 use bytes::Bytes;
 use url::Url;
@@ -14,9 +16,6 @@ use crate::http::{
 use crate::oci::client::{OciClient, OciRequest, apply_auth, repository_url};
 use crate::oci::error::OciError;
 use crate::secret::RedactedUrl;
-
-/// Larger files are sent in several parts, so that a broken connection costs only one.
-const CHUNK_SIZE: u64 = 16 << 20;
 
 /// The size limit for a provider or module package.
 const MAX_BLOB_SIZE: u64 = 8 << 30;
@@ -109,26 +108,14 @@ impl OciClient {
         }
     }
 
-    /// Uploads a small blob in one request.
+    /// Uploads a blob from memory.
     pub async fn push_bytes(
         &self,
         repository: &OciRepository,
         bytes: impl Into<Bytes>,
     ) -> Result<(), OciError> {
         let bytes = bytes.into();
-        let (digest, mut failures) = (Sha256Digest::compute(&bytes), 0);
-        loop {
-            // Waits if the registry is busy.
-            let upload = self.start_upload(repository).await?;
-            let content = RequestBody::Bytes(bytes.clone());
-            match self.finish_upload(repository, upload, digest, content).await {
-                Err(error) if failures < MAX_FAILURES => {
-                    tracing::info!("an upload failed: {error}");
-                    failures += 1;
-                }
-                result => return result,
-            }
-        }
+        self.push_blob(repository, Sha256Digest::compute(&bytes), RequestBody::Bytes(bytes)).await
     }
 
     /// Uploads a file with this digest and size, unless the repository has it.
@@ -141,27 +128,29 @@ impl OciClient {
         if self.has_blob(repository, digest).await? {
             return Ok(());
         }
-        let mut upload = self.start_upload(repository).await?;
-        let (mut sent, mut failures) = (0, 0);
+
+        let content = RequestBody::File { path: file.path().to_owned(), size };
+        self.push_blob(repository, digest, content).await
+    }
+
+    /// Starts a new upload after a transient failure, since the old one may hold a part of the blob.
+    async fn push_blob(
+        &self,
+        repository: &OciRepository,
+        digest: Sha256Digest,
+        content: RequestBody,
+    ) -> Result<(), OciError> {
+        let mut failures = 0;
         loop {
-            let is_single_chunk = sent == 0 && size <= CHUNK_SIZE;
-            let end = size.min(sent + CHUNK_SIZE);
-            let content = RequestBody::FileRange { file: file.path().to_owned(), range: sent..end };
-            let step = if is_single_chunk || sent == size {
-                self.finish_upload(repository, upload.clone(), digest, content).await.map(|()| None)
-            } else {
-                self.upload_chunk(repository, upload.clone(), content, sent).await.map(Some)
-            };
-            match step {
-                Ok(None) => return Ok(()),
-                Ok(Some(next)) => (sent, upload) = (end, next),
-                Err(error) if failures == MAX_FAILURES => return Err(error),
-                Err(error) => {
-                    tracing::info!("a part of the upload failed: {error}");
+            // Waits if the registry is busy.
+            let upload = self.start_upload(repository).await?;
+
+            match self.finish_upload(repository, upload, digest, content.clone()).await {
+                Err(error) if failures < MAX_FAILURES && is_transient(&error) => {
+                    tracing::info!("an upload failed: {error}");
                     failures += 1;
-                    (sent, upload) = self.resume_upload(repository, upload).await?;
-                    sent = sent.min(size);
                 }
+                result => return result,
             }
         }
     }
@@ -177,51 +166,7 @@ impl OciClient {
         }
     }
 
-    async fn upload_chunk(
-        &self,
-        repository: &OciRepository,
-        upload: Url,
-        content: RequestBody,
-        start: u64,
-    ) -> Result<Url, OciError> {
-        let range = format!("{start}-{}", start + content.size() - 1);
-        let request = OciRequest {
-            url: upload,
-            headers: vec![
-                ("content-type", "application/octet-stream".to_owned()),
-                ("content-range", range),
-            ],
-            content,
-            // The registry may have received a part of the chunk.
-            retry: RetryPolicy::none(),
-            ..self.request(Method::PATCH, repository, "")
-        };
-        let response = self.send_authenticated(request).await?;
-        if !response.is_success() {
-            return Err(OciError::from_response("a part of an upload", &response));
-        }
-        upload_location(&response)
-    }
-
-    /// The number of bytes that the registry has received, and the URL for the next chunk.
-    async fn resume_upload(
-        &self,
-        repository: &OciRepository,
-        upload: Url,
-    ) -> Result<(u64, Url), OciError> {
-        let request = OciRequest { url: upload, ..self.request(Method::GET, repository, "") };
-        let response = self.send_authenticated(request).await?;
-        if !response.is_success() {
-            return Err(OciError::from_response("to continue an upload", &response));
-        }
-        let last =
-            response.header("range").and_then(|range| range.rsplit('-').next()?.parse().ok());
-        // Registries write `0-0` for nothing as well as for one byte.
-        let sent = last.map_or(0, |last: u64| if last == 0 { 0 } else { last.saturating_add(1) });
-        Ok((sent, upload_location(&response)?))
-    }
-
-    /// Ends an upload, with the whole content unless it was sent in parts.
+    /// Sends the whole content, which ends the upload.
     async fn finish_upload(
         &self,
         repository: &OciRepository,
@@ -248,11 +193,16 @@ impl OciClient {
     }
 }
 
+/// Whether another upload of the same blob may succeed.
+fn is_transient(error: &OciError) -> bool {
+    !matches!(error, OciError::Unauthorized(_) | OciError::Rejected { status: 403 | 405 | 413, .. })
+}
+
 fn blob_path(digest: Sha256Digest) -> String {
     format!("blobs/sha256:{digest}")
 }
 
-/// The URL for the next request of an upload, which must be https.
+/// The URL for the content of an upload, which must be https.
 fn upload_location(response: &Response) -> Result<Url, OciError> {
     let url = response.header("location").and_then(|it| response.final_url.join(it).ok());
     url.filter(|url| url.scheme() == "https").ok_or_else(|| {

@@ -105,6 +105,8 @@ impl Classify for OciError {
             }
             Self::Rejected { action: "to delete a manifest", .. } => ExitCode::Remote
                 .hint("allow deletions in the settings of the registry; Docker's needs `REGISTRY_STORAGE_DELETE_ENABLED=true`"),
+            Self::Rejected { status: 413, .. } => ExitCode::Remote
+                .hint("raise the size limit for requests in the registry, or in the proxy in front of it"),
             Self::Rejected { status: 404, .. } => ExitCode::NotFound.into(),
             Self::Rejected { .. } => ExitCode::Remote.into(),
         }

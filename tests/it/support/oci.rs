@@ -43,8 +43,8 @@ struct State {
     uploads: BTreeMap<String, Vec<u8>>,
     auth: OciAuth,
     base: String,
-    /// Whether the next part of an upload arrives only in part.
-    fail_next_chunk: bool,
+    /// The status for the next upload of a package, of which only a part arrives.
+    upload_failure: Option<u16>,
     /// Whether manifests cannot be deleted.
     forbids_delete: bool,
 }
@@ -104,9 +104,9 @@ impl TestOciRegistry {
         }
     }
 
-    /// Interrupts the next chunk of an upload.
-    pub fn fail_next_chunk(&self) {
-        lock(&self.state).fail_next_chunk = true;
+    /// Interrupts the next upload of a zip file, and responds with `status`.
+    pub fn fail_next_package(&self, status: u16) {
+        lock(&self.state).upload_failure = Some(status);
     }
 
     /// Refuses to delete manifests from now on.
@@ -320,23 +320,19 @@ impl State {
         let Some(upload) = self.uploads.get_mut(id) else {
             return error(404, "BLOB_UPLOAD_UNKNOWN");
         };
-        if request.method == "GET" {
-            let range = format!("0-{}", upload.len().saturating_sub(1));
-            return Reply::status(204).header("Location", &upload_url(id)).header("Range", &range);
+
+        // Like some large registries, this one accepts no chunks.
+        if request.method != "PUT" {
+            return error(405, "UNSUPPORTED");
         }
-        let start =
-            request.header("content-range").and_then(|it| it.split('-').next()?.parse().ok());
-        if start.is_some_and(|start: usize| start != upload.len()) {
-            return error(416, "BLOB_UPLOAD_INVALID");
-        }
-        if request.method == "PATCH" && std::mem::take(&mut self.fail_next_chunk) {
+        if request.body.starts_with(b"PK")
+            && let Some(status) = self.upload_failure.take()
+        {
             upload.extend(&request.body[..request.body.len() / 2]);
-            return error(502, "UNAVAILABLE");
+            return error(status, "UNAVAILABLE");
         }
+
         upload.extend(&request.body);
-        if request.method == "PATCH" {
-            return Reply::status(202).header("Location", &upload_url(id));
-        }
         let blob = self.uploads.remove(id).unwrap_or_default();
         let digest = digest(&blob);
         if query(request, "digest") != Some(digest.clone()) {

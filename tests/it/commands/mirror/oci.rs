@@ -232,15 +232,28 @@ fn password_that_the_token_server_got_is_masked_in_errors_of_the_registry() {
 }
 
 #[test]
-fn interrupted_upload_is_resumed() {
+fn large_package_is_uploaded_in_one_request_and_again_after_a_failure() {
     let net = ProviderSpec::new("acme/net").version("1.0.0").payload_size(18 << 20);
     let (fixture, oci) = (Fixture::with_providers([net]), TestOciRegistry::start(OciAuth::None));
     let url = oci.url("m");
-    oci.fail_next_chunk();
+
+    oci.fail_next_package(502);
     mirror(&fixture, &url, &[]).expect_code(0);
-    let asks_how_far = |line: &String| line.starts_with("GET") && line.contains("/blobs/uploads/");
-    assert!(oci.server.request_lines().iter().any(asks_how_far));
+
+    let requests = oci.server.requests();
+    assert_eq!(requests.iter().filter(|request| request.body.len() > 16 << 20).count(), 2);
     fixture.run(["verify", "--mirror", &url]).expect_code(0);
+}
+
+#[test]
+fn upload_above_the_size_limit_of_a_registry_is_not_repeated() {
+    let fixture = Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0")]);
+    let oci = TestOciRegistry::start(OciAuth::None);
+
+    oci.fail_next_package(413);
+    let refused = mirror(&fixture, &oci.url("m"), &[]).expect_code(13);
+
+    assert!(refused.stderr.contains("raise the size limit"), "{refused}");
 }
 
 #[test]
