@@ -21,6 +21,8 @@ pub(crate) struct ProjectSettings {
     pub(crate) is_explicit: bool,
     /// Replaces that of the file.
     pub(crate) min_age: Option<Duration>,
+    /// Whether `--min-age` itself asks to hold back releases.
+    pub(crate) has_min_age_option: bool,
     policy: Arc<ReleasePolicy>,
 }
 
@@ -45,7 +47,13 @@ impl ProjectSettings {
         let min_age = min_age(args, environment)?;
         rules.age.min_age = min_age.or(rules.age.min_age);
         let policy = Arc::new(ReleasePolicy::new(rules));
-        Ok(Self { project_file: project_file.map(Arc::new), is_explicit, min_age, policy })
+        Ok(Self {
+            project_file: project_file.map(Arc::new),
+            is_explicit,
+            min_age,
+            has_min_age_option: args.min_age.is_some_and(|age| !age.is_zero()),
+            policy,
+        })
     }
 
     pub(crate) fn file(&self) -> Option<&ProjectFile> {

@@ -11,7 +11,7 @@ use crate::address::Platform;
 use crate::archive::hash_zip;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs::{RootedPath, TempFile, copy_hashed_to, run_blocking, run_cpu_bound};
-use crate::mirror::catalog::ProviderPackage;
+use crate::mirror::catalog::{ProviderPackage, ProviderRelease};
 use crate::mirror::policy::{apply_rules, outcome};
 use crate::mirror::transfer::export_file::ExportFile;
 use crate::mirror::transfer::receipt::Inventory;
@@ -20,6 +20,7 @@ use crate::mirror::trust::{TrustPolicy, verify_release};
 use crate::mirror::{
     Catalog, CatalogId, Contents, Entry, EntryId, Mirror, Overwrite, PackageFile, Snapshot, Status,
 };
+use crate::provider::{PackageError, SignaturePolicy};
 use crate::report::{Action, ModuleOutcome, PackageOutcome, Reporter, Summary, WriteMode};
 use crate::settings::ReleaseRules;
 
@@ -29,6 +30,7 @@ const DAMAGED_SOURCE_HINT: &str = "the other mirror is damaged or was changed; a
 pub(crate) struct Importer<'a> {
     pub mirror: &'a Mirror,
     pub trust: &'a TrustPolicy,
+    pub signatures: SignaturePolicy,
     /// The `deny` and `allow` blocks of the project file.
     pub rules: &'a ReleaseRules,
     pub reporter: &'a dyn Reporter,
@@ -193,21 +195,25 @@ impl Importer<'_> {
         Ok(Addition { snapshot, incoming, merged, needed, summary })
     }
 
-    /// Verifies the releases that change the mirror (promise 3).
+    /// Verifies the releases that change the mirror, or all if signatures are required (promise 3).
     async fn verify_signatures(&self, addition: &mut Addition) {
         let (stored, merged) = (Arc::clone(&addition.snapshot.catalog), addition.merged.clone());
         let (incoming, trust) = (addition.incoming.clone(), self.trust.for_adding_to(&stored));
+        let signatures = self.signatures;
+
         let verify = move |entry: &Entry, incoming: &Catalog| {
             let Contents::Provider(release) = &entry.contents else { return None };
             let is_unchanged = stored.keys.keys().eq(merged.keys.keys())
                 && stored.get(&entry.id()).map(|it| &it.contents)
                     == merged.get(&entry.id()).map(|it| &it.contents);
-            let result = (!is_unchanged).then(|| verify_release(incoming, release, &trust))?;
-            let result = result.and_then(|sums| {
-                trust.check_first_key(&stored, sums.as_ref().and_then(|it| it.verified.signer()))
-            });
-            Some((entry.id(), Diagnostic::from(result.err()?)))
+            if is_unchanged && signatures == SignaturePolicy::SourceDefault {
+                return None;
+            }
+
+            let error = verify_incoming(incoming, release, &stored, &trust, signatures).err()?;
+            Some((entry.id(), error))
         };
+
         let failures: Vec<_> = run_cpu_bound(move || {
             incoming.entries().filter_map(|entry| verify(entry, &incoming)).collect()
         })
@@ -338,6 +344,25 @@ impl Addition {
         }
         self.summary
     }
+}
+
+/// Verifies a `release` of the catalog `incoming`, which is to be added to `stored`.
+fn verify_incoming(
+    incoming: &Catalog,
+    release: &ProviderRelease,
+    stored: &Catalog,
+    trust: &TrustPolicy,
+    signatures: SignaturePolicy,
+) -> Result<(), Diagnostic> {
+    let checksums = verify_release(incoming, release, trust)?;
+    let signer = checksums.as_ref().and_then(|checksums| checksums.verified.signer());
+
+    // A version that is denied or held back has no packages to sign.
+    if signatures == SignaturePolicy::Required && signer.is_none() && !release.packages.is_empty() {
+        return Err(PackageError::Unsigned.into());
+    }
+
+    Ok(trust.check_first_key(stored, signer)?)
 }
 
 fn is_denied(entry: &Entry) -> bool {

@@ -14,7 +14,7 @@ use crate::cli::commands::mirror::targets::TargetArgs;
 use crate::cli::session::CommandOptions;
 use crate::mirror::Overwrite;
 use crate::mirror::providers::PresentCheck;
-use crate::provider::MissingPlatformPolicy;
+use crate::provider::{MissingPlatformPolicy, SignaturePolicy};
 use crate::report::WriteMode;
 use crate::version::Prereleases;
 
@@ -188,6 +188,14 @@ impl MirrorArgs {
 
     pub(super) fn prereleases(&self) -> Prereleases {
         if self.include_prereleases { Prereleases::Included } else { Prereleases::ExactOnly }
+    }
+
+    pub(super) fn signatures(&self) -> SignaturePolicy {
+        if self.require_signature {
+            SignaturePolicy::Required
+        } else {
+            SignaturePolicy::SourceDefault
+        }
     }
 
     pub(super) fn present_check(&self) -> PresentCheck {

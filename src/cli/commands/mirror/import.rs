@@ -16,6 +16,7 @@ use crate::mirror::Overwrite;
 use crate::mirror::policy::PolicyRun;
 use crate::mirror::transfer::{ExportFile, Importer};
 use crate::mirror::trust::{NewKeyPolicy, TrustPolicy};
+use crate::provider::SignaturePolicy;
 use crate::report::WriteMode;
 use crate::settings::temp_dir;
 
@@ -50,6 +51,12 @@ pub(crate) struct ImportArgs {
 
 impl ImportArgs {
     pub(crate) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
+        if session.project.has_min_age_option {
+            return Err(ExitCode::Usage
+                .error("`--min-age` cannot be used with `mirror import`")
+                .hint("pass it to the `provender mirror` that fills the exported mirror"));
+        }
+
         let location = session.required_mirror(self.to.as_deref(), MirrorAccess::Write, "--to")?;
         let export = self.open(session).await?;
         let mirror = session.open_mirror(&location).await?;
@@ -61,6 +68,7 @@ impl ImportArgs {
         let importer = Importer {
             mirror: &mirror,
             trust: &trust,
+            signatures: SignaturePolicy::SourceDefault,
             rules: &policy.rules,
             reporter: &session.reporter(),
             overwrite: if self.replace { Overwrite::Replace } else { Overwrite::Refuse },

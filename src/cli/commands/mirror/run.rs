@@ -20,7 +20,7 @@ use crate::mirror::transfer::{CopyFilter, Importer};
 use crate::mirror::trust::{NewKeyPolicy, TrustPolicy};
 use crate::provider::{
     AcceptedLayouts, MissingPlatformPolicy, PlatformChoice, ProviderFetcher, ProviderRequirement,
-    SignaturePolicy, VersionLimit, add_for_new_providers, add_signers,
+    VersionLimit, add_for_new_providers, add_signers,
 };
 use crate::report::{Reporter, Summary};
 use crate::settings::{PROJECT_FILE_NAME, temp_dir};
@@ -63,6 +63,12 @@ fn check_arguments(args: &MirrorArgs, session: &Session<'_>) -> Result<(), Diagn
             .error("the following required arguments were not provided: <ADDRESS|--root <DIR>...|--recursive|--lock <FILE>...>")
             .hint(format!("name what to mirror, or describe it in `{PROJECT_FILE_NAME}`")));
     }
+
+    if args.mirror_to_copy().is_some() {
+        check_copy_options(args, session)?;
+    }
+    args.targets.check_limit()?;
+
     args.targets.check_paths(session)?;
     args.targets.warn_if_lock_omits_modules(session);
     if args.from.is_some()
@@ -72,6 +78,35 @@ fn check_arguments(args: &MirrorArgs, session: &Session<'_>) -> Result<(), Diagn
         file.read_existing()?;
     }
     Ok(())
+}
+
+/// Rejects the options that a copy of a whole mirror cannot obey: it selects no versions and reads
+/// no configuration.
+fn check_copy_options(args: &MirrorArgs, session: &Session<'_>) -> Result<(), Diagnostic> {
+    const SELECT: &str = "remove the option, or name the providers or root modules to mirror";
+    const VERIFY: &str = "remove the option, and then run `provender verify --mirror MIRROR`";
+
+    let options = [
+        (args.targets.latest.is_some(), "`--latest`", SELECT),
+        (session.project.has_min_age_option, "`--min-age`", SELECT),
+        (
+            args.missing_platform == Some(MissingPlatform::Error),
+            "`--missing-platform error`",
+            SELECT,
+        ),
+        (args.no_dependencies, "`--no-dependencies`", SELECT),
+        (!args.variables.variables.is_empty(), "`--var` and `--var-file`", SELECT),
+        (!args.variables.allowed_env.is_empty(), "`--allow-env`", SELECT),
+        (args.check, "`--check`", VERIFY),
+    ];
+
+    match options.into_iter().find(|(is_set, ..)| *is_set) {
+        Some((_, option, hint)) => {
+            let message = format!("{option} cannot be used when a whole mirror is copied");
+            Err(ExitCode::Usage.error(message).hint(hint))
+        }
+        None => Ok(()),
+    }
 }
 
 /// The platforms, and the default for versions that are not published for one of them.
@@ -128,6 +163,7 @@ impl MirrorRun<'_> {
         let importer = Importer {
             mirror: self.mirror,
             trust: &trust,
+            signatures: self.args.signatures(),
             rules: &session.project.policy().rules,
             reporter: &reporter,
             overwrite: self.args.overwrite(),
@@ -206,11 +242,7 @@ impl MirrorRun<'_> {
     ) -> Summary {
         let Self { args, mirror, ref platforms, missing_platform } = *self;
         let cache = session.existing_cache();
-        let signatures = if args.require_signature {
-            SignaturePolicy::Required
-        } else {
-            SignaturePolicy::SourceDefault
-        };
+        let signatures = args.signatures();
         let fetcher = &ProviderFetcher { signatures, ..clients.fetcher(reporter, cache.as_ref()) };
         let options = ProviderOptions {
             check: args.present_check(),

@@ -152,6 +152,19 @@ impl TargetArgs {
         }
     }
 
+    /// Rejects `--latest` and `--all-versions` if lock files decide every version.
+    pub(super) fn check_limit(&self) -> Result<(), Diagnostic> {
+        let has_constraints = self.recursive || !self.root.is_empty() || !self.addresses.is_empty();
+        if self.lock.is_empty() || has_constraints || self.limit() == VersionLimit::Default {
+            return Ok(());
+        }
+
+        let option = if self.all_versions { "--all-versions" } else { "--latest" };
+        Err(ExitCode::Usage
+            .error(format!("`{option}` cannot be used with `--lock`, which names exact versions"))
+            .hint("remove the option, or name the root module with `--root DIR` instead"))
+    }
+
     /// With several values, `--root` and `--lock` may have swallowed an address.
     pub(super) fn check_paths(&self, session: &Session<'_>) -> Result<(), Diagnostic> {
         let mut paths = self.root.iter().chain(&self.lock);

@@ -88,6 +88,57 @@ fn registry_verifies_again_what_came_from_a_mirror_without_signatures() {
 }
 
 #[test]
+fn whole_copy_with_require_signature_takes_only_signed_packages() {
+    let fixture = mirrored();
+    let whole =
+        |from, to| fixture.run(["mirror", "--from", from, "--to", to, "--require-signature"]);
+
+    whole("mirror", "signed").expect_code(0);
+    assert_eq!(archives(&fixture, "signed"), archives(&fixture, "mirror"));
+
+    // `plain` has no catalog, and `copy` has one without signatures.
+    let name = format!("terraform-provider-net_1.1.0_{LINUX}.zip");
+    let package = fs::read(fixture.mirrored("net").join(&name)).unwrap();
+    fixture.cx.write(&format!("plain/{HOST}/acme/net/{name}"), package);
+    copy(&fixture, "plain", &[]).expect_code(0);
+
+    for from in ["plain", "copy"] {
+        let refused = whole(from, "target").expect_code(10);
+        assert!(refused.stderr.contains("`--require-signature` is set"), "{refused}");
+        assert_eq!(archives(&fixture, "target"), [""; 0]);
+    }
+
+    // Also if an earlier run has copied them.
+    fixture.run(["mirror", "--from", "copy", "--to", "target"]).expect_code(0);
+    whole("copy", "target").expect_code(10);
+}
+
+#[test]
+fn options_that_cannot_be_obeyed_are_rejected() {
+    let fixture = mirrored();
+
+    for (source, option) in [
+        ("--from mirror", "--latest=1"),
+        ("--from mirror", "--min-age=7d"),
+        ("--from mirror", "--missing-platform=error"),
+        ("--from mirror", "--no-dependencies"),
+        ("--from mirror", "--var=a=b"),
+        ("--from mirror", "--allow-env=A"),
+        ("--from mirror", "--check"),
+        ("--lock a.hcl", "--latest=2"),
+        ("--lock a.hcl", "--all-versions"),
+        ("import a.tar", "--min-age=7d"),
+    ] {
+        let command = format!("mirror {source} --to copy {option}");
+        let refused = fixture.cx.run(command.split(' ')).expect_code(2);
+
+        assert!(refused.stderr.contains("cannot be used"), "{refused}");
+        assert!(refused.stderr.contains(option.split('=').next().unwrap()), "{refused}");
+        assert!(!fixture.cx.work_dir().join("copy").exists());
+    }
+}
+
+#[test]
 fn package_that_is_only_unpacked_cannot_be_mirrored() {
     let fixture = mirrored();
     let plugin = format!("plugins/{HOST}/acme/net/1.0.0/{LINUX}/terraform-provider-net");
