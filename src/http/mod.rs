@@ -29,6 +29,7 @@
 mod access;
 mod attempt;
 mod basic_auth;
+mod certificate;
 mod client;
 mod download;
 mod download_request;

@@ -8,13 +8,14 @@ use parking_lot::Mutex;
 use rustls::ClientConfig;
 use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
+use rustls_platform_verifier::Verifier as PlatformVerifier;
 
 use crate::fs::read_capped;
 use crate::http::error::HttpError;
 use crate::http::options::{ClientIdentity, ClientOptions};
 use crate::http::tls_algorithms::crypto_provider;
 use crate::http::tls_verifier::CertificateVerifier;
-use crate::http::trust_store::MAX_CA_FILE_SIZE;
+use crate::http::trust_store::{HAS_PLATFORM_VERIFIER, MAX_CA_FILE_SIZE};
 
 /// Loads the certificates at the first request, since that takes longer than a whole run without
 /// requests.
@@ -63,12 +64,31 @@ fn build_verifier(options: &ClientOptions) -> Result<CertificateVerifier, HttpEr
     for path in &options.ca_files {
         add_ca_file(&mut verifier, path)?;
     }
+
+    if HAS_PLATFORM_VERIFIER {
+        let platform = platform_verifier(verifier.authorities())?;
+        return Ok(verifier.with_platform(Arc::new(platform)));
+    }
+
     if verifier.count() == 0 {
         tracing::warn!(
             "found no CA certificates; install the system's, or check `SSL_CERT_FILE` and `SSL_CERT_DIR`"
         );
     }
     Ok(verifier)
+}
+
+fn platform_verifier(
+    extra_roots: Vec<CertificateDer<'static>>,
+) -> Result<PlatformVerifier, HttpError> {
+    let provider = Arc::new(crypto_provider());
+    let verifier = if extra_roots.is_empty() {
+        PlatformVerifier::new(provider)
+    } else {
+        PlatformVerifier::new_with_extra_roots(extra_roots, provider)
+    };
+
+    verifier.map_err(|error| HttpError::Setup { source: error.into() })
 }
 
 fn build_config(

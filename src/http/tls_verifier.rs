@@ -3,8 +3,12 @@
 //! Go accepts two things that `webpki` refuses: a server certificate with `CA:TRUE`, which is what
 //! `openssl req -x509` makes, and one that is in the trust store itself, without its issuer. Name,
 //! validity and key usage are checked in both cases.
+//!
+//! On macOS and Windows, these rules apply to the certificates that the user has added. The system
+//! verifies all others.
 
 use std::collections::HashSet;
+use std::sync::Arc;
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
@@ -16,18 +20,22 @@ use rustls_pki_types::{
     SignatureVerificationAlgorithm, UnixTime,
 };
 
+use crate::http::certificate::Certificate;
+
 #[derive(Debug)]
 pub(crate) struct CertificateVerifier {
     roots: RootCertStore,
     /// All trusted certificates, also those of servers, which cannot issue others.
     trusted: HashSet<CertificateDer<'static>>,
     algorithms: WebPkiSupportedAlgorithms,
+    /// The system's verifier, for what `trusted` does not cover.
+    platform: Option<Arc<dyn ServerCertVerifier>>,
 }
 
 impl CertificateVerifier {
     /// Trusts no certificate yet.
     pub(crate) fn new(algorithms: WebPkiSupportedAlgorithms) -> Self {
-        Self { roots: RootCertStore::empty(), trusted: HashSet::new(), algorithms }
+        Self { roots: RootCertStore::empty(), trusted: HashSet::new(), algorithms, platform: None }
     }
 
     pub(crate) fn trust(&mut self, certificate: CertificateDer<'static>) -> Result<(), Error> {
@@ -42,6 +50,16 @@ impl CertificateVerifier {
         Ok(())
     }
 
+    /// Also accepts what `platform` accepts.
+    pub(crate) fn with_platform(self, platform: Arc<dyn ServerCertVerifier>) -> Self {
+        Self { platform: Some(platform), ..self }
+    }
+
+    /// The trusted certificates that may issue others.
+    pub(crate) fn authorities(&self) -> Vec<CertificateDer<'static>> {
+        self.trusted.iter().filter(|certificate| is_ca(certificate)).cloned().collect()
+    }
+
     pub(crate) fn count(&self) -> usize {
         self.trusted.len()
     }
@@ -52,7 +70,9 @@ impl CertificateVerifier {
         intermediates: &[CertificateDer<'_>],
         now: UnixTime,
     ) -> Result<(), Error> {
-        let edited = CertificateDer::from(without_ca_flag(leaf));
+        let parsed = Certificate::parse(leaf).map_err(|_| CertificateError::BadEncoding)?;
+        let edited = CertificateDer::from(parsed.without_ca_flag());
+
         let adapt = |&inner| OriginalBytesVerifier { inner, edited: &edited, original: leaf };
         let adapted: Vec<_> = self.algorithms.all.iter().map(adapt).collect();
         let algorithms: Vec<&dyn SignatureVerificationAlgorithm> =
@@ -66,15 +86,12 @@ impl CertificateVerifier {
             &algorithms,
         )
     }
-}
 
-impl ServerCertVerifier for CertificateVerifier {
-    fn verify_server_cert(
+    fn verify_with_trusted(
         &self,
         leaf: &CertificateDer<'_>,
         intermediates: &[CertificateDer<'_>],
         name: &ServerName<'_>,
-        _ocsp_response: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
         // A trusted certificate needs no issuer. `webpki` looks for one only after all checks of
@@ -86,6 +103,33 @@ impl ServerCertVerifier for CertificateVerifier {
         }
         verify_server_name(&ParsedCertificate::try_from(leaf)?, name)?;
         Ok(ServerCertVerified::assertion())
+    }
+}
+
+impl ServerCertVerifier for CertificateVerifier {
+    fn verify_server_cert(
+        &self,
+        leaf: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        name: &ServerName<'_>,
+        ocsp_response: &[u8],
+        now: UnixTime,
+    ) -> Result<ServerCertVerified, Error> {
+        let result = self.verify_with_trusted(leaf, intermediates, name, now);
+        let (Err(_), Some(platform)) = (&result, &self.platform) else {
+            return result;
+        };
+
+        match platform.verify_server_cert(leaf, intermediates, name, ocsp_response, now) {
+            // Our error is at least as specific, and decides the hint.
+            Err(Error::InvalidCertificate(
+                reason @ (CertificateError::UnknownIssuer | CertificateError::Other(_)),
+            )) => {
+                tracing::info!("the system refuses the certificate: {reason}");
+                result
+            }
+            verdict => verdict,
+        }
     }
 
     fn verify_tls12_signature(
@@ -121,40 +165,8 @@ fn is_issuer_error(reason: &CertificateError) -> bool {
     )
 }
 
-/// Whether a certificate has `CA:TRUE`, or is of version 1, which has no such flag.
 fn is_ca(certificate: &[u8]) -> bool {
-    const VERSION_TAG: u8 = 0xa0;
-    let signed = sequence_content(certificate).and_then(sequence_content);
-    signed.is_some_and(|it| it.first() != Some(&VERSION_TAG))
-        || without_ca_flag(certificate) != certificate
-}
-
-/// What follows the tag and the length of a DER sequence.
-fn sequence_content(der: &[u8]) -> Option<&[u8]> {
-    let [0x30, length, rest @ ..] = der else { return None };
-    rest.get(usize::from(length.saturating_sub(0x80))..)
-}
-
-/// A copy of a certificate with `CA:FALSE` instead of `CA:TRUE`. `webpki` has no option to ignore
-/// this flag.
-fn without_ca_flag(certificate: &[u8]) -> Vec<u8> {
-    const BASIC_CONSTRAINTS: &[u8] = &[0x06, 0x03, 0x55, 0x1d, 0x13];
-    const CRITICAL: &[u8] = &[0x01, 0x01, 0xff];
-    let flag = (0..certificate.len()).find_map(|start| {
-        let rest = certificate[start..].strip_prefix(BASIC_CONSTRAINTS)?;
-        // An OCTET STRING with a SEQUENCE that starts with the BOOLEAN true.
-        let [0x04, _, 0x30, _, 0x01, 0x01, 0xff, after @ ..] =
-            rest.strip_prefix(CRITICAL).unwrap_or(rest)
-        else {
-            return None;
-        };
-        Some(certificate.len() - after.len() - 1)
-    });
-    let mut edited = certificate.to_vec();
-    if let Some(flag) = flag {
-        edited[flag] = 0;
-    }
-    edited
+    Certificate::parse(certificate).is_ok_and(|certificate| certificate.is_ca())
 }
 
 /// Verifies the signature of an edited certificate over the bytes that its issuer has signed.
@@ -198,10 +210,18 @@ mod tests {
     use super::*;
     use crate::http::tls_algorithms::crypto_provider;
 
-    fn accepts(trusted: &CertificateDer<'static>, leaf: &CertificateDer<'_>, name: &str) -> bool {
+    fn trusting(trusted: &CertificateDer<'static>) -> CertificateVerifier {
         let mut verifier =
             CertificateVerifier::new(crypto_provider().signature_verification_algorithms);
         verifier.trust(trusted.clone()).unwrap();
+        verifier
+    }
+
+    fn accepts(trusted: &CertificateDer<'static>, leaf: &CertificateDer<'_>, name: &str) -> bool {
+        verifies(&trusting(trusted), leaf, name)
+    }
+
+    fn verifies(verifier: &CertificateVerifier, leaf: &CertificateDer<'_>, name: &str) -> bool {
         let name = name.try_into().unwrap();
         let in_2033 = UnixTime::since_unix_epoch(std::time::Duration::from_secs(2_000_000_000));
         verifier.verify_server_cert(leaf, &[], &name, &[], in_2033).is_ok()
@@ -243,13 +263,40 @@ mod tests {
     #[test]
     fn trusted_certificate_of_a_server_issues_no_others() {
         let key = KeyPair::generate().unwrap();
-        for is_ca in [IsCa::ExplicitNoCa, IsCa::NoCa] {
-            let server = params("other.test", is_ca).self_signed(&key).unwrap();
-            let issuer = Issuer::new(params("other.test", is_ca), &key);
+        let plain = params("other.test", IsCa::ExplicitNoCa);
+
+        let ca_true = [0x06, 0x03, 0x55, 0x1d, 0x13, 0x04, 0x05, 0x30, 0x03, 0x01, 0x01, 0xff];
+        let mut in_serial = params("other.test", IsCa::NoCa);
+        in_serial.serial_number = Some(ca_true.to_vec().into());
+        let mut in_extension = plain.clone();
+        let extension = rcgen::CustomExtension::from_oid_content(&[1, 3, 9999], ca_true.into());
+        in_extension.custom_extensions.push(extension);
+
+        let mut without_usage = params("other.test", IsCa::Ca(BasicConstraints::Unconstrained));
+        without_usage.key_usages = vec![rcgen::KeyUsagePurpose::DigitalSignature];
+
+        for server_params in [plain, in_serial, in_extension, without_usage] {
+            let server = server_params.self_signed(&key).unwrap();
+            let issuer = Issuer::new(server_params, &key);
             let forged = params("a.test", IsCa::NoCa).signed_by(&key, &issuer).unwrap();
+
             assert!(accepts(server.der(), server.der(), "other.test"));
             assert!(!accepts(server.der(), forged.der(), "a.test"));
+            assert!(trusting(server.der()).authorities().is_empty());
         }
+    }
+
+    #[test]
+    fn added_certificates_do_not_replace_those_of_the_platform() {
+        let [added, public, unknown] = [(); 3].map(|()| {
+            params("a.test", IsCa::NoCa).self_signed(&KeyPair::generate().unwrap()).unwrap()
+        });
+        let verifier = trusting(added.der()).with_platform(Arc::new(trusting(public.der())));
+
+        assert!(verifies(&verifier, added.der(), "a.test"));
+        assert!(verifies(&verifier, public.der(), "a.test"));
+        assert!(!verifies(&verifier, public.der(), "b.test"));
+        assert!(!verifies(&verifier, unknown.der(), "a.test"));
     }
 
     /// Each file has a CA, named after its key and hash, and a certificate that it has issued.

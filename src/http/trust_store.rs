@@ -3,6 +3,8 @@
 //! On Unix, these are the certificates of one bundle and of all files in some directories.
 //! `SSL_CERT_FILE` replaces only the bundle, and `SSL_CERT_DIR` only the directories. Whatever is
 //! missing, unreadable or not a certificate is skipped.
+//!
+//! macOS and Windows verify certificates themselves. There, both variables only add certificates.
 
 use std::path::{Path, PathBuf};
 
@@ -10,6 +12,9 @@ use rustls_pki_types::CertificateDer;
 use rustls_pki_types::pem::PemObject;
 
 use crate::fs::read_capped;
+
+/// Whether the system verifies certificates, instead of keeping its authorities in files.
+pub(crate) const HAS_PLATFORM_VERIFIER: bool = cfg!(any(target_os = "macos", windows));
 
 /// Large enough for any bundle of CA certificates.
 pub(crate) const MAX_CA_FILE_SIZE: u64 = 16 << 20;
@@ -29,8 +34,7 @@ const DIRS: [&str; 2] = ["/etc/ssl/certs", "/etc/pki/tls/certs"];
 
 const PEM_HEADER: &str = "-----BEGIN CERTIFICATE-----";
 
-/// The files and directories with the system's CA certificates. macOS and Windows use their native
-/// store instead.
+/// The files and directories with CA certificates.
 #[derive(Debug, Clone)]
 pub struct TrustStore {
     bundles: Vec<PathBuf>,
@@ -40,27 +44,21 @@ pub struct TrustStore {
 impl TrustStore {
     /// The store for these values of `SSL_CERT_FILE` and `SSL_CERT_DIR`.
     pub fn new(file: Option<&str>, dirs: Option<&str>) -> Self {
-        Self {
-            bundles: file.map_or_else(|| BUNDLES.map(PathBuf::from).into(), |it| vec![it.into()]),
-            dirs: dirs.map_or_else(
-                || DIRS.map(PathBuf::from).into(),
-                |list| std::env::split_paths(list).collect(),
-            ),
-        }
+        let bundles = match file {
+            Some(file) => vec![file.into()],
+            None if HAS_PLATFORM_VERIFIER => Vec::new(),
+            None => BUNDLES.map(PathBuf::from).into(),
+        };
+        let dirs = match dirs {
+            Some(list) => std::env::split_paths(list).collect(),
+            None if HAS_PLATFORM_VERIFIER => Vec::new(),
+            None => DIRS.map(PathBuf::from).into(),
+        };
+
+        Self { bundles, dirs }
     }
 
     pub(crate) fn certificates(&self) -> Vec<CertificateDer<'static>> {
-        if cfg!(any(target_os = "macos", windows)) {
-            let loaded = rustls_native_certs::load_native_certs();
-            for error in loaded.errors {
-                tracing::info!("skipping CA certificates: {error}");
-            }
-            return loaded.certs;
-        }
-        self.read_certificate_files()
-    }
-
-    fn read_certificate_files(&self) -> Vec<CertificateDer<'static>> {
         let entries = self.dirs.iter().flat_map(std::fs::read_dir).flatten().flatten();
         let files = entries.map(|entry| entry.path()).filter(|path| path.is_file());
         let bundle = self.bundles.iter().find(|path| path.exists());
@@ -119,7 +117,7 @@ mod tests {
         let dirs = std::env::join_paths(dirs).unwrap();
         for (bundle, count) in [("bundle", 4), ("missing", 2), ("one", 2)] {
             let store = TrustStore::new(root.path().join(bundle).to_str(), dirs.to_str());
-            assert_eq!(store.read_certificate_files().len(), count, "{bundle}");
+            assert_eq!(store.certificates().len(), count, "{bundle}");
         }
     }
 }
