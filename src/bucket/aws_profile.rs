@@ -1,143 +1,257 @@
-//! The credentials and region of an AWS profile, in the files that the AWS CLI writes.
+//! A profile in the files of the AWS CLI: its region, its endpoint, and whether it has credentials.
 //!
-//! A profile's key belongs to its endpoint, so both are used or neither. Only static credentials
-//! are supported. Profiles with SSO or a role need the AWS CLI, which exports them as variables.
+//! The AWS SDK parses the files. Variables of the environment take precedence over a profile, unless
+//! a module source names it.
 
+use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
+use aws_config::profile::ProfileSet;
+use aws_runtime::env_config::EnvConfigValue;
+use aws_runtime::env_config::file::{EnvConfigFileKind, EnvConfigFiles};
+use aws_types::os_shim_internal::{Env, Fs};
+
+use crate::diagnostic::{Diagnostic, ExitCode, with_causes};
 use crate::fs;
 use crate::settings::{Environment, environment, home_dir};
 
 /// Far larger than any real AWS configuration file.
-const MAX_FILE_BYTES: u64 = 1 << 20;
+const MAX_FILE_BYTES: u64 = 16 << 20;
 
-/// The keys of a profile, each with the equivalent environment variable.
-const SETTINGS: [(&str, &str); 5] = [
-    ("aws_access_key_id", environment::AWS_ACCESS_KEY_ID),
-    ("aws_secret_access_key", environment::AWS_SECRET_ACCESS_KEY),
-    ("aws_session_token", environment::AWS_SESSION_TOKEN),
-    ("region", environment::AWS_REGION),
-    ("endpoint_url", environment::AWS_ENDPOINT_URL),
+/// Each file with the variable that names it, and its default path below the home directory. The
+/// later file takes precedence.
+const FILES: [(EnvConfigFileKind, &str, &str); 2] = [
+    (EnvConfigFileKind::Config, environment::AWS_CONFIG_FILE, ".aws/config"),
+    (EnvConfigFileKind::Credentials, environment::AWS_SHARED_CREDENTIALS_FILE, ".aws/credentials"),
 ];
 
-/// The settings of the profile in `AWS_PROFILE`, or of `default`, as environment variables. Leaves
-/// out settings that the environment already has. Unreadable files count as empty.
-pub(crate) fn aws_profile_variables(environment: &Environment) -> Vec<(&'static str, String)> {
-    let profile = environment.non_empty(environment::AWS_PROFILE).unwrap_or("default");
-    let file = |name, default_path: &str| {
-        let from_env = environment.non_empty(name).map(PathBuf::from);
-        from_env.or_else(|| Some(home_dir(environment)?.join(default_path)))
-    };
-    let credentials = file(environment::AWS_SHARED_CREDENTIALS_FILE, ".aws/credentials");
-    let config = file(environment::AWS_CONFIG_FILE, ".aws/config");
-    let texts = [credentials, config].map(|file| file.map(|file| read(&file)).unwrap_or_default());
-    let entries = texts.iter().flat_map(|text| parse_profile(text, profile));
-    // If the environment sets one variable of a group, the profile supplies none of that group.
-    let groups = [
-        &[environment::AWS_ACCESS_KEY_ID, environment::AWS_WEB_IDENTITY_TOKEN_FILE][..],
-        &[environment::AWS_REGION, environment::AWS_DEFAULT_REGION],
-        &environment::AWS_ENDPOINTS,
-    ];
-    let is_set = |name: &str| {
-        let group = groups.iter().find(|group| group.contains(&name)).unwrap_or(&groups[0]);
-        group.iter().any(|name| environment.non_empty(name).is_some())
-    };
-    let entries: Vec<_> = entries.collect();
-    if entries.iter().any(|(key, _)| *key == "services") && !is_set(environment::AWS_ENDPOINT_URL) {
-        tracing::info!("the profile `{profile}` is not used, because it has `services`");
-        return Vec::new();
+/// A profile with one of these settings says where its credentials come from.
+const CREDENTIAL_SETTINGS: [&str; 5] =
+    ["aws_access_key_id", "credential_process", "role_arn", "sso_session", "sso_start_url"];
+
+/// What a profile adds to the environment. The default adds nothing.
+#[derive(Debug, Default)]
+pub(crate) struct AwsProfile {
+    pub(super) region: Option<String>,
+    /// The URL of the S3 server, if it is not Amazon's.
+    pub(crate) endpoint: Option<String>,
+    pub(super) login: Option<ProfileLogin>,
+}
+
+/// What the SDK needs to get the credentials of a profile.
+#[derive(Debug, Clone)]
+pub(super) struct ProfileLogin {
+    pub(super) name: String,
+    /// The contents of both files, which `Debug` leaves out.
+    pub(super) files: EnvConfigFiles,
+    /// The region of the token service.
+    pub(super) region: Option<String>,
+}
+
+impl AwsProfile {
+    /// The profile in `AWS_PROFILE`, or `default`, without the settings that the environment has.
+    ///
+    /// Fails if a file is malformed, unless the environment has credentials.
+    pub(crate) async fn selected(environment: &Environment) -> Result<Self, Diagnostic> {
+        let name = environment.non_empty(environment::AWS_PROFILE).unwrap_or("default");
+        let mut profile = match Self::named(environment, name).await {
+            Err(error) if has_aws_credential_variables(environment) => {
+                tracing::warn!("{error}");
+                Self::default()
+            }
+            profile => profile?,
+        };
+
+        if has_aws_credential_variables(environment) {
+            profile.login = None;
+        }
+        if region_variable(environment).is_some() {
+            profile.region = None;
+        }
+        if environment::AWS_ENDPOINTS.iter().any(|name| environment.non_empty(name).is_some()) {
+            profile.endpoint = None;
+        }
+
+        Ok(profile)
     }
-    let mut variables = Vec::new();
-    for (key, value) in entries {
-        let name = SETTINGS.into_iter().find(|(setting, _)| *setting == key).map(|(_, name)| name);
-        let is_usable = key != "region" || is_valid_aws_region(value);
-        variables.extend(
-            name.filter(|name| is_usable && !is_set(name)).map(|name| (name, value.to_owned())),
-        );
+
+    /// The whole profile `name`, which is empty if it does not exist. Makes no request and starts
+    /// no program.
+    ///
+    /// Fails if a file is malformed.
+    pub(crate) async fn named(environment: &Environment, name: &str) -> Result<Self, Diagnostic> {
+        let (profiles, files) = read_profiles(environment, name).await?;
+
+        let region = profiles.get("region").filter(|region| is_valid_aws_region(region));
+
+        // The `services` section of the profile comes first.
+        let setting = EnvConfigValue::new().profile("endpoint_url").service_id("S3");
+        let no_variables = Env::from_slice(&[]);
+        let endpoint =
+            setting.load(&no_variables, Some(&profiles)).map(|(url, _)| url.into_owned());
+
+        let has_login = CREDENTIAL_SETTINGS.iter().any(|key| profiles.get(key).is_some());
+        let login = has_login.then(|| ProfileLogin {
+            name: name.to_owned(),
+            files,
+            region: region_variable(environment).or(region).map(str::to_owned),
+        });
+
+        Ok(Self { region: region.map(str::to_owned), endpoint, login })
     }
-    variables
+
+    /// Whether the profile has a key, or says how to get one.
+    pub(crate) fn has_credentials(&self) -> bool {
+        self.login.is_some()
+    }
+
+    /// The region and the endpoint as environment variables.
+    pub(super) fn variables(&self) -> impl Iterator<Item = (&str, &str)> {
+        let region = self.region.as_deref().map(|region| (environment::AWS_REGION, region));
+        let endpoint = self.endpoint.as_deref().map(|url| (environment::AWS_ENDPOINT_URL, url));
+        region.into_iter().chain(endpoint)
+    }
+}
+
+/// Whether the environment has a key, or a token that is exchanged for one.
+pub(crate) fn has_aws_credential_variables(environment: &Environment) -> bool {
+    let names = [environment::AWS_ACCESS_KEY_ID, environment::AWS_WEB_IDENTITY_TOKEN_FILE];
+    names.iter().any(|name| environment.non_empty(name).is_some())
 }
 
 /// Whether a region is safe to put into the hostname of a server that gets credentials. With the
 /// region `s3`, the hostname of the token service would be that of a bucket.
 pub(crate) fn is_valid_aws_region(text: &str) -> bool {
-    let is_plain = text.bytes().all(|it| it.is_ascii_alphanumeric() || it == b'-');
+    let is_plain = text.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
     is_plain && !text.to_ascii_lowercase().starts_with("s3")
 }
 
-/// The settings of the profile `name` as environment variables, even if the environment has its own
-/// credentials, region or endpoint.
-pub(crate) fn named_aws_profile_variables(
+fn region_variable(environment: &Environment) -> Option<&str> {
+    let names = [environment::AWS_REGION, environment::AWS_DEFAULT_REGION];
+    names.iter().find_map(|name| environment.non_empty(name))
+}
+
+/// Returns all profiles with `name` selected, and the contents of their files.
+async fn read_profiles(
     environment: &Environment,
     name: &str,
-) -> Vec<(&'static str, String)> {
-    let is_profile_variable = |name: &str| SETTINGS.iter().any(|(_, variable)| *variable == name);
-    let others = environment.iter().filter(|(name, _)| {
-        !is_profile_variable(name)
-            && !environment::AWS_ENDPOINTS.contains(name)
-            && *name != environment::AWS_WEB_IDENTITY_TOKEN_FILE
-            && *name != environment::AWS_DEFAULT_REGION
-    });
-    let others = others.chain([(environment::AWS_PROFILE, name)]);
-    let others = others.map(|(name, value)| (name.to_owned(), value.to_owned()));
-    aws_profile_variables(&others.collect())
+) -> Result<(ProfileSet, EnvConfigFiles), Diagnostic> {
+    // The SDK names a malformed file only if it gets the path, but takes no file system for logins.
+    let mut by_path = EnvConfigFiles::builder();
+    let mut by_contents = EnvConfigFiles::builder();
+    let mut texts = HashMap::new();
+    for (kind, variable, default_path) in FILES {
+        let path = match environment.non_empty(variable) {
+            Some(path) => PathBuf::from(path),
+            None => home_dir(environment).map(|home| home.join(default_path)).unwrap_or_default(),
+        };
+        let text = unindent(&read(&path));
+
+        by_path = by_path.with_file(kind, &path);
+        by_contents = by_contents.with_contents(kind, &text);
+        texts.insert(path.into_os_string(), text.into_bytes());
+    }
+
+    let profiles = aws_config::profile::load(
+        &Fs::from_raw_map(texts),
+        &Env::from_slice(&[]),
+        &by_path.build(),
+        Some(name.to_owned().into()),
+    )
+    .await;
+    let profiles = profiles.map_err(|cause| {
+        let cause = with_causes(&cause).replace("\n ", "");
+        ExitCode::Authentication
+            .error(format!("cannot read the AWS profiles: {cause}"))
+            .hint("correct the file, or set `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`")
+    })?;
+
+    Ok((profiles, by_contents.build()))
 }
 
 /// A missing or unreadable file counts as empty.
 fn read(file: &Path) -> String {
     let bytes = fs::read_capped(file, MAX_FILE_BYTES);
     let bytes = bytes.inspect_err(|error| tracing::debug!("{error}")).unwrap_or_default();
-    String::from_utf8_lossy(&bytes).into_owned()
+    String::from_utf8_lossy(&bytes).trim_start_matches('\u{feff}').to_owned()
 }
 
-/// The settings of a profile. Its section is `[NAME]` or `[profile NAME]`.
-fn parse_profile<'t>(text: &'t str, profile: &str) -> Vec<(&'t str, &'t str)> {
-    let (mut in_section, mut settings) = (false, Vec::new());
-    for line in text.lines().map(str::trim) {
-        if let Some(section) = line.strip_prefix('[').and_then(|line| line.strip_suffix(']')) {
-            let section = section.trim();
-            in_section = section.strip_prefix("profile ").unwrap_or(section).trim() == profile;
-        } else if let Some((key, value)) = line.split_once('=').filter(|_| in_section) {
-            settings.push((key.trim(), value.trim()));
+/// Removes the indentation of each section, and keeps that of nested settings. The tools and the
+/// AWS CLI accept indented sections and comments, but the SDK takes them for continued values.
+fn unindent(text: &str) -> String {
+    let mut lines = Vec::new();
+    let mut section_indent = None;
+    for line in text.lines() {
+        let content = line.trim_start();
+        if content.starts_with('[') {
+            section_indent = None;
         }
+
+        let indent = line.len() - content.len();
+        let is_setting = !content.is_empty() && !content.starts_with(['[', '#', ';']);
+        let is_nested = is_setting && indent > *section_indent.get_or_insert(indent);
+        lines.push(if is_nested { line } else { content });
     }
-    settings
+
+    lines.join("\n")
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn variables(overrides: &[(&str, &str)]) -> Vec<String> {
+    const CONFIG: &str = "\
+[default]
+region = eu-west-1 # Ireland
+aws_access_key_id = hunter2
+[profile odd]
+region = @evil.example/x
+[profile bucket]
+region = S3
+[profile own]
+  endpoint_url = https://all.example
+  services = own
+[services own]
+  s3 =
+    endpoint_url = https://s3.example
+";
+
+    async fn selected(variables: &[(&str, &str)]) -> AwsProfile {
         let home = tempfile::tempdir().unwrap();
         std::fs::create_dir(home.path().join(".aws")).unwrap();
-        let credentials = "[default]\naws_access_key_id = one\naws_secret_access_key=1=\n\n[ work ]\n# comment\naws_access_key_id = two\naws_session_token = t\n";
-        std::fs::write(home.path().join(".aws/credentials"), credentials).unwrap();
-        let config = "[default]\nregion = eu-west-1\n[profile work]\nregion=us-west-2\nendpoint_url = https://s3.example\noutput = json\n[profile odd]\nregion = @evil.example/x\n[profile bucket]\nregion = S3\n[profile other]\nregion = x\nservices = own\n";
-        std::fs::write(home.path().join(".aws/config"), config).unwrap();
-        let home = ("HOME", home.path().to_str().unwrap());
-        let overrides = overrides.iter().chain([&home]);
-        let environment = overrides.map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
-        let result = aws_profile_variables(&environment.collect());
-        result.into_iter().map(|(name, value)| format!("{name}={value}")).collect()
+        std::fs::write(home.path().join(".aws/config"), CONFIG).unwrap();
+
+        let mut environment = Environment::default().with("HOME", home.path().to_str().unwrap());
+        for (name, value) in variables {
+            environment = environment.with(name, value);
+        }
+
+        AwsProfile::selected(&environment).await.unwrap()
     }
 
-    #[test]
-    fn profile_fills_in_what_the_environment_lacks() {
-        let one = ["AWS_ACCESS_KEY_ID=one", "AWS_SECRET_ACCESS_KEY=1=", "AWS_REGION=eu-west-1"];
-        assert_eq!(variables(&[]), one);
-        let two = [
-            "AWS_ACCESS_KEY_ID=two",
-            "AWS_SESSION_TOKEN=t",
-            "AWS_REGION=us-west-2",
-            "AWS_ENDPOINT_URL=https://s3.example",
-        ];
-        assert_eq!(variables(&[("AWS_PROFILE", "work")]), two);
-        assert_eq!(variables(&[("AWS_ACCESS_KEY_ID", "x")]), ["AWS_REGION=eu-west-1"]);
-        assert_eq!(variables(&[("AWS_DEFAULT_REGION", "x")]), one[..2]);
-        assert_eq!(variables(&[("AWS_PROFILE", "work"), ("AWS_ENDPOINT_URL_S3", "x")]), two[..3]);
-        for profile in ["none", "odd", "bucket", "other"] {
-            assert_eq!(variables(&[("AWS_PROFILE", profile)]), [""; 0]);
+    #[tokio::test]
+    async fn profile_fills_in_what_the_environment_lacks() {
+        let profile = selected(&[]).await;
+        assert_eq!(profile.region.as_deref(), Some("eu-west-1"));
+        assert!(profile.has_credentials());
+        assert!(!format!("{profile:?}").contains("hunter2"));
+
+        let profile = selected(&[("AWS_ACCESS_KEY_ID", "x"), ("AWS_DEFAULT_REGION", "x")]).await;
+        assert_eq!(profile.region, None);
+        assert!(!profile.has_credentials());
+    }
+
+    #[tokio::test]
+    async fn endpoint_comes_from_the_services_section() {
+        let own = ("AWS_PROFILE", "own");
+        assert_eq!(selected(&[own]).await.endpoint.as_deref(), Some("https://s3.example"));
+        assert_eq!(selected(&[own, ("AWS_ENDPOINT_URL_S3", "x")]).await.endpoint, None);
+    }
+
+    #[tokio::test]
+    async fn unsafe_regions_are_ignored() {
+        for name in ["odd", "bucket"] {
+            assert_eq!(selected(&[("AWS_PROFILE", name)]).await.region, None);
         }
     }
 }

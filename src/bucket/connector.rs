@@ -15,20 +15,22 @@ use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use http_body_util::BodyExt;
+use futures_util::{TryStreamExt, stream};
+use http_body_util::StreamBody;
+use hyper::body::Frame;
 use object_store::ClientConfigKey;
 use object_store::client::{
     HttpClient, HttpConnector, HttpError as StoreHttpError, HttpErrorKind, HttpRequest,
     HttpResponse, HttpResponseBody, HttpService,
 };
 use reqwest::header::HeaderMap;
-use reqwest::{Method, Response};
+use reqwest::{Method, Response, StatusCode};
 use url::{Host, Url};
 
 use crate::bucket::object_listing::{has_valid_continuation_token, remove_directory_markers};
 use crate::http::{
-    AttemptError, Client, HttpError, MIN_UPLOAD_BYTES_PER_SEC, SpecifiedBy, TransportError,
-    TransportErrorKind, is_https_or_loopback, receive_with_timeout,
+    AttemptError, Client, HttpError, MIN_UPLOAD_BYTES_PER_SEC, SpecifiedBy, TransportErrorKind,
+    is_https_or_loopback, receive_with_timeout,
 };
 use crate::secret::{RedactedUrl, Secret};
 
@@ -49,6 +51,24 @@ struct Service {
     allows_http: bool,
 }
 
+/// A response with an error status, among the causes of the library's error.
+#[derive(Debug, thiserror::Error)]
+#[error("status {status}: {body}")]
+pub(super) struct ErrorResponse {
+    pub(super) status: u16,
+    /// With the secrets of the request masked.
+    pub(super) body: String,
+}
+
+/// Sends a request of the AWS SDK. Only the user's settings choose its server, so it may use http.
+pub(super) async fn send_login_request(
+    client: Client,
+    request: HttpRequest,
+) -> Result<HttpResponse, HttpError> {
+    let service = Service { client, allows_http: true };
+    service.send(request).await.map_err(|error| error.into_error(1))
+}
+
 impl HttpConnector for BucketConnector {
     fn connect(&self, options: &object_store::ClientOptions) -> object_store::Result<HttpClient> {
         let allowed = options.get_config_value(&ClientConfigKey::AllowHttp);
@@ -60,11 +80,31 @@ impl HttpConnector for BucketConnector {
 #[async_trait]
 impl HttpService for Service {
     async fn call(&self, request: HttpRequest) -> Result<HttpResponse, StoreHttpError> {
-        self.send(request).await.map_err(|error| {
+        let lists_objects = request.uri().to_string().parse().is_ok_and(|url| is_listing(&url));
+        let response = self.send(request).await.map_err(|error| {
             let error = error.into_error(1);
             StoreHttpError::new(store_error_kind(&error), error)
-        })
+        })?;
+
+        // The library has its own errors for missing objects and failed conditions.
+        match response.status() {
+            StatusCode::NOT_FOUND if !lists_objects => Ok(response),
+            StatusCode::CONFLICT | StatusCode::PRECONDITION_FAILED => Ok(response),
+            status if status.is_success() => Ok(response),
+            _ => with_failing_body(response).await,
+        }
     }
+}
+
+/// Replaces the body by one that fails with an [`ErrorResponse`]. The library's errors do not expose
+/// the status, but they keep the error of a body as their cause. Retries still follow the status.
+async fn with_failing_body(response: HttpResponse) -> Result<HttpResponse, StoreHttpError> {
+    let (head, body) = response.into_parts();
+    let body = String::from_utf8_lossy(&body.bytes().await?).into_owned();
+
+    let error = ErrorResponse { status: head.status.as_u16(), body };
+    let frames = stream::iter([Err(StoreHttpError::new(HttpErrorKind::Unknown, error))]);
+    Ok(HttpResponse::from_parts(head, HttpResponseBody::new(StreamBody::new(frames))))
 }
 
 impl Service {
@@ -115,8 +155,7 @@ impl Service {
             return Err(HttpError::BucketRedirect { region: region.map(str::to_owned) }.into());
         }
         let body = if is_get && status.is_success() && !is_listing(&url) {
-            let body = reqwest::Body::from(response).map_err(move |error| body_error(&url, &error));
-            HttpResponseBody::new(body)
+            stream_body(response, url, client.timeouts().stall)
         } else if status.is_success() {
             self.read(response, &url).await?.into()
         } else {
@@ -161,7 +200,7 @@ fn request_secrets(url: &Url, headers: &HeaderMap, form: &[u8]) -> Vec<Secret> {
         "assertion",
         "refresh_token",
     ];
-    let fields = ["authorization", "x-amz-security-token"].into_iter();
+    let fields = ["authorization", "x-amz-security-token", "x-amz-sso_bearer_token"].into_iter();
     let fields = fields.filter_map(|name| headers.get(name)?.to_str().ok()?.rsplit(' ').next());
     let pairs = url.query_pairs().chain(url::form_urlencoded::parse(form));
     let pairs = pairs.filter(|(key, _)| KEYS.contains(&key.as_ref()));
@@ -189,12 +228,18 @@ fn is_metadata_endpoint(url: &Url) -> bool {
     }
 }
 
-fn body_error(url: &Url, error: &reqwest::Error) -> StoreHttpError {
-    let (url, source) = (RedactedUrl::new(url), TransportError::from_reqwest(error));
-    StoreHttpError::new(
-        HttpErrorKind::Interrupted,
-        HttpError::Transport { url, attempts: 1, source },
-    )
+/// The body of an object, which fails if the server sends nothing for `stall_timeout`.
+fn stream_body(response: Response, url: Url, stall_timeout: Duration) -> HttpResponseBody {
+    let frames = stream::try_unfold((response, url), move |(mut response, url)| async move {
+        let kind = TransportErrorKind::Stalled;
+        let chunk = receive_with_timeout(response.chunk(), &url, kind, stall_timeout).await?;
+        Ok(chunk.map(|chunk| (Frame::data(chunk), (response, url))))
+    });
+    let frames = frames.map_err(|error: AttemptError| {
+        StoreHttpError::new(HttpErrorKind::Interrupted, error.into_error(1))
+    });
+
+    HttpResponseBody::new(StreamBody::new(frames))
 }
 
 /// The kind decides whether the library retries the request.

@@ -5,6 +5,8 @@ use std::error::Error;
 use std::io;
 use std::path::Path;
 
+use crate::bucket::aws_credentials::ProfileLoginError;
+use crate::bucket::connector::ErrorResponse;
 use crate::bucket::location::BucketKind;
 use crate::bucket::transfer::TransferError;
 use crate::diagnostic::{Classification, Classify, ExitCode, with_causes};
@@ -38,7 +40,7 @@ impl StoreErrorKind {
         let text = error.to_string();
         let is_missing = matches!(error, object_store::Error::NotFound { .. });
         let by_code = parse_error_code(&text).and_then(Self::from_code);
-        let by_status = || parse_status(&text).map(Self::from_status);
+        let by_status = || response_status(error).map(Self::from_status);
         by_code
             .or_else(|| is_missing.then_some(Self::NoSuchObject))
             .or_else(by_status)
@@ -148,6 +150,8 @@ pub(crate) fn transfer_error(
         TransferError::Store(error) => store_error(kind, action, location, &error),
         TransferError::Disk(error) => DiskError::wrap(action, file)(error),
         TransferError::Stalled | TransferError::TooSlow => {
+            let classification = ExitCode::Remote.hint("try again later");
+            let error = RemoteIoError { message: error.to_string(), classification };
             DiskError::wrap(action, location)(io::Error::other(error))
         }
         TransferError::TooLarge { .. } => {
@@ -177,8 +181,7 @@ pub(crate) fn config_error(
 /// cannot parse.
 fn redact_for_log(error: &object_store::Error) -> String {
     let text = error.to_string();
-    let redacted = redact_quoted(&text);
-    if parse_status(&redacted).is_some() { text } else { redacted }
+    if response_status(error).is_some() { text } else { redact_quoted(&text) }
 }
 
 /// Errors quote a key file or a response with credentials that they cannot parse. A variable for
@@ -195,23 +198,28 @@ pub(crate) fn is_not_found(error: &object_store::Error) -> bool {
 /// Whether the store lacks a feature that the request needs.
 pub(crate) fn is_not_implemented(error: &object_store::Error) -> bool {
     matches!(error, object_store::Error::NotImplemented { .. })
-        || parse_status(&error.to_string()) == Some(501)
+        || response_status(error) == Some(501)
 }
 
 fn describe(kind: BucketKind, error: &object_store::Error) -> RemoteIoError {
-    let mut causes = std::iter::successors(error.source(), |cause| (*cause).source());
-    if let Some(cause) = causes.find_map(|cause| cause.downcast_ref::<HttpError>()) {
-        let classification = match () {
-            () if matches!(cause, HttpError::NoBucketCredentials) => {
-                StoreErrorKind::InvalidCredentials.classify(kind)
-            }
-            () if matches!(cause, HttpError::BucketRedirect { .. }) => {
-                StoreErrorKind::WrongRegion.classify(kind)
-            }
-            () => cause.classify(),
+    if let Some(cause) = find_cause::<HttpError>(error) {
+        let classification = if matches!(cause, HttpError::NoBucketCredentials) {
+            StoreErrorKind::InvalidCredentials.classify(kind)
+        } else if matches!(cause, HttpError::BucketRedirect { .. }) {
+            StoreErrorKind::WrongRegion.classify(kind)
+        } else {
+            cause.classify()
         };
         return RemoteIoError { message: with_causes(cause), classification };
     }
+
+    if let Some(cause) = find_cause::<ProfileLoginError>(error) {
+        // The name may come from a configuration, so it must not be in a command.
+        let hint = "test the profile with `aws sts get-caller-identity --profile NAME`; for SSO, run `aws sso login --profile NAME`";
+        let classification = ExitCode::Authentication.hint(hint);
+        return RemoteIoError { message: cause.describe(), classification };
+    }
+
     let text = error.to_string();
     let error_kind = StoreErrorKind::from_error(error);
     let message = match (parse_error_code(&text), xml_element(&text, "Message")) {
@@ -228,9 +236,14 @@ fn parse_error_code(text: &str) -> Option<&str> {
     xml_element(text, "Code").or_else(deletion_code)
 }
 
-/// The status of the response that an error quotes.
-fn parse_status(text: &str) -> Option<u16> {
-    text.split_once("status code: ")?.1.get(..3)?.parse().ok()
+/// The status that the connector saw, unless the library has an error of its own for it.
+fn response_status(error: &object_store::Error) -> Option<u16> {
+    find_cause::<ErrorResponse>(error).map(|response| response.status)
+}
+
+fn find_cause<E: Error + 'static>(error: &object_store::Error) -> Option<&E> {
+    let mut causes = std::iter::successors(error.source(), |cause| (*cause).source());
+    causes.find_map(|cause| cause.downcast_ref())
 }
 
 /// The first line in the first XML element with this name in an error document. Azure appends lines
@@ -256,12 +269,19 @@ mod tests {
 
     #[test]
     fn unparsable_response_is_not_logged() {
-        for (source, expected) in [
-            ("invalid type: string \"status code: 200 hunter2\"", "string ***"),
-            ("status code: 400: {\"error\": 1}", "{\"error\": 1}"),
-        ] {
-            let error = object_store::Error::Generic { store: "S3", source: source.into() };
-            assert!(redact_for_log(&error).ends_with(expected), "{source}");
-        }
+        let source = "invalid type: string \"hunter2\"".into();
+        let error = object_store::Error::Generic { store: "S3", source };
+        assert!(redact_for_log(&error).ends_with("string ***"));
+    }
+
+    #[test]
+    fn status_comes_from_the_response_and_not_from_its_text() {
+        let body = "\"status code: 501\"".to_owned();
+        let source = ErrorResponse { status: 403, body }.into();
+        let error = object_store::Error::Generic { store: "S3", source };
+
+        assert_eq!(StoreErrorKind::from_error(&error), StoreErrorKind::AccessDenied);
+        assert!(!is_not_implemented(&error));
+        assert!(redact_for_log(&error).ends_with("501\""));
     }
 }

@@ -12,9 +12,12 @@ use object_store::path::Path as Key;
 use object_store::{ObjectStore, RetryConfig};
 use url::Url;
 
+use crate::bucket::aws_credentials::ProfileCredentials;
+use crate::bucket::aws_profile::{AwsProfile, ProfileLogin};
 use crate::bucket::connector::BucketConnector;
+use crate::diagnostic::Diagnostic;
 use crate::http::Client;
-use crate::settings::environment;
+use crate::settings::{Environment, environment};
 
 /// `s3://BUCKET/PREFIX`, `gs://BUCKET/PREFIX` or `az://CONTAINER/PREFIX`.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -45,6 +48,70 @@ pub(crate) enum BucketLocationError {
     InvalidPath(String),
 }
 
+/// The endpoint, region and credentials for a bucket.
+#[derive(Default)]
+pub(crate) struct BucketSettings {
+    /// Variables such as `AWS_REGION`, with upper-case names. Later ones take precedence.
+    variables: Vec<(String, String)>,
+    login: Option<ProfileLogin>,
+}
+
+impl BucketSettings {
+    /// All that the user has configured for this kind of store. Fails like [`AwsProfile::selected`].
+    pub(crate) async fn load(
+        kind: BucketKind,
+        environment: &Environment,
+    ) -> Result<Self, Diagnostic> {
+        let settings = Self::default().with_variables(environment.iter());
+
+        Ok(match kind {
+            BucketKind::S3 => settings.with_profile(AwsProfile::selected(environment).await?),
+            BucketKind::Google | BucketKind::Azure => settings,
+        })
+    }
+
+    /// Overrides settings with environment variables. Empty ones are ignored.
+    pub(crate) fn with_variables<'v>(
+        mut self,
+        variables: impl IntoIterator<Item = (&'v str, &'v str)>,
+    ) -> Self {
+        for (name, value) in variables {
+            // A secret that comes from a file often ends with a line break.
+            let value = value.trim();
+            if !value.is_empty() {
+                self.variables.push((name.to_uppercase(), value.to_owned()));
+            }
+        }
+        self
+    }
+
+    /// Overrides settings with those of a profile.
+    pub(crate) fn with_profile(self, profile: AwsProfile) -> Self {
+        let settings = self.with_variables(profile.variables());
+        Self { login: profile.login, ..settings }
+    }
+
+    /// The variables that start with `prefix` and that the library knows as configuration keys.
+    /// Fails if one of them is invalid; those of other stores do not matter.
+    fn options<K: FromStr>(&self, prefix: &str) -> object_store::Result<Vec<(K, &str)>> {
+        let mut options = Vec::new();
+        for (name, value) in self.variables.iter().filter(|(name, _)| name.starts_with(prefix)) {
+            check_variable(&(name, value))?;
+
+            let key = match name.as_str() {
+                // The name that the tools know.
+                environment::GOOGLE_OAUTH_ACCESS_TOKEN => "google_bearer_token".parse(),
+                name => name.to_lowercase().parse(),
+            };
+            if let Ok(key) = key {
+                options.push((key, value.as_str()));
+            }
+        }
+
+        Ok(options)
+    }
+}
+
 impl BucketKind {
     const ALL: [Self; 3] = [Self::S3, Self::Google, Self::Azure];
 
@@ -60,7 +127,7 @@ impl BucketKind {
     pub(crate) fn credentials_hint(self) -> &'static str {
         match self {
             Self::S3 => {
-                "set `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and `AWS_REGION`; for a profile with SSO, run `eval \"$(aws configure export-credentials --format env)\"`"
+                "set `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and `AWS_REGION`, or name a profile of the AWS CLI in `AWS_PROFILE`"
             }
             Self::Google => {
                 "set `GOOGLE_APPLICATION_CREDENTIALS` to the JSON file of a service account"
@@ -102,58 +169,49 @@ impl fmt::Display for BucketLocation {
 }
 
 impl BucketLocation {
-    /// Creates a client for the whole bucket, without making a request. `variables` are environment
-    /// variables such as `AWS_REGION`; empty ones are ignored. Fails if a setting is invalid.
-    pub(crate) fn open<'v>(
+    /// Creates a client for the whole bucket, without making a request. Fails if a setting is
+    /// invalid.
+    pub(crate) fn open(
         &self,
-        variables: impl IntoIterator<Item = (&'v str, &'v str)>,
+        settings: &BucketSettings,
         http: &Client,
     ) -> object_store::Result<Arc<dyn ObjectStore>> {
-        // A secret that comes from a file often ends with a line break.
-        let variables = variables.into_iter().map(|(name, value)| (name, value.trim()));
-        let variables: Vec<_> = variables.filter(|(_, it)| !it.is_empty()).collect();
-        variables.iter().try_for_each(check_variable)?;
-        let variables = variables.into_iter().map(|(name, value)| match name {
-            // The name that the tools know.
-            environment::GOOGLE_OAUTH_ACCESS_TOKEN => ("google_bearer_token".to_owned(), value),
-            name => (name.to_lowercase(), value),
-        });
-        let (connector, retry) = (BucketConnector(http.clone()), retry_config());
+        let connector = BucketConnector(http.clone());
+
         Ok(match self.kind {
             BucketKind::S3 => {
-                let options = config_options("aws_", variables).into_iter();
-                let builder = options
-                    .fold(AmazonS3Builder::new(), |it, (key, value)| it.with_config(key, value));
-                let builder = builder.with_bucket_name(&self.bucket).with_retry(retry);
+                let mut builder = AmazonS3Builder::new();
+                for (key, value) in settings.options("AWS_")? {
+                    builder = builder.with_config(key, value);
+                }
+                if let Some(login) = settings.login.clone() {
+                    let credentials = ProfileCredentials { login, http: http.clone() };
+                    builder = builder.with_credentials(Arc::new(credentials));
+                }
+
+                let builder = builder.with_bucket_name(&self.bucket).with_retry(retry_config());
                 Arc::new(builder.with_http_connector(connector).build()?)
             }
             BucketKind::Google => {
-                let options = config_options("google_", variables).into_iter();
-                let builder = options.fold(GoogleCloudStorageBuilder::new(), |it, (key, value)| {
-                    it.with_config(key, value)
-                });
-                let builder = builder.with_bucket_name(&self.bucket).with_retry(retry);
+                let mut builder = GoogleCloudStorageBuilder::new();
+                for (key, value) in settings.options("GOOGLE_")? {
+                    builder = builder.with_config(key, value);
+                }
+
+                let builder = builder.with_bucket_name(&self.bucket).with_retry(retry_config());
                 Arc::new(builder.with_http_connector(connector).build()?)
             }
             BucketKind::Azure => {
-                let options = config_options("azure_", variables).into_iter();
-                let builder = options.fold(MicrosoftAzureBuilder::new(), |it, (key, value)| {
-                    it.with_config(key, value)
-                });
-                let builder = builder.with_container_name(&self.bucket).with_retry(retry);
+                let mut builder = MicrosoftAzureBuilder::new();
+                for (key, value) in settings.options("AZURE_")? {
+                    builder = builder.with_config(key, value);
+                }
+
+                let builder = builder.with_container_name(&self.bucket).with_retry(retry_config());
                 Arc::new(builder.with_http_connector(connector).build()?)
             }
         })
     }
-}
-
-/// The variables that start with `prefix` and that the library knows as configuration keys.
-fn config_options<'v, K: FromStr>(
-    prefix: &str,
-    variables: impl Iterator<Item = (String, &'v str)>,
-) -> Vec<(K, &'v str)> {
-    let matching = variables.filter(|(name, _)| name.starts_with(prefix));
-    matching.filter_map(|(name, value)| Some((name.parse().ok()?, value))).collect()
 }
 
 /// The library panics if the address of a server is not a URL, or a key cannot be in a header.

@@ -7,8 +7,9 @@
 //! - `location`: the URL of a bucket (`BucketLocation`), and opening it.
 //! - `object_address`, `object_reader`: parse and download `s3::` and `gcs::` module sources.
 //! - `transfer`: uploads and downloads.
-//! - `aws_profile`: credentials from the files of the AWS CLI.
+//! - `aws_profile`, `aws_credentials`: the profiles of the AWS CLI, through the AWS SDK.
 
+mod aws_credentials;
 mod aws_profile;
 mod connector;
 mod error;
@@ -18,11 +19,11 @@ mod object_listing;
 mod object_reader;
 mod transfer;
 
-pub(crate) use aws_profile::{aws_profile_variables, named_aws_profile_variables};
+pub(crate) use aws_profile::{AwsProfile, has_aws_credential_variables};
 pub(crate) use error::{
     config_error, is_not_found, is_not_implemented, store_error, transfer_error,
 };
-pub(crate) use location::{BucketKind, BucketLocation, BucketLocationError};
+pub(crate) use location::{BucketKind, BucketLocation, BucketLocationError, BucketSettings};
 pub(crate) use object_address::{InlineCredentials, ObjectAddress};
 pub(crate) use object_reader::{ListedObject, ObjectReader};
 pub(crate) use transfer::{TransferError, Uploader, download};

@@ -23,7 +23,7 @@ const GOOGLE_DOMAIN: &str = ".googleapis.com";
 /// Names of objects have up to 1024 bytes.
 const MAX_URL_LEN: usize = 8192;
 /// The region of Amazon's oldest servers, whose names have none.
-const DEFAULT_REGION: &str = "us-east-1";
+pub(super) const DEFAULT_REGION: &str = "us-east-1";
 
 const AWS_FORM_HINT: &str = "write `s3::https://s3-REGION.amazonaws.com/BUCKET/PATH`";
 const S3_FORM_HINT: &str = "write `s3::https://HOST/BUCKET/PATH`";

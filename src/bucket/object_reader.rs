@@ -20,9 +20,9 @@ use object_store::{GetOptions, ObjectMeta, ObjectStore};
 use tokio::time::{Instant, timeout_at};
 
 use crate::bucket::error::{config_error, transfer_error};
-use crate::bucket::location::BucketLocation;
+use crate::bucket::location::{BucketLocation, BucketSettings};
 use crate::bucket::object_address::ObjectAddress;
-use crate::bucket::transfer::{STALL_TIMEOUT, TransferError, download};
+use crate::bucket::transfer::{TransferError, download};
 use crate::fs::DiskError;
 use crate::http::Client;
 
@@ -33,6 +33,9 @@ const LIST_TIMEOUT: Duration = Duration::from_secs(10 * 60);
 pub(crate) struct ObjectReader {
     address: ObjectAddress,
     store: Arc<dyn ObjectStore>,
+    stall_timeout: Duration,
+    /// For one page of a listing.
+    page_timeout: Duration,
 }
 
 /// An object below a directory.
@@ -52,19 +55,20 @@ impl fmt::Debug for ObjectReader {
 }
 
 impl ObjectReader {
-    /// Makes no request. `variables` are environment variables such as `AWS_REGION`; the region and
-    /// endpoint of the address override them.
+    /// Makes no request. The region and endpoint of the address override those of `settings`.
     pub(crate) fn open(
         address: ObjectAddress,
-        variables: &[(String, String)],
+        settings: BucketSettings,
         http: &Client,
     ) -> Result<Self, DiskError> {
         let location = &address.location;
-        let variables = variables.iter().map(|(name, value)| (name.as_str(), value.as_str()));
-        let store = location.open(variables.chain(address.variables()), http);
+        let store = location.open(&settings.with_variables(address.variables()), http);
         let root = PathBuf::from(location.to_string());
         let store = store.map_err(|error| config_error(location.kind, &root, &error))?;
-        Ok(Self { address, store })
+
+        let timeouts = http.timeouts();
+        let page_timeout = timeouts.response_head.saturating_add(timeouts.stall).min(LIST_TIMEOUT);
+        Ok(Self { address, store, stall_timeout: timeouts.stall, page_timeout })
     }
 
     /// The object or directory, for messages.
@@ -96,7 +100,7 @@ impl ObjectReader {
         mut to: &File,
         cap: u64,
     ) -> Result<(), DiskError> {
-        let result = download(&*self.store, key, options, cap, &mut to).await;
+        let result = download(&*self.store, key, options, cap, self.stall_timeout, &mut to).await;
         result.map(drop).map_err(|error| self.to_disk_error("read", key, error))
     }
 
@@ -114,7 +118,8 @@ impl ObjectReader {
         let (mut objects, deadline) = (Vec::new(), Instant::now() + LIST_TIMEOUT);
         loop {
             let next =
-                timeout_at(deadline.min(Instant::now() + STALL_TIMEOUT), listing.try_next()).await;
+                timeout_at(deadline.min(Instant::now() + self.page_timeout), listing.try_next())
+                    .await;
             let next = next.map_err(|_| self.to_disk_error("list", dir, TransferError::Stalled))?;
             match next.map_err(|error| self.to_disk_error("list", dir, error.into()))? {
                 Some(object) => objects.extend(self.to_listed_object(object)),

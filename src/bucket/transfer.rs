@@ -23,9 +23,6 @@ const PART_SIZE: u64 = 5 << 20;
 /// The maximum number of parts in memory, across all uploads.
 const MAX_CONCURRENT_PARTS: usize = 4;
 
-/// A transfer fails if the server sends nothing for this long.
-pub(crate) const STALL_TIMEOUT: Duration = Duration::from_secs(60);
-
 /// Why a transfer failed.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum TransferError {
@@ -132,28 +129,31 @@ impl Uploader {
     }
 }
 
-/// Streams an object to `to`. Fails if it exceeds `cap` bytes, or if the server stalls or is too
-/// slow. Blocks while it writes.
+/// Streams an object to `to`. Fails if it exceeds `cap` bytes, or if the server is too slow for
+/// a period of `stall_timeout`. Blocks while it writes.
 pub(crate) async fn download(
     store: &dyn ObjectStore,
     key: &Key,
     options: GetOptions,
     cap: u64,
+    stall_timeout: Duration,
     to: &mut (dyn Write + Send),
 ) -> Result<ObjectMeta, TransferError> {
     let object = store.get_opts(key, options).await?;
     let (meta, mut bytes) = (object.meta.clone(), object.into_stream());
     let (mut remaining, mut monitor) = (cap, SpeedMonitor::start(0));
-    loop {
-        let next = tokio::time::timeout(STALL_TIMEOUT, bytes.next()).await;
-        let Some(chunk) = next.map_err(|_| TransferError::Stalled)?.transpose()? else {
-            return Ok(meta);
-        };
+
+    // The connector ends a response that stalls.
+    while let Some(chunk) = bytes.next().await.transpose()? {
         remaining =
             remaining.checked_sub(chunk.len() as u64).ok_or(TransferError::TooLarge { cap })?;
-        if monitor.is_too_slow(cap - remaining, STALL_TIMEOUT) {
+
+        let received = cap - remaining;
+        if received != meta.size && monitor.is_too_slow(received, stall_timeout) {
             return Err(TransferError::TooSlow);
         }
         to.write_all(&chunk)?;
     }
+
+    Ok(meta)
 }

@@ -91,7 +91,7 @@ pub(crate) use single_flight_cache::SingleFlightCache;
 pub(crate) use speed_monitor::SpeedMonitor;
 pub(crate) use tls_algorithms::crypto_provider;
 pub(crate) use tls_config::{read_certificates, read_private_key};
-pub(crate) use transport_error::{TransportError, TransportErrorKind};
+pub(crate) use transport_error::TransportErrorKind;
 pub(crate) use trust_store::TrustStore;
 
 pub use reqwest::Method;

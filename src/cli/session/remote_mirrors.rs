@@ -8,7 +8,7 @@ use tokio::sync::Mutex;
 use url::Url;
 
 use crate::address::{OciNameError, Tool};
-use crate::bucket::{BucketLocation, BucketLocationError, aws_profile_variables};
+use crate::bucket::{BucketLocation, BucketLocationError, BucketSettings};
 use crate::cli::args::truncate_url;
 use crate::credentials::Credentials;
 use crate::diagnostic::{Diagnostic, ExitCode};
@@ -50,7 +50,7 @@ impl RemoteMirrors {
         if let Some(mirror) = mirrors.get(url) {
             return Ok(mirror.clone());
         }
-        let mirror = Mirror::new(self.backend(url, http, credentials)?);
+        let mirror = Mirror::new(self.backend(url, http, credentials).await?);
         mirror.backend().check().await?;
         mirrors.insert(url.to_owned(), mirror.clone());
         Ok(mirror)
@@ -71,7 +71,7 @@ impl RemoteMirrors {
         RetryPolicy::new(RetrySettings::from_environment(&self.environment).package_retries)
     }
 
-    fn backend(
+    async fn backend(
         &self,
         url: &str,
         http: &Client,
@@ -84,10 +84,8 @@ impl RemoteMirrors {
         }
         match url.parse::<BucketLocation>() {
             Ok(location) => {
-                let profile = aws_profile_variables(&self.environment);
-                let profile = profile.iter().map(|(name, value)| (*name, value.as_str()));
-                let variables = self.environment.iter().chain(profile);
-                Ok(Arc::new(FileBackend(BucketStore::new(location, variables, http, &temp_dir)?)))
+                let settings = BucketSettings::load(location.kind, &self.environment).await?;
+                Ok(Arc::new(FileBackend(BucketStore::new(location, &settings, http, &temp_dir)?)))
             }
             Err(BucketLocationError::UnsupportedScheme(_)) => {
                 let (base, credentials) = (parse_web_url(url)?, Arc::clone(credentials));

@@ -9,6 +9,7 @@ use std::io::Write;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use futures_util::{StreamExt, TryStreamExt, stream};
@@ -20,8 +21,8 @@ use object_store::{
 use tokio::sync::OnceCell;
 
 use crate::bucket::{
-    BucketKind, BucketLocation, TransferError, Uploader, config_error, download, is_not_found,
-    is_not_implemented, store_error, transfer_error,
+    BucketKind, BucketLocation, BucketSettings, TransferError, Uploader, config_error, download,
+    is_not_found, is_not_implemented, store_error, transfer_error,
 };
 use crate::diagnostic::Diagnostic;
 use crate::fs::{LocalCopy, RootedPath, TempFile};
@@ -47,6 +48,7 @@ pub(crate) struct BucketStore {
     location: BucketLocation,
     store: Arc<dyn ObjectStore>,
     uploader: Uploader,
+    stall_timeout: Duration,
     scratch: ScratchDir,
     has_conditional_puts: OnceCell<bool>,
     /// Without conditional puts, this orders the writers of one process.
@@ -61,19 +63,20 @@ impl fmt::Debug for BucketStore {
 }
 
 impl BucketStore {
-    /// Takes settings and credentials from the environment's `variables`. Makes no request.
-    pub(crate) fn new<'v>(
+    /// Makes no request. Fails if a setting is invalid.
+    pub(crate) fn new(
         location: BucketLocation,
-        variables: impl IntoIterator<Item = (&'v str, &'v str)>,
+        settings: &BucketSettings,
         http: &Client,
         temp_dir: &Path,
     ) -> Result<Self, Diagnostic> {
-        let store = location.open(variables, http);
+        let store = location.open(settings, http);
         let url = PathBuf::from(location.to_string());
         Ok(Self {
             store: store.map_err(|error| config_error(location.kind, &url, &error))?,
             location,
             uploader: Uploader::default(),
+            stall_timeout: http.timeouts().stall,
             scratch: ScratchDir::create_in(temp_dir)?,
             has_conditional_puts: OnceCell::new(),
             swap_guard: tokio::sync::Mutex::default(),
@@ -135,7 +138,8 @@ impl BucketStore {
         to: &mut (dyn Write + Send),
     ) -> Result<Result<ObjectMeta, TransferError>, Diagnostic> {
         let key = self.served_key(path)?;
-        Ok(download(&*self.store, &key, GetOptions::default(), max_len, to).await)
+        Ok(download(&*self.store, &key, GetOptions::default(), max_len, self.stall_timeout, to)
+            .await)
     }
 
     async fn write_alias(&self, path: &MirrorPath) -> Result<(), Diagnostic> {

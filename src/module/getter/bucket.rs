@@ -14,8 +14,8 @@ use url::Url;
 
 use crate::archive::{ModuleArchiveError, ModuleLimits, ModuleWriter, digest_module};
 use crate::bucket::{
-    InlineCredentials, ListedObject, ObjectAddress, ObjectReader, aws_profile_variables,
-    named_aws_profile_variables,
+    AwsProfile, BucketKind, BucketSettings, InlineCredentials, ListedObject, ObjectAddress,
+    ObjectReader, has_aws_credential_variables,
 };
 use crate::diagnostic::{Classify, Diagnostic, ExitCode};
 use crate::fs::{DiskError, RootedPath, run_blocking};
@@ -51,7 +51,7 @@ enum BucketCredentials {
 
 impl BucketGetter {
     /// Finds the bucket and the credentials for it. Makes no request.
-    pub(super) fn open(
+    pub(super) async fn open(
         module: &SpecifiedModule,
         http: &Client,
         environment: &Environment,
@@ -67,15 +67,14 @@ impl BucketGetter {
             .map(|server| http.access_rules().access_to_bucket(module.specified_by, server));
         let access = access.unwrap_or(AccessLevel::PublicNetwork);
         let credentials =
-            BucketCredentials::select(&address, module.specified_by, access, environment);
-        let variables = credentials.variables(environment)?;
+            BucketCredentials::select(&address, module.specified_by, access, environment).await?;
+        let settings = credentials.settings(address.location.kind, environment).await?;
         let specified_by = match credentials {
             BucketCredentials::Any | BucketCredentials::Inline(_) => SpecifiedBy::User,
             BucketCredentials::Environment | BucketCredentials::None => SpecifiedBy::ThirdParty,
         };
         let unauthenticated_server = server.filter(|_| credentials == BucketCredentials::None);
-        let reader =
-            ObjectReader::open(address, &variables, &http.with_specified_by(specified_by))?;
+        let reader = ObjectReader::open(address, settings, &http.with_specified_by(specified_by))?;
         Ok(Self { reader, unauthenticated_server })
     }
 
@@ -143,18 +142,20 @@ fn create_file(
 }
 
 impl BucketCredentials {
-    fn select(
+    async fn select(
         address: &ObjectAddress,
         specified_by: SpecifiedBy,
         access: AccessLevel,
         environment: &Environment,
-    ) -> Self {
-        match (access, specified_by, &address.credentials) {
+    ) -> Result<Self, Diagnostic> {
+        Ok(match (access, specified_by, &address.credentials) {
             (AccessLevel::Full, SpecifiedBy::User, Some(credentials)) => {
                 Self::Inline(credentials.clone())
             }
             (AccessLevel::Full, _, _) => Self::Any,
-            (AccessLevel::HostCredentials, _, _) if has_credentials(address, environment) => {
+            (AccessLevel::HostCredentials, _, _)
+                if has_credentials(address, environment).await? =>
+            {
                 Self::Environment
             }
             (
@@ -164,80 +165,75 @@ impl BucketCredentials {
                 _,
                 _,
             ) => Self::None,
-        }
+        })
     }
 
-    /// The variables in which `object_store` looks for settings.
-    fn variables(&self, environment: &Environment) -> Result<Vec<(String, String)>, Diagnostic> {
-        let owned = |(name, value): (&str, &str)| (name.to_owned(), value.to_owned());
-        let variable = |name: &str, value: &str| owned((name, value));
-        if matches!(self, Self::Any | Self::Environment) {
-            let profile = aws_profile_variables(environment);
-            let profile = profile.into_iter().map(|(name, value)| (name.to_owned(), value));
-            return Ok(environment.iter().map(owned).chain(profile).collect());
-        }
-        let mut variables: Vec<_> =
-            environment.iter().filter(is_endpoint_variable).map(owned).collect();
-        match self {
-            Self::Inline(InlineCredentials::Profile(profile)) => {
-                let profile_variables = named_aws_profile_variables(environment, profile);
-                if !profile_variables
-                    .iter()
-                    .any(|(name, _)| *name == environment::AWS_ACCESS_KEY_ID)
-                {
-                    return Err(missing_key_error(profile));
+    async fn settings(
+        &self,
+        kind: BucketKind,
+        environment: &Environment,
+    ) -> Result<BucketSettings, Diagnostic> {
+        Ok(match self {
+            Self::Any | Self::Environment => BucketSettings::load(kind, environment).await?,
+            Self::Inline(InlineCredentials::Profile(name)) => {
+                let profile = AwsProfile::named(environment, name).await?;
+                if !profile.has_credentials() {
+                    return Err(missing_profile_error(name));
                 }
-                variables.extend(
-                    profile_variables.into_iter().map(|(name, value)| (name.to_owned(), value)),
-                );
+                endpoint_settings(environment).with_profile(profile)
             }
             Self::Inline(InlineCredentials::Key { id, secret, token }) => {
-                variables.push(variable(environment::AWS_ACCESS_KEY_ID, id));
-                variables.push(variable(environment::AWS_SECRET_ACCESS_KEY, secret.expose()));
-                let token = Some(token.expose()).filter(|token| !token.is_empty());
-                variables.extend(token.map(|it| variable(environment::AWS_SESSION_TOKEN, it)));
+                endpoint_settings(environment).with_variables([
+                    (environment::AWS_ACCESS_KEY_ID, id.as_str()),
+                    (environment::AWS_SECRET_ACCESS_KEY, secret.expose()),
+                    (environment::AWS_SESSION_TOKEN, token.expose()),
+                ])
             }
-            Self::Any | Self::Environment | Self::None => variables.extend([
-                variable("AWS_SKIP_SIGNATURE", "true"),
-                variable("GOOGLE_SKIP_SIGNATURE", "true"),
+            Self::None => endpoint_settings(environment).with_variables([
+                ("AWS_SKIP_SIGNATURE", "true"),
+                ("GOOGLE_SKIP_SIGNATURE", "true"),
             ]),
-        }
-        Ok(variables)
+        })
     }
 }
 
-/// Whether a variable only configures the endpoint of an object store.
-fn is_endpoint_variable((name, _): &(&str, &str)) -> bool {
-    environment::AWS_ENDPOINTS.contains(name)
-        || [environment::AWS_ALLOW_HTTP, environment::GOOGLE_BASE_URL].contains(name)
+/// The user's endpoints of object stores, without credentials.
+fn endpoint_settings(environment: &Environment) -> BucketSettings {
+    let others = [environment::AWS_ALLOW_HTTP, environment::GOOGLE_BASE_URL];
+    let names = environment::AWS_ENDPOINTS.into_iter().rev().chain(others);
+    let variables = names.filter_map(|name| Some((name, environment.get(name)?)));
+
+    BucketSettings::default().with_variables(variables)
 }
 
-fn missing_key_error(profile: &str) -> Diagnostic {
-    let error = format!("the AWS profile `{profile}` does not exist, or has no access key");
+fn missing_profile_error(profile: &str) -> Diagnostic {
+    let error = format!("the AWS profile `{profile}` does not exist, or has no credentials");
     // The name comes from a configuration, so it must not be in a command.
-    let hint = "for a profile with SSO or a role, remove `aws_profile` from the module source, and run `eval \"$(aws configure export-credentials --profile NAME --format env)\"`";
+    let hint = "run `aws configure --profile NAME`, or remove `aws_profile` from the module source";
     ExitCode::Authentication.error(error).hint(hint)
 }
 
 /// Whether the environment or a file has credentials for the cloud or server of an address.
-fn has_credentials(address: &ObjectAddress, environment: &Environment) -> bool {
+async fn has_credentials(
+    address: &ObjectAddress,
+    environment: &Environment,
+) -> Result<bool, Diagnostic> {
     let is_set = |name: &&str| environment.non_empty(name).is_some();
     if address.is_gcs() {
         let default_file = ".config/gcloud/application_default_credentials.json";
-        return is_set(&environment::GOOGLE_OAUTH_ACCESS_TOKEN)
+        return Ok(is_set(&environment::GOOGLE_OAUTH_ACCESS_TOKEN)
             || environment::GOOGLE_CREDENTIALS.iter().any(is_set)
-            || home_dir(environment).is_some_and(|home| home.join(default_file).is_file());
+            || home_dir(environment).is_some_and(|home| home.join(default_file).is_file()));
     }
-    let profile = aws_profile_variables(environment);
+
+    let profile = AwsProfile::selected(environment).await?;
     let env_endpoint =
         environment::AWS_ENDPOINTS.iter().find_map(|name| environment.non_empty(name));
-    let profile_endpoint =
-        || profile.iter().find(|(name, _)| *name == environment::AWS_ENDPOINT_URL);
-    let endpoint = env_endpoint.or_else(|| Some(&*profile_endpoint()?.1));
+    let endpoint = env_endpoint.or(profile.endpoint.as_deref());
     let endpoint = endpoint.and_then(|server| host_and_port(&server.parse().ok()?));
     let is_configured_endpoint =
         address.custom_endpoint().is_none_or(|server| host_and_port(server) == endpoint);
-    let has_key = profile.iter().any(|(name, _)| *name == environment::AWS_ACCESS_KEY_ID);
-    let names = [environment::AWS_ACCESS_KEY_ID, environment::AWS_WEB_IDENTITY_TOKEN_FILE];
-    is_configured_endpoint && (has_key || names.iter().any(is_set))
+
+    let has_key = profile.has_credentials() || has_aws_credential_variables(environment);
+    Ok(is_configured_endpoint && has_key)
 }

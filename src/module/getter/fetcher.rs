@@ -143,7 +143,7 @@ impl ModuleFetcher {
                 Ok(FetchedModule::Files(PackageIdentity::Archive(digest)))
             }
             "s3" | "gcs" => {
-                let getter = self.archive_getter(module)?;
+                let getter = self.archive_getter(module).await?;
                 let digest = getter.fetch_objects(source.url(), dest, self.tool).await?;
                 Ok(FetchedModule::Files(PackageIdentity::Archive(digest)))
             }
@@ -197,7 +197,7 @@ impl ModuleFetcher {
         module: &SpecifiedModule,
         near: &RootedPath,
     ) -> Result<(TempFile, Sha256Digest), ModuleFetchError> {
-        let getter = self.archive_getter(module)?;
+        let getter = self.archive_getter(module).await?;
         let url = module.module.url();
         getter.fetch_archive(url, near, self.tool).await
     }
@@ -219,10 +219,14 @@ impl ModuleFetcher {
         Ok(HttpGetter { http: http.with_specified_by(specified_by), retry, limits, bucket: None })
     }
 
-    fn archive_getter(&self, module: &SpecifiedModule) -> Result<HttpGetter, ModuleFetchError> {
+    async fn archive_getter(
+        &self,
+        module: &SpecifiedModule,
+    ) -> Result<HttpGetter, ModuleFetchError> {
         let mut getter = self.http_getter(module.specified_by)?;
         if matches!(module.module.getter().as_str(), "s3" | "gcs") {
-            getter.bucket = Some(BucketGetter::open(module, &getter.http, &self.environment)?);
+            getter.bucket =
+                Some(BucketGetter::open(module, &getter.http, &self.environment).await?);
         }
         Ok(getter)
     }

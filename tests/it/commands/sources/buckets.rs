@@ -10,10 +10,12 @@ use crate::commands::mirror::modules::{locate, publish, scene};
 use crate::commands::module_fixture::{call, file};
 use crate::support::archive::zip;
 use crate::support::external_store::{ACCESS_KEY, ExternalStore, SECRET_KEY};
-use crate::support::{Outcome, Reply, Request, TestBucket, TestServer, terraform, tree};
+use crate::support::{
+    Fault, Outcome, Reply, Request, TestBucket, TestServer, When, terraform, tree,
+};
 
 /// A registry, and a bucket with the archive `vpc.zip` and the directory `dir`.
-fn with_filled_bucket() -> (Fixture, TestBucket) {
+pub(super) fn with_filled_bucket() -> (Fixture, TestBucket) {
     let mut fixture = scene();
     let bucket = TestBucket::start(&mut fixture.cx);
     bucket.put("vpc.zip", zip(&[file("main.tf", "# zip\n"), file("sub/main.tf", "# sub\n")]));
@@ -32,11 +34,11 @@ fn with_filled_bucket() -> (Fixture, TestBucket) {
 }
 
 /// The source of what is in the bucket.
-fn source(bucket: &TestBucket, rest: &str) -> String {
+pub(super) fn source(bucket: &TestBucket, rest: &str) -> String {
     format!("s3::{}", bucket.server.url(&format!("/mirrors/{rest}")))
 }
 
-fn install(fixture: &Fixture, sources: &[&str], more: &[&str]) -> Outcome {
+pub(super) fn install(fixture: &Fixture, sources: &[&str], more: &[&str]) -> Outcome {
     let names = ["a", "b", "c", "d"];
     let calls: Vec<String> =
         names.iter().zip(sources).map(|(name, source)| call(name, source)).collect();
@@ -50,7 +52,7 @@ fn installed(fixture: &Fixture, name: &str) -> Vec<String> {
 }
 
 /// The access keys that requests were signed with; empty for those without a signature.
-fn access_keys(server: &TestServer) -> Vec<String> {
+pub(super) fn access_keys(server: &TestServer) -> Vec<String> {
     let keys = server.requests().into_iter().map(|request| {
         let signature = request.header("authorization").unwrap_or_default().to_owned();
         let key = signature.split_once("Credential=").map(|(_, rest)| rest.to_owned());
@@ -86,13 +88,36 @@ fn what_is_not_there_is_explained() {
     for (rest, code, words) in [
         ("none", 12, "`s3://mirrors/none/` has no objects"),
         ("none.zip", 12, "NoSuchKey"),
-        ("dir?aws_profile=`evil`", 4, "--profile NAME --format env"),
+        ("dir?aws_profile=`evil`", 4, "aws configure --profile NAME"),
         ("dir?checksum=md5:d41d8cd98f00b204e9800998ecf8427e", 1, "only supported for archives"),
         ("vpc.zip?checksum=md5:d41d8cd98f00b204e9800998ecf8427e", 10, "has the checksum"),
     ] {
         let outcome = install(&fixture, &[&source(&bucket, rest)], &[]).expect_code(code);
         assert!(outcome.stderr.contains(words), "{outcome}");
     }
+}
+
+#[test]
+fn invalid_variables_of_other_stores_are_ignored() {
+    let (mut fixture, bucket) = with_filled_bucket();
+
+    fixture.cx.env("AZURE_ENDPOINT", "my.example");
+    install(&fixture, &[&source(&bucket, "vpc.zip")], &[]).expect_code(0);
+
+    fixture.cx.env("AWS_ENDPOINT_URL", "my.example");
+    let google = "gcs::https://www.googleapis.com/storage/v1/mirrors/dir";
+    install(&fixture, &[google], &[]).expect_code(0);
+}
+
+#[test]
+fn stalled_download_is_resumed_after_the_stall_timeout() {
+    let (mut fixture, bucket) = with_filled_bucket();
+    fixture.cx.env("PROVENDER_STALL_TIMEOUT", "1");
+    bucket.server.fault_when("GET /mirrors/vpc.zip", When::Nth(1), Fault::Stall { after: 10 });
+
+    install(&fixture, &[&source(&bucket, "vpc.zip")], &[]).expect_code(0);
+
+    assert!(bucket.server.requests().iter().any(|request| request.header("range").is_some()));
 }
 
 #[test]

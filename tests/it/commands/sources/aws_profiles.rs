@@ -1,0 +1,138 @@
+//! Which key signs requests to S3, for the profiles of the AWS CLI.
+
+use std::fs;
+
+use serde_json::json;
+use sha1::{Digest, Sha1};
+
+use super::buckets::{access_keys, install, source, with_filled_bucket};
+use crate::commands::fixture::Fixture;
+use crate::support::reply::hex;
+use crate::support::{Outcome, Reply, TestBucket, TestServer};
+
+/// A bucket, and an environment that selects the profile `work` and has no key or region.
+fn with_profiles(config: &str, credentials: &str) -> (Fixture, TestBucket) {
+    let (mut fixture, bucket) = with_filled_bucket();
+    for name in ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_REGION"] {
+        fixture.cx.env_remove(name);
+    }
+    fixture.cx.env("AWS_PROFILE", "work");
+
+    write_aws_file(&fixture, "config", config);
+    write_aws_file(&fixture, "credentials", credentials);
+    (fixture, bucket)
+}
+
+fn write_aws_file(fixture: &Fixture, name: &str, text: &str) {
+    let path = fixture.cx.home().join(".aws").join(name);
+    fs::create_dir_all(path.parent().expect("it is below `.aws`")).expect("home is writable");
+    fs::write(path, text).expect("home is writable");
+}
+
+fn key(section: &str, id: &str) -> String {
+    format!("{section}\naws_access_key_id = {id}\naws_secret_access_key = hunter2\n")
+}
+
+fn install_two_modules(fixture: &Fixture, bucket: &TestBucket) -> Outcome {
+    let outcome = install(fixture, &[&source(bucket, "vpc.zip"), &source(bucket, "dir")], &["-vv"]);
+    assert!(!outcome.stderr.contains("hunter2"), "{outcome}");
+    outcome
+}
+
+#[test]
+fn key_of_the_selected_profile_signs() {
+    let right = key("[work]", "right");
+
+    for (config, credentials) in [
+        (String::new(), right.clone() + &key("[other] ; careful", "wrong")),
+        (String::new(), key("[default]", "wrong") + &key("[work] # careful", "right # new")),
+        (String::new(), key("[work]\n# new", "right").replace('\n', "\r\n  ")),
+        (key("[profile work]", "wrong"), right),
+        (key("[profile work]", "right") + &key("[work]", "wrong"), String::new()),
+    ] {
+        let (fixture, bucket) = with_profiles(&config, &credentials);
+
+        install_two_modules(&fixture, &bucket).expect_code(0);
+
+        assert_eq!(access_keys(&bucket.server), ["right"], "{config}{credentials}");
+    }
+}
+
+#[test]
+fn malformed_file_is_an_error_unless_the_environment_has_a_key() {
+    let (mut fixture, bucket) = with_profiles("", "[work]\nhunter2\n");
+
+    let refused = install_two_modules(&fixture, &bucket).expect_code(4);
+    assert!(refused.stderr.contains("credentials on line 2"), "{refused}");
+
+    fixture.cx.env("AWS_ACCESS_KEY_ID", "variable");
+    fixture.cx.env("AWS_SECRET_ACCESS_KEY", "x");
+    install_two_modules(&fixture, &bucket).expect_code(0);
+}
+
+#[cfg(unix)]
+#[test]
+fn credential_process_runs_again_only_when_its_key_expires() {
+    let config = "[profile work]\ncredential_process = echo >>~/runs && cat ~/.aws/'a key'\n";
+
+    for (expiry, is_reused) in [("2999-01-01T00:00:00Z", true), ("2001-01-01T00:00:00Z", false)] {
+        let (fixture, bucket) = with_profiles(config, "");
+        let output = json!({
+            "Version": 1, "AccessKeyId": "process", "SecretAccessKey": "hunter2", "Expiration": expiry,
+        });
+        write_aws_file(&fixture, "a key", &output.to_string());
+
+        install_two_modules(&fixture, &bucket).expect_code(0);
+
+        assert_eq!(access_keys(&bucket.server), ["process"]);
+        assert_eq!(fs::read(fixture.cx.home().join("runs")).unwrap().len() == 1, is_reused);
+    }
+}
+
+#[test]
+fn role_is_assumed_with_the_key_of_its_source_profile() {
+    let config = "[profile work]\nrole_arn = arn:aws:iam::1:role/a\nsource_profile = default\n";
+    let (mut fixture, bucket) = with_profiles(config, &key("[default]", "source"));
+    let sts = TestServer::empty();
+    fixture.cx.env("AWS_ENDPOINT_URL_STS", sts.base_url());
+
+    let denial = "<ErrorResponse><Error><Code>AccessDenied</Code></Error></ErrorResponse>";
+    sts.intercept(move |_| Some(Reply::body(denial).with_status(403)));
+    let refused = install_two_modules(&fixture, &bucket).expect_code(4);
+    assert!(refused.stderr.contains("AccessDenied"), "{refused}");
+
+    let grant = "<AssumeRoleResponse><AssumeRoleResult><Credentials>\
+        <AccessKeyId>role</AccessKeyId><SecretAccessKey>hunter2</SecretAccessKey>\
+        <SessionToken>hunter2</SessionToken><Expiration>2999-01-01T00:00:00Z</Expiration>\
+        </Credentials></AssumeRoleResult></AssumeRoleResponse>";
+    sts.intercept(move |_| Some(Reply::body(grant)));
+    install_two_modules(&fixture, &bucket).expect_code(0);
+
+    assert_eq!(access_keys(&sts), ["source"]);
+    assert_eq!(access_keys(&bucket.server), ["role"]);
+}
+
+#[test]
+fn sso_profile_works_after_a_login() {
+    let config = "[profile work]\nsso_session = acme\nsso_account_id = 1\nsso_role_name = a\n\
+        [sso-session acme]\nsso_region = eu-west-1\nsso_start_url = https://sso.example\n";
+    let (mut fixture, bucket) = with_profiles(config, "");
+
+    let portal = TestServer::empty();
+    fixture.cx.env("AWS_ENDPOINT_URL_SSO", portal.base_url());
+    let grant = json!({ "roleCredentials": {
+        "accessKeyId": "sso", "secretAccessKey": "hunter2", "sessionToken": "hunter2",
+        "expiration": 32_000_000_000_000_u64,
+    } });
+    portal.intercept(move |_| Some(Reply::json(&grant)));
+
+    let refused = install_two_modules(&fixture, &bucket).expect_code(4);
+    assert!(refused.stderr.contains("aws sso login"), "{refused}");
+
+    let token = json!({ "accessToken": "hunter2", "expiresAt": "2999-01-01T00:00:00Z" });
+    let name = format!("sso/cache/{}.json", hex(&Sha1::digest("acme")));
+    write_aws_file(&fixture, &name, &token.to_string());
+    install_two_modules(&fixture, &bucket).expect_code(0);
+
+    assert_eq!(access_keys(&bucket.server), ["sso"]);
+}
