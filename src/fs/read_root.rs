@@ -107,10 +107,6 @@ impl ReadRoot {
         }
     }
 
-    pub fn is_in_package(&self) -> bool {
-        self.package.is_some()
-    }
-
     /// Whether resolving `path` passes through a hidden name in the package. The tools leave these
     /// out of copies.
     pub fn has_hidden_component(&self, path: &Path) -> bool {

@@ -33,13 +33,6 @@ impl<'t> Parser<'t> {
             if opening.kind == TokenKind::Quote { Quoting::Quoted } else { Quoting::Plain };
         let mut raw = self.raw_parts(quoting)?;
         if opening.text.starts_with("<<-") {
-            if raw
-                .iter()
-                .any(|it| matches!(it, RawPart::Literal(text) if has_ambiguous_indentation(text)))
-            {
-                return self
-                    .error("after `<<-`, an indented line must begin with an ASCII character");
-            }
             remove_indentation(&mut raw);
         }
         self.match_directives(raw)
@@ -191,13 +184,6 @@ fn join_literals(raw: Vec<RawPart>) -> Vec<RawPart> {
     joined
 }
 
-/// Whether the tools may count the first character after the indentation as part of it, as they do
-/// with combining accents.
-fn has_ambiguous_indentation(line: &str) -> bool {
-    let rest = line.trim_start();
-    rest.len() < line.len() && rest.starts_with(|c: char| !c.is_ascii())
-}
-
 /// Removes the indentation that all lines have in common. Blank lines are ignored.
 fn remove_indentation(raw: &mut [RawPart]) {
     let mut lines: Vec<&mut String> = Vec::new();
@@ -302,7 +288,6 @@ mod tests {
         }
         assert_eq!(text(&parse_template("\u{feff}a\r\n").unwrap()), "a\r\n");
         assert!(parse_template("\r${a}").is_err());
-        assert!(parse_expression("<<-E\n \u{200d}a\n b\nE\n").is_err());
         assert_eq!(text(&parse_template("\\n \"${a}\" $${b}").unwrap()), "\\n \"•\" ${b}");
     }
 

@@ -9,7 +9,6 @@
 
 use std::sync::Arc;
 
-use crate::configuration::eval::context::ContextUse;
 use crate::configuration::eval::conversion::type_mismatch;
 use crate::configuration::eval::cost_limit::{CostLimit, STEP_COST};
 use crate::configuration::eval::error::{EvalError, INEXACT_RESULT};
@@ -78,14 +77,7 @@ pub(crate) struct Evaluator<'e> {
     references: &'e dyn ReferenceResolver,
     files: &'e FileAccess,
     limit: &'e CostLimit,
-    /// Whether an error selects a fallback, as in `try`. Evaluation must then fail in exactly the
-    /// same cases as in the tool.
-    catches_errors: bool,
-    context: ContextUse,
 }
-
-/// The functions that may fail for other arguments than in the tools.
-const FUNCTIONS_WITH_INEXACT_ERRORS: [&str; 2] = ["templatefile", "yamldecode"];
 
 impl<'e> Evaluator<'e> {
     pub(crate) fn new(
@@ -93,7 +85,7 @@ impl<'e> Evaluator<'e> {
         files: &'e FileAccess,
         limit: &'e CostLimit,
     ) -> Self {
-        Self { references, files, limit, catches_errors: false, context: ContextUse::Required }
+        Self { references, files, limit }
     }
 
     pub(crate) fn evaluate(&self, expression: &Expression, depth: usize) -> EvalResult {
@@ -108,11 +100,10 @@ impl<'e> Evaluator<'e> {
         depth: usize,
     ) -> EvalResult {
         let bindings = Bindings { local: &ObjectMap::new(), outer: None };
-        let evaluator = Self { context: ContextUse::for_expression(expression), ..*self };
         match path {
-            [] => evaluator.eval(expression, &bindings, depth),
+            [] => self.eval(expression, &bindings, depth),
             _ if depth > MAX_DEPTH => Err(EvalError::TooLarge),
-            _ => evaluator.eval_attributes(expression, path, &bindings, depth + 1),
+            _ => self.eval_attributes(expression, path, &bindings, depth + 1),
         }
     }
 
@@ -138,10 +129,6 @@ impl<'e> Evaluator<'e> {
                 self.check_new_value(Value::tuple(items.collect::<Result<Vec<_>, _>>()?))
             }
             Expression::Object(members) => {
-                let is_plain = |key: &Expression| matches!(key, Expression::Template(_));
-                if self.catches_errors && !members.iter().all(|(key, _)| is_plain(key)) {
-                    return Err(EvalError::Unsupported("a computed key inside `try` or `can`"));
-                }
                 let member = |(key, value): &(Expression, Expression)| {
                     Ok((self.eval_key(key, bindings, depth)?, self.eval(value, bindings, depth)?))
                 };
@@ -226,7 +213,7 @@ impl<'e> Evaluator<'e> {
         if size.bytes > MAX_VALUE_BYTES || size.depth > MAX_VALUE_DEPTH {
             return Err(EvalError::TooLarge);
         }
-        value.check_normalization()
+        Ok(value)
     }
 
     /// A template. If it consists of a single interpolation, the result has the type of its value.
@@ -241,7 +228,7 @@ impl<'e> Evaluator<'e> {
         }
         let mut text = String::new();
         self.write_template(parts, bindings, depth, &mut text)?;
-        Value::from(text).check_normalization()
+        Ok(Value::from(text))
     }
 
     fn write_template(
@@ -318,7 +305,6 @@ impl<'e> Evaluator<'e> {
         if let Expression::Name(root) = operand
             && bindings.get(root).is_none()
         {
-            self.context.check_allowed()?;
             return self.references.resolve(root, &path, depth);
         }
         if let Expression::Call(call) = operand
@@ -334,10 +320,6 @@ impl<'e> Evaluator<'e> {
     fn eval_for(&self, it: &ForExpression, bindings: &Bindings<'_>, depth: usize) -> EvalResult {
         let mut values = Vec::new();
         let pairs = self.eval_pairs(&it.collection, bindings, depth)?;
-        if self.catches_errors && pairs.is_empty() && it.condition.is_some() {
-            // The tools check the condition nevertheless, and may then select a fallback.
-            return Err(EvalError::Unsupported("the condition of an empty `for`"));
-        }
         for pair in pairs {
             self.limit.charge(STEP_COST + it.value_name.len())?;
             let bindings = Bindings {
@@ -408,12 +390,7 @@ impl<'e> Evaluator<'e> {
         let (chosen, other) =
             if is_met { (&it.then, &it.otherwise) } else { (&it.otherwise, &it.then) };
         let chosen = self.eval(chosen, bindings, depth)?;
-        // If the other branch fails, its type is unknown. That can change any value except a
-        // string.
-        let strict =
-            Self { catches_errors: true, context: self.context.with_errors_ignored(), ..*self };
-        let evaluation = if matches!(chosen, Value::String(_)) { self } else { &strict };
-        let other = match evaluation.eval(other, bindings, depth) {
+        let other = match self.eval(other, bindings, depth) {
             Err(problem) if problem.is_invalid() && has_unknown_type(other) => return Ok(chosen),
             Err(problem) if problem.is_invalid() => {
                 return Err(EvalError::Unsupported("a conditional with an invalid result"));
@@ -431,14 +408,7 @@ impl<'e> Evaluator<'e> {
     }
 
     fn eval_call(&self, call: &FunctionCall, bindings: &Bindings<'_>, depth: usize) -> EvalResult {
-        self.context.check_allowed()?;
         let name = call.name.strip_prefix("core::").unwrap_or(&call.name);
-        if self.catches_errors && name.starts_with("file") && self.files.is_in_package() {
-            // The tools keep the modes in an archive, which can make a file unreadable.
-            return Err(EvalError::Unsupported(
-                "a file of a package inside `try`, `can` or a result that is not chosen",
-            ));
-        }
         // These two evaluate their arguments themselves, because errors in them are allowed.
         match name {
             "try" | "can" if call.expands_last => {
@@ -464,31 +434,10 @@ impl<'e> Evaluator<'e> {
             let content = String::from_utf8(self.files.read(&path)?);
             let content =
                 content.map_err(|_| EvalError::invalid("the template is not UTF-8 text"))?;
-            let text = self.render_template(&content, variables, depth);
-            return text.map_err(|problem| self.uncatchable_if_inexact(name, problem));
+            return self.render_template(&content, variables, depth);
         }
-        let value = functions::call(name, &arguments, self.limit, self.files)
-            .map_err(|problem| self.uncatchable_if_inexact(name, problem))?;
-        if self.catches_errors && name != "length" && arguments.iter().any(is_empty_and_typed) {
-            // The tools may refuse the type of its elements, which is not known here.
-            let what = "a function of an empty list inside `try` or `can`";
-            return Err(EvalError::Unsupported(what));
-        }
-        Ok(value)
-    }
 
-    /// Keeps an error of the function `name` from selecting a fallback if the tools may not have it.
-    /// Errors in its arguments do, as in `try(yamldecode(file("missing.yaml")), {})`.
-    fn uncatchable_if_inexact(&self, name: &str, problem: EvalError) -> EvalError {
-        if self.catches_errors
-            && problem.is_invalid()
-            && FUNCTIONS_WITH_INEXACT_ERRORS.contains(&name)
-        {
-            return EvalError::Unsupported(
-                "an error of `templatefile` or `yamldecode` inside `try`, `can` or a result that is not chosen",
-            );
-        }
-        problem
+        functions::call(name, &arguments, self.limit, self.files)
     }
 
     fn eval_arguments(
@@ -519,9 +468,8 @@ impl<'e> Evaluator<'e> {
         depth: usize,
     ) -> EvalResult {
         let mut last = EvalError::invalid("`try` has no arguments");
-        let catching = Self { catches_errors: true, ..*self };
         for argument in arguments {
-            match catching.eval(argument, bindings, depth) {
+            match self.eval(argument, bindings, depth) {
                 Err(problem) if problem.is_invalid() => last = problem,
                 value => return value,
             }
@@ -680,9 +628,4 @@ fn expect_bool(value: &Value) -> Result<bool, EvalError> {
 fn no_such_element(name: &str) -> EvalError {
     let message = format!("the attribute or element `{}` does not exist", name.escape_debug());
     EvalError::Invalid(message)
-}
-
-/// Whether a value is a list or set without items.
-fn is_empty_and_typed(value: &Value) -> bool {
-    value.as_sequence().is_some_and(|(kind, items)| kind != SequenceKind::Tuple && items.is_empty())
 }

@@ -83,15 +83,17 @@ impl ExpressionText {
 
     pub(crate) fn parse(&self, limit: &CostLimit) -> Result<Expression, EvalError> {
         let charge = |text: &str| limit.charge(text.len().saturating_mul(PARSE_COST_FACTOR));
-        let invalid = || EvalError::invalid("the expression is invalid; strings need quotes");
         match self {
             Self::Native(text) => {
                 charge(text)?;
-                parse_expression(text).map_err(|_| invalid())
+                parse_expression(text).map_err(|error| {
+                    EvalError::invalid(format!("the expression is invalid: {error}"))
+                })
             }
             Self::Json(text, strings) => {
                 charge(text)?;
-                let tree = JsonTree::parse(text.as_bytes()).map_err(|_| invalid())?;
+                let tree = JsonTree::parse(text.as_bytes())
+                    .map_err(|_| EvalError::invalid("the expression is invalid"))?;
                 strings.expression(tree)
             }
             Self::Unit(text) => text.parse(limit),

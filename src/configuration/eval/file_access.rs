@@ -32,10 +32,6 @@ pub(crate) struct FileAccess {
 }
 
 impl FileAccess {
-    pub(crate) fn is_in_package(&self) -> bool {
-        self.read_root.as_ref().is_some_and(ReadRoot::is_in_package)
-    }
-
     /// `path` as an absolute path, without resolving links.
     pub(crate) fn absolute(&self, path: &str) -> Result<String, EvalError> {
         if !self.base.is_absolute() {

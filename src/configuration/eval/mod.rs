@@ -5,7 +5,6 @@
 //! expressions, and `functions` has the built-in functions. `value`, `types` and `conversion` are
 //! the type system. `cost_limit` and `file_access` restrict untrusted expressions.
 
-mod context;
 mod conversion;
 mod cost_limit;
 mod error;

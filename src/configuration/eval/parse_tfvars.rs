@@ -37,13 +37,22 @@ pub(crate) fn parse_tfvars(
             let text = ExpressionText::Native(Arc::from(attribute.expression));
             let value = text
                 .parse(&limit)
-                .and_then(|it| evaluate_constant(&it, &limit))
+                .map_err(suggest_quotes_for_syntax)
+                .and_then(|expression| evaluate_constant(&expression, &limit))
                 .map_err(suggest_quotes);
             (attribute.name.to_owned(), InputValue::Evaluated(value))
         };
         Ok(body.attributes.iter().map(value).collect())
     };
     with_large_stack(read).map_err(|error| error.to_string())?
+}
+
+/// The usual syntax error in a variables file is a version without quotes.
+fn suggest_quotes_for_syntax(problem: EvalError) -> EvalError {
+    if problem.is_invalid() {
+        return EvalError::invalid(format!("{problem}; strings need quotes"));
+    }
+    problem
 }
 
 /// A word without quotes is parsed as a reference, which is not allowed here.

@@ -79,7 +79,7 @@ impl<'s> EvalScope<'s> {
         if self.tool == Tool::Terraform && text.is_json_template() && !is_for_new_versions() {
             return Err(EvalError::Unsupported("a template in a JSON file"));
         }
-        self.evaluate(text)?.check_normalization()
+        self.evaluate(text)
     }
 
     fn evaluate_at(&self, text: &ExpressionText, depth: usize) -> EvalResult {

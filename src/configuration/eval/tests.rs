@@ -53,33 +53,16 @@ fn compare(name: &str, evaluate: impl Fn(&serde_json::Value) -> EvalResult + Syn
 #[test]
 fn uncertain_errors_do_not_select_a_fallback() {
     for expression in [
-        r#"try(yamldecode("a: [").a, "b")"#,
-        r#"can(templatefile("t.tpl", []))"#,
-        r#"yamldecode("a: 'b'#c")"#,
-        r#"try(length({upper("a") = 1}), 2)"#,
         r#"try(["a"]...)"#,
         r#"true ? 1 : ["a", file("none")][0]"#,
         r#"true ? 1 : {for x in ["a", "a"]: x => x}.a"#,
-        r#"true ? 1 : yamldecode("[")"#,
-        r#""\U000105d2\u0307" == "\U000105c9""#,
-        r#"jsondecode("[\"x\\u0301\"]")"#,
-        r#"can(join("", chunklist([], 3)))"#,
         r#"can(jsondecode("{\"a\": 1, \"a\": \"1\"}"))"#,
         r#"can(jsondecode("{\"é\": 1, \"e\\u0301\": 2}"))"#,
         r#"can(fileexists("f.json/x"))"#,
-        r#"true ? 1 : upper("a")"#,
-        r#"[for x in [1]: (true || can(x)) ? [x] : ["${lower("A")}"]]"#,
         "can(1) ? [1] : (true ? null : tolist(null))",
         r#"lookup(tomap({k = {a = tolist(null)}}), "b", {a = [1]})"#,
         "concat(tolist([{a = [1]}]), tolist([{a = range(0)}]))",
         "contains(toset([{a = tolist(null)}]), {a = null})",
-        r#"yamldecode("a: !!null 0")"#,
-        r#"yamldecode("a: |\n  x")"#,
-        r#"yamldecode("k:\n  |+\n  a\n  ")"#,
-        r#"yamldecode("{!!str <<: {x: 1}}")"#,
-        r#"yamldecode("[&a {x: &a 1}, *a]")"#,
-        r#"yamldecode("[&a <<, {*a : {x: 1}}]")"#,
-        r#"yamldecode("--- >\nx\n")"#,
     ] {
         let value = with_large_stack(|| evaluate(expression)).unwrap();
         assert!(matches!(value, Err(EvalError::Unsupported(_))), "{expression}: {value:?}");
@@ -96,6 +79,28 @@ fn optional_yaml_files_and_templates_have_a_value() {
         (r#"try(yamldecode("a: b").c, "fallback")"#, "fallback"),
         (r#"try(yamldecode("a: b").a, "fallback")"#, "b"),
         (r#"yamldecode("channel: '#alerts'").channel"#, "#alerts"),
+    ] {
+        let value = with_large_stack(|| evaluate(expression)).unwrap();
+        assert_eq!(value, Ok(expected.into()), "{expression}");
+    }
+}
+
+#[test]
+fn ordinary_input_has_a_value() {
+    for (expression, expected) in [
+        (r#"yamldecode("a: ::/0 # :)").a"#, "::/0"),
+        (r#"yamldecode("a: b\nc: |\n  x").a"#, "b"),
+        (r#"yamldecode("a: b\nc: x\u0301").a"#, "b"),
+        (r#"yamldecode("2001-12-14t21:59:43.10-05:00")"#, "2001-12-14T21:59:43-05:00"),
+        (r#"yamldecode("2001-1-4 1:2:3.5")"#, "2001-01-04T01:02:03Z"),
+        (r#"jsonencode(yamldecode("---\n# a: b\n"))"#, "null"),
+        (r#"try(yamldecode("").a, "b")"#, "b"),
+        (r#"try(yamldecode("a: [").a, "b")"#, "b"),
+        (r#"try({(upper("a")) = "b"}.A, "c")"#, "b"),
+        (r#"try(join("", [for x in [] : x if x != ""]), "b")"#, ""),
+        (r#"replace("ab", "/(?P<x>a)/", "$${x}ü")"#, "aüb"),
+        (r#"true ? 1 : upper("a")"#, "1"),
+        ("<<-T\n  Ä\n  T\n", "Ä\n"),
     ] {
         let value = with_large_stack(|| evaluate(expression)).unwrap();
         assert_eq!(value, Ok(expected.into()), "{expression}");

@@ -7,8 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
 use std::sync::Arc;
 
-use unicode_normalization::char::canonical_combining_class;
-use unicode_normalization::{IsNormalized, UnicodeNormalization as _, is_nfc_quick};
+use unicode_normalization::UnicodeNormalization as _;
 
 use crate::configuration::eval::error::EvalError;
 use crate::configuration::eval::types::Type;
@@ -133,25 +132,6 @@ impl Value {
         Self::String(to_nfc(string.into()))
     }
 
-    /// Fails if the tools may normalise one of its strings differently. Visits the whole value.
-    pub(crate) fn check_normalization(self) -> Result<Self, EvalError> {
-        if self.has_combining_chars() {
-            return Err(EvalError::Unsupported("text with combining characters"));
-        }
-        Ok(self)
-    }
-
-    fn has_combining_chars(&self) -> bool {
-        match self {
-            Self::Null | Self::TypedNull(_) | Self::Bool(_) | Self::Number(_) => false,
-            Self::String(text) => contains_combining_chars(text),
-            Self::Sequence(_, items) => items.iter().any(Self::has_combining_chars),
-            Self::Mapping(_, members) => members
-                .iter()
-                .any(|(key, value)| contains_combining_chars(key) || value.has_combining_chars()),
-        }
-    }
-
     pub(crate) fn number(number: impl Into<Number>) -> Self {
         Self::Number(number.into())
     }
@@ -252,18 +232,6 @@ impl Value {
             Self::Mapping(MappingKind::Object, _) => "an object",
         }
     }
-}
-
-/// Whether a normalised text has characters that combine with others, or that newer versions of
-/// Unicode compose. Go treats long runs of these specially, and the tools use different versions of
-/// Unicode.
-fn contains_combining_chars(text: &str) -> bool {
-    text.chars().filter(|c| !c.is_ascii()).any(|c| {
-        let first = c.nfkd().next().unwrap_or(c);
-        let combines = canonical_combining_class(first) != 0
-            || is_nfc_quick([first].into_iter()) != IsNormalized::Yes;
-        combines || (c > '\u{ffff}' && first != c)
-    })
 }
 
 /// The tools convert all strings to Unicode normalisation form C.

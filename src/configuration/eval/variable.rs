@@ -67,7 +67,7 @@ impl Variable {
         if self.is_non_nullable && default.as_ref().is_some_and(Value::is_null) {
             return Err(EvalError::invalid("the default cannot be null"));
         }
-        let value = value.convert_with_limit(&ty, limit)?.check_normalization()?;
+        let value = value.convert_with_limit(&ty, limit)?;
         if !value.is_null() || !self.is_non_nullable {
             return Ok(value);
         }

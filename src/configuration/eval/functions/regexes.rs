@@ -1,5 +1,5 @@
-//! `regex` and related functions. Patterns differ between Go and Rust in many details, so only
-//! those that [`PORTABLE_PATTERN`] accepts are evaluated.
+//! `regex` and related functions. Go's syntax for patterns is nearly that of the `regex` crate;
+//! [`translate`] rewrites the rest.
 //!
 //! The time of a match is proportional to the length of the text multiplied by that of the pattern,
 //! so this is charged in advance. Patterns that need much memory are refused.
@@ -9,7 +9,7 @@ use std::sync::LazyLock;
 use regex::{Captures, Regex, RegexBuilder};
 
 use crate::configuration::eval::error::EvalError;
-use crate::configuration::eval::functions::arguments::{Arguments, NON_ASCII_TEXT, is_plain_ascii};
+use crate::configuration::eval::functions::arguments::Arguments;
 use crate::configuration::eval::functions::definition::Function;
 use crate::configuration::eval::types::Type;
 use crate::configuration::eval::value::{EvalResult, SequenceKind, Value};
@@ -21,25 +21,12 @@ const REPETITION_FACTOR: usize = 100;
 /// The minimum length that is charged for a pattern, because compiling takes long.
 const COMPILE_COST: usize = 30;
 
-/// Patterns that Go and Rust interpret alike for ASCII text.
-static PORTABLE_PATTERN: LazyLock<Regex> = LazyLock::new(|| {
-    const LETTER: &str = r#"[0-9A-Za-z _/:@,=#%!'"<>~&;-]|\\[.+*?()|\[\]{}^$/ds-]|\\w"#;
-    const CLASS: &str = r"\[\^?(?:[0-9A-Za-z]-[0-9A-Za-z]|[0-9A-Za-z _./:@,=#%+*]|\\[dsw./-])+-?\]";
-    // With a leading zero, Go reads a count as text.
-    const COUNT: &str = r"(?:[*+?]|\{[1-9]?[0-9](?:,(?:[1-9]?[0-9])?)?\})?\??";
-    const GROUP: &str = r"\((?:\?:|\?P<[a-z_]+>)?|\)\??";
-    repetition_regex(&format!(r"(?:{LETTER}|\.|{CLASS}){COUNT}|{GROUP}|[|^$]"))
+/// A token of a Go pattern: quoted text, an escape, a named class, a count, or one character.
+static TOKEN: LazyLock<Regex> = LazyLock::new(|| {
+    let token =
+        r"(?s)\\Q.*?(?:\\E|$)|\\[pPx]\{[0-9A-Za-z_]+\}|\\.|\[:\^?[a-z]+:\]|\{[0-9]+,?[0-9]*\}|.";
+    Regex::new(token).expect("the pattern is valid")
 });
-
-/// Replacements that both interpret alike. Groups can be written as `$1` and `${1}`. For Go, `$1é`
-/// is one name.
-static PORTABLE_REPLACEMENT: LazyLock<Regex> =
-    LazyLock::new(|| repetition_regex(r"[[:ascii:]&&[^$]]|\$[0-9](?-u:\b)|\$\{[0-9]\}"));
-
-/// A pattern for texts that consist only of parts like this one.
-fn repetition_regex(part: &str) -> Regex {
-    Regex::new(&format!("^(?:{part})*$")).expect("it is a pattern")
-}
 
 pub(super) const FUNCTIONS: &[Function] = &[
     ("regex", 2..=2, |it| {
@@ -70,9 +57,6 @@ pub(super) fn replace(
     pattern: &str,
     new: &str,
 ) -> EvalResult {
-    if !PORTABLE_REPLACEMENT.is_match(new) {
-        return Err(EvalError::Unsupported("this replacement"));
-    }
     let pattern = compile(arguments, pattern, text)?;
     let mut replaced = String::new();
     let mut end = 0;
@@ -100,21 +84,57 @@ fn compile(arguments: &Arguments<'_>, pattern: &str, text: &str) -> Result<Regex
     let states = pattern.len().saturating_mul(repeated * (1 + pattern.matches('(').count() / 8));
     let steps = (states + COMPILE_COST).saturating_mul(text.len() + REPETITION_FACTOR);
     arguments.limit.charge(steps)?;
-    if !PORTABLE_PATTERN.is_match(pattern) {
-        return Err(EvalError::Unsupported("this pattern"));
-    }
-    if !is_plain_ascii(text) {
-        return Err(NON_ASCII_TEXT);
-    }
-    let ascii = [(r"\d", "[0-9]"), (r"\w", "[0-9A-Za-z_]"), (r"\s", "[\t\n ]")];
-    let pattern = ascii
-        .iter()
-        .fold(pattern.to_owned(), |pattern, (class, letters)| pattern.replace(class, letters));
-    let pattern = RegexBuilder::new(&pattern)
+
+    let pattern = RegexBuilder::new(&translate(pattern))
         .size_limit(MAX_COMPILED_BYTES)
         .dfa_size_limit(MAX_COMPILED_BYTES)
         .build();
     pattern.map_err(|_| EvalError::Unsupported("this pattern"))
+}
+
+/// Rewrites a Go pattern for the `regex` crate. In Go, `\d`, `\w`, `\s` and `\b` know only ASCII,
+/// classes do not nest, and a brace that starts no count is text.
+fn translate(pattern: &str) -> String {
+    let mut translated = String::new();
+    // The offset after the `[` of the open class.
+    let mut class_start = None;
+
+    for token in TOKEN.find_iter(pattern) {
+        if let Some(quoted) = token.as_str().strip_prefix(r"\Q") {
+            translated.push_str(&regex::escape(quoted.trim_end_matches(r"\E")));
+            continue;
+        }
+
+        translated.push_str(match (token.as_str(), class_start) {
+            ("[", None) => {
+                class_start = Some(token.end());
+                "["
+            }
+            ("]", Some(start)) if !matches!(&pattern[start..token.start()], "" | "^") => {
+                class_start = None;
+                "]"
+            }
+            ("[", Some(_)) => r"\[",
+            // After a class such as `\w`, a hyphen starts no range.
+            ("-", Some(_)) if translated.ends_with(":]]") => r"\-",
+            ("&", _) => r"\&",
+            ("~", _) => r"\~",
+            ("{", _) => r"\{",
+            (r"\<", _) => "<",
+            (r"\>", _) => ">",
+            (r"\d", _) => "[[:digit:]]",
+            (r"\D", _) => "[^[:digit:]]",
+            (r"\w", _) => "[[:word:]]",
+            (r"\W", _) => "[^[:word:]]",
+            (r"\s", _) => r"[\n\f\r[:blank:]]",
+            (r"\S", _) => r"[^\n\f\r[:blank:]]",
+            (r"\b", _) => r"(?-u:\b)",
+            (r"\B", _) => r"(?-u:\B)",
+            (other, _) => other,
+        });
+    }
+
+    translated
 }
 
 /// The names of all groups, or none. The tools refuse a mix even if nothing matches.
@@ -146,41 +166,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_replacements_that_mean_the_same_in_go_are_supported() {
-        for (new, is_known) in
-            [("v$1-${2}a", true), ("$1a", false), ("$1é", false), ("$1٣", false), ("$é", false)]
-        {
-            assert_eq!(PORTABLE_REPLACEMENT.is_match(new), is_known, "{new}");
-        }
-    }
-
-    #[test]
-    fn only_patterns_that_mean_the_same_in_go_are_supported() {
-        for pattern in
-            [r"^v?(\d+)\.(\d+)$", "(?P<name>[a-z0-9-]+)(?:/|$)", r"[^/]+?\.git", "[0-9a-f]{8}"]
-        {
-            assert!(PORTABLE_PATTERN.is_match(pattern), "{pattern}");
-        }
-        for pattern in [
-            "(?i)a",
-            r"\pL",
-            r"\Qa\E",
-            "a{,2}",
-            "a{01}",
-            "a{1,02}",
-            r"\101",
-            "a{2}{3}",
-            "a**",
-            "(a*)*",
-            "(a{2})+",
-            "[a&&b]",
-            "[a--b]",
-            "[[a]]",
-            "[[:alpha:]]",
-            "é",
-            r"\\d",
+    fn patterns_match_as_in_go() {
+        for (pattern, text, expected) in [
+            ("(?i)änet", "-ÄNET", "ÄNET"),
+            ("(?:[a-z]+/)*x", "a/b/x", "a/b/x"),
+            (r"[\w-.]+", "äa-b.c", "a-b.c"),
+            (r"\bv\d{1,2}\s\S", "év12 ü", "v12 ü"),
+            (r"\\d", r"1\d", r"\d"),
+            ("{env}", "a{env}", "{env}"),
+            ("[][&&]+", "a[&]", "[&]"),
+            (r"\Qa.b\E\p{Lu}", "axbC a.bC", "a.bC"),
         ] {
-            assert!(!PORTABLE_PATTERN.is_match(pattern), "{pattern}");
+            let found = Regex::new(&translate(pattern)).unwrap().find(text);
+            assert_eq!(found.map(|found| found.as_str()), Some(expected), "{pattern}");
         }
     }
 }

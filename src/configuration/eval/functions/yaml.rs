@@ -4,10 +4,11 @@
 //! `serde-saphyr` parses the text, expands aliases and enforces limits. The tools have their own
 //! rules for scalars and merge keys, which this module applies.
 
-use std::collections::BTreeSet;
 use std::fmt;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
+use jiff::civil::DateTime;
+use regex::Regex;
 use serde::de::{Deserialize, Deserializer, MapAccess, SeqAccess, Visitor};
 use serde_saphyr::{
     DuplicateKeyPolicy, Error, MergeKeyPolicy, NonFiniteFloatPolicy, Spanned, Tagged,
@@ -32,24 +33,17 @@ const MERGE: &str = "<<";
 fn yamldecode(arguments: &Arguments<'_>) -> EvalResult {
     let text = arguments.string(0)?;
     arguments.limit.charge(text.len().saturating_mul(6))?;
-    if !is_portable(&text) {
-        return Err(EvalError::Unsupported("the value of this YAML text"));
-    }
+
     let text = text.strip_prefix('\u{feff}').unwrap_or(&text);
     let root = parse(text)?;
-    // The tools indent a top-level block scalar differently, and add no line break to one at the
-    // end.
-    if has_block_scalar(text)
-        && (matches!(root.0.value, Content::Text(_)) || may_end_in_block(text))
-    {
-        return Err(EvalError::Unsupported(
-            "YAML that is a single block, or has one and no final line break",
-        ));
-    }
     let converter = Converter { text, limit: arguments.limit };
-    if matches!(root.0.value, Content::Null) && converter.source(&root).is_empty() {
-        return Err(EvalError::invalid("the document has no value"));
+
+    // The parser returns null both for an empty document and for none. Only `---` tells them apart.
+    let is_empty = matches!(root.0.value, Content::Null) && converter.source(&root).is_empty();
+    if is_empty && !text.lines().any(|line| line.starts_with("---")) {
+        return Err(EvalError::invalid("the text has no YAML document"));
     }
+
     converter.value(&root)
 }
 
@@ -64,69 +58,15 @@ fn parse(text: &str) -> Result<Node, EvalError> {
     serde_saphyr::from_str_with_options(text, options).map_err(|error| {
         if matches!(error, Error::Budget { .. } | Error::AliasReplayLimitExceeded { .. }) {
             EvalError::TooLarge
-        } else if words_after(text, '!').next().is_some() {
+        } else if matches!(
+            error,
+            Error::TaggedScalarCannotDeserializeIntoString { .. } | Error::UnsupportedTag { .. }
+        ) {
             EvalError::Unsupported("a YAML value with a tag")
-        } else if text.contains("\"#") || text.contains("'#") {
-            // The tools need no space between a closing quote and a comment.
-            EvalError::Unsupported("the value of this YAML text")
         } else {
             EvalError::invalid(format!("the text is not YAML: {error}"))
         }
     })
-}
-
-/// Whether the YAML parser of the tools certainly agrees with ours about a text. It ends lines at
-/// more characters, and has its own rules for the escape `\/`, for keys in braces, and for the
-/// names of anchors.
-fn is_portable(text: &str) -> bool {
-    const SPECIAL_CHARS: [char; 5] = ['\u{7f}', '\u{85}', '\u{2028}', '\u{2029}', '\u{feff}'];
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-    !text.contains(SPECIAL_CHARS)
-        && ![":,", ":]", ":}", "\\/"].iter().any(|it| text.contains(it))
-        && words_after(text, '?').chain(words_after(text, ':')).all(str::is_empty)
-        && words_after(text, '&').all(|name| name.chars().all(|c| c == '&' || is_anchor_char(c)))
-        && !repeats_anchor(text)
-}
-
-/// Whether two anchors have the same name. If one is inside the other, the tools give the name to
-/// the outer one, and the parser to the inner one.
-fn repeats_anchor(text: &str) -> bool {
-    let mut names = BTreeSet::new();
-    words_after(text, '&')
-        .filter(|name| name.starts_with(is_anchor_char))
-        .any(|name| !names.insert(name))
-}
-
-/// Whether a line ends in the header of a block, such as `|` or `>-`.
-fn has_block_scalar(text: &str) -> bool {
-    let is_header = |word: &str| {
-        matches!(word.trim_end_matches(|c: char| "+-".contains(c) || c.is_ascii_digit()), "|" | ">")
-    };
-    text.split(['\n', '\r']).any(|line| {
-        let next = line.split_whitespace().skip(1).chain(["#"]);
-        line.split_whitespace()
-            .zip(next)
-            .any(|(word, next)| is_header(word) && next.starts_with('#'))
-    })
-}
-
-/// The words that begin with `mark`, without it.
-fn words_after(text: &str, mark: char) -> impl Iterator<Item = &str> {
-    let words = text.split(|c: char| c.is_whitespace() || "[]{},".contains(c));
-    words.filter_map(move |word| word.strip_prefix(mark))
-}
-
-fn is_anchor_char(c: char) -> bool {
-    c.is_ascii_alphanumeric() || "-_".contains(c)
-}
-
-/// Whether the last line has no line break, and may be in a block such as that of `a: |`, or start
-/// one.
-fn may_end_in_block(text: &str) -> bool {
-    let last = text.rsplit(['\n', '\r']).next().unwrap_or_default();
-    let is_outside = last.starts_with(|c: char| c.is_ascii_alphanumeric() || c == '-')
-        && !last.contains(['|', '>']);
-    !text.ends_with('\n') && !is_outside
 }
 
 /// A value with its tag and its position in the text.
@@ -219,12 +159,7 @@ impl Converter<'_> {
                 let items: Result<Vec<_>, _> = items.iter().map(|item| self.value(item)).collect();
                 items.map(Value::tuple)
             }
-            Content::Mapping(members) => {
-                if !is_alias(node) && members.iter().any(|(key, _)| is_alias(key)) {
-                    return Err(EvalError::Unsupported("a YAML alias as a key"));
-                }
-                self.object(members)
-            }
+            Content::Mapping(members) => self.object(members),
         }
     }
 
@@ -267,7 +202,7 @@ fn parse_plain_scalar(text: &str) -> EvalResult {
         }
         _ => match parse_number(text)? {
             Some(number) => number.into(),
-            None => normalize_timestamp(text)?.into(),
+            None => normalize_timestamp(text).map_or_else(|| text.into(), Value::from),
         },
     })
 }
@@ -293,50 +228,30 @@ fn parse_number(text: &str) -> Result<Option<Number>, EvalError> {
     }
 }
 
-/// Adds a time to dates and a time zone to times. Other texts stay as they are.
-fn normalize_timestamp(text: &str) -> Result<String, EvalError> {
-    let (date, time) = text.split_at(text.find(['T', 't', ' ']).unwrap_or(text.len()));
-    let mut parts = date.split('-').map(|part| (part.len(), part.parse::<u16>()));
-    let parts = (parts.next(), parts.next(), parts.next(), parts.next());
-    let (Some((4, Ok(year))), Some((1..=2, Ok(month))), Some((1..=2, Ok(day))), None) = parts
-    else {
-        return Ok(text.to_owned());
-    };
-    if date.contains('+') || !(1..=days_in_month(year, month)).contains(&day) {
-        return Ok(text.to_owned());
-    }
-    let in_utc = || time.strip_prefix('T')?.strip_suffix('Z');
-    let clock = match time {
-        "" => Some("00:00:00"),
-        _ => time.strip_prefix(' ').or_else(in_utc),
-    };
-    if let Some(clock) = clock.filter(|it| is_time_of_day(it)) {
-        return Ok(format!("{year:04}-{month:02}-{day:02}T{clock}Z"));
-    }
-    let clock = time.trim_start_matches(['T', 't', ' ']);
-    if clock.starts_with(|c: char| c.is_ascii_digit()) {
-        return Err(EvalError::Unsupported("this YAML timestamp"));
-    }
-    Ok(text.to_owned())
-}
+/// A date, and optionally a separator, a time and a time zone.
+static TIMESTAMP: LazyLock<Regex> = LazyLock::new(|| {
+    let date = "([0-9]{4})-([0-9]{1,2})-([0-9]{1,2})";
+    let time = r"([0-9]{1,2}):([0-9]{1,2}):([0-9]{1,2})(?:\.[0-9]+)?";
+    let zone = "(?<zone>Z|[+-][0-9]{2}:[0-9]{2})";
+    Regex::new(&format!("^{date}(?:[Tt ]{time}{zone}?)?$")).expect("the pattern is valid")
+});
 
-/// Whether a text is a time such as `10:00:00`.
-fn is_time_of_day(text: &str) -> bool {
-    let parts = text.split(':').zip([24, 60, 60]);
-    let is_part = |(part, end): (&str, u8)| {
-        part.len() == 2 && part.parse::<u8>().is_ok_and(|number| number < end)
-    };
-    text.len() == 8 && !text.contains('+') && parts.map(is_part).eq([true; 3])
-}
+/// A timestamp as the tools write it: by RFC 3339, in whole seconds. `None` for other texts.
+fn normalize_timestamp(text: &str) -> Option<String> {
+    let parts = TIMESTAMP.captures(text)?;
 
-fn days_in_month(year: u16, month: u16) -> u16 {
-    match month {
-        2 if year.is_multiple_of(if year.is_multiple_of(100) { 400 } else { 4 }) => 29,
-        2 => 28,
-        4 | 6 | 9 | 11 => 30,
-        1..=12 => 31,
-        _ => 0,
-    }
+    // A time needs a zone after `T`, and must have none after a space.
+    let zone = match (text.contains(['T', 't']), parts.name("zone").map(|zone| zone.as_str())) {
+        (false, None) | (true, Some("+00:00" | "-00:00")) => "Z",
+        (true, Some(zone)) => zone,
+        (false, Some(_)) | (true, None) => return None,
+    };
+
+    let field = |index| parts.get(index).map_or(Some(0), |digits| digits.as_str().parse().ok());
+    let year = parts[1].parse().ok()?;
+    let time =
+        DateTime::new(year, field(2)?, field(3)?, field(4)?, field(5)?, field(6)?, 0).ok()?;
+    Some(format!("{time}{zone}"))
 }
 
 #[cfg(test)]
@@ -357,17 +272,6 @@ mod tests {
                 Converter { text, limit: &CostLimit::default() }.value(&parse(text).unwrap());
             let first = list.unwrap().as_sequence().unwrap().1[0].to_text().unwrap();
             assert_eq!(&*first, expected, "{text}");
-        }
-    }
-
-    #[test]
-    fn ambiguous_yaml_is_unsupported() {
-        for text in ["a: b", "a: |\n  x\n", "- 1 # x\n", "- |\n  a\n- b", "a: &b-1 x && y?z=1&w"] {
-            assert!(is_portable(text), "{text}");
-        }
-        for text in ["# b\u{2028}a: c\n", "a\n\u{feff}", "a: &x:y 1", "[?d]", "{c:}", "[!!str :1]"]
-        {
-            assert!(!is_portable(text), "{text}");
         }
     }
 }

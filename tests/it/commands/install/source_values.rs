@@ -106,7 +106,7 @@ fn a_source_without_a_value_stops_nothing_else() {
 fn errors_in_tfvars_files_have_a_location() {
     let fixture = write_variable_source("", "./${var.v}");
     for (text, expected) in [
-        ("v = v1.0.0\n", "`terraform.tfvars`: the expression is invalid; strings need quotes"),
+        ("v = v1.0.0\n", "; strings need quotes"),
         ("v = prod\n", "`terraform.tfvars`: `prod` is not a value; strings need quotes"),
         ("w = 1\nv = \"a\n", "terraform.tfvars`, which is ignored: line 2: "),
     ] {

@@ -477,14 +477,14 @@ fn password_that_a_proxy_repeats_is_not_shown() {
 }
 
 #[test]
-fn source_in_a_package_cannot_depend_on_whether_a_file_is_readable() {
+fn source_in_a_package_reads_an_optional_file_of_that_package() {
     let fixture = ModuleFixture::new();
     let repository = fixture.repository("net");
     let calls = "module \"m\" {\nsource = can(file(\"${path.module}/x\")) ? \"./a\" : \"./b\"\n}\n";
     repository.commit([("main.tf", calls), ("x", ""), ("a/main.tf", "")], "v1");
     fixture.root("a", [("m", &repository.source("?ref=v1"))]);
-    let outcome = fixture.install("a", ["--tool", "tofu"]).expect_code(12);
-    assert!(outcome.stderr.contains("a file of a package inside `try`"), "{outcome}");
+    fixture.install("a", ["--tool", "tofu"]).expect_code(0);
+    assert!(fixture.content("a", "modules.json").contains("\"./a\""));
 }
 
 #[test]
