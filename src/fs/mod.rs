@@ -114,6 +114,4 @@ pub(crate) use tree_digest::{TreeDigest, hash_tree};
 pub(crate) use tree_entry::{TargetKind, TreeEntry, dir_entries};
 pub(crate) use wait::poll_until_ready;
 pub(crate) use walk::{DirWalk, WalkLimits, walk, walk_unsorted};
-pub(crate) use write::{
-    replace_atomically, write_all_atomically, write_atomically, write_atomically_private,
-};
+pub(crate) use write::{write_all_atomically, write_atomically, write_atomically_private};

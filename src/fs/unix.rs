@@ -7,7 +7,7 @@ use std::io;
 use std::os::fd::OwnedFd;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::{
-    DirBuilderExt, FileExt, MetadataExt, OpenOptionsExt, PermissionsExt, symlink,
+    DirBuilderExt, FileExt, MetadataExt, OpenOptionsExt, PermissionsExt, fchown, symlink,
 };
 use std::path::{Path, PathBuf};
 
@@ -21,6 +21,24 @@ pub(super) fn set_mode(builder: &mut tempfile::Builder<'_, '_>, readable_by: Rea
         ReadableBy::Owner => 0o600,
     };
     builder.permissions(Permissions::from_mode(mode));
+}
+
+/// Gives `file` the mode of `original`. A failure is only logged, since some mounts have no modes.
+pub(super) fn copy_mode(original: &Metadata, file: &File) {
+    if let Err(error) = file.set_permissions(Permissions::from_mode(original.mode() & 0o777)) {
+        tracing::info!("cannot keep the mode of a file: {error}");
+    }
+}
+
+/// Gives `file` the owner and group of `original`. A failure is only logged: only root may assign
+/// the owner, and other users only their own groups.
+pub(super) fn copy_owner(original: &Metadata, file: &File) {
+    let group = fchown(file, None, Some(original.gid()));
+    let owner = fchown(file, Some(original.uid()), None);
+
+    if let Err(error) = group.and(owner) {
+        tracing::info!("cannot keep the owner of a file: {error}");
+    }
 }
 
 /// Makes a new temporary directory inaccessible to others.

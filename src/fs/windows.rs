@@ -33,6 +33,10 @@ pub(super) fn set_mode(_builder: &mut tempfile::Builder<'_, '_>, _readable_by: R
 
 pub(super) fn set_private_dir_mode(_builder: &mut tempfile::Builder<'_, '_>) {}
 
+pub(super) fn copy_mode(_original: &Metadata, _file: &File) {}
+
+pub(super) fn copy_owner(_original: &Metadata, _file: &File) {}
+
 pub(super) fn set_owner_only(_builder: &mut DirBuilder) {}
 
 pub(super) fn set_world_readable(_options: &mut OpenOptions) {}

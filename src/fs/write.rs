@@ -1,12 +1,15 @@
 //! Writing whole files atomically.
 
+use std::fs::Metadata;
 use std::io::Write;
 
 use crate::fs::error::DiskError;
 use crate::fs::rooted_path::RootedPath;
+use crate::fs::system;
 use crate::fs::temp::TempFile;
 
-/// Replaces the file at `path` with one that contains `bytes`, with mode 0644.
+/// Replaces the file at `path` with one that contains `bytes`. An existing file keeps its mode, and
+/// its owner and group as far as this user may assign them. A new file has mode 0644.
 ///
 /// Writes and syncs a temporary file next to the target, then renames it. Readers therefore see
 /// either the old or the new bytes, even after a crash. A symbolic link at `path` is replaced, not
@@ -21,26 +24,30 @@ pub(crate) fn write_atomically(path: &RootedPath, bytes: &[u8]) -> Result<(), Di
 pub(crate) fn write_all_atomically(files: &[(RootedPath, &[u8])]) -> Result<(), DiskError> {
     let written = files.iter().map(|(path, bytes)| {
         let mut temp = TempFile::create_beside(path)?;
+        if let Some(old) = existing_file(path) {
+            system::copy_mode(&old, temp.file());
+            system::copy_owner(&old, temp.file());
+        }
+
         temp.write_all(bytes).map_err(DiskError::wrap("write", path.unchecked()))?;
         Ok((temp, path))
     });
     TempFile::persist_all(written.collect::<Result<_, _>>()?)
 }
 
-/// Like [`write_atomically`], but the file must exist, and keeps its mode.
-pub(crate) fn replace_atomically(path: &RootedPath, bytes: &[u8]) -> Result<(), DiskError> {
-    let mut temp = TempFile::create_private_beside(path)?;
-    let old = path.unchecked().metadata();
-    let written = old.and_then(|old| temp.file().set_permissions(old.permissions()));
-    let written = written.and_then(|()| temp.write_all(bytes));
-    written.map_err(DiskError::wrap("write", path.unchecked()))?;
-    temp.persist(path)
+/// The metadata of the regular file at `path`. Does not follow a symlink.
+fn existing_file(path: &RootedPath) -> Option<Metadata> {
+    path.unchecked().symlink_metadata().ok().filter(Metadata::is_file)
 }
 
 /// Like [`write_atomically`], but only the owner can read the file (mode 0600). Used for
 /// credentials.
 pub(crate) fn write_atomically_private(path: &RootedPath, bytes: &[u8]) -> Result<(), DiskError> {
     let mut temp = TempFile::create_private_beside(path)?;
+    if let Some(old) = existing_file(path) {
+        system::copy_owner(&old, temp.file());
+    }
+
     temp.write_all(bytes).map_err(DiskError::wrap("write", path.unchecked()))?;
     temp.persist(path)
 }
@@ -56,6 +63,31 @@ mod tests {
         write_atomically(&path, b"a longer old text").unwrap();
         write_atomically(&path, b"new").unwrap();
         assert_eq!(std::fs::read(path.unchecked()).unwrap(), b"new");
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn edited_file_keeps_its_owner_and_mode() {
+        use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
+
+        let root = tempfile::tempdir().unwrap();
+        let path = RootedPath::new(root.path()).join("file");
+        let attributes = || {
+            let metadata = path.unchecked().metadata().unwrap();
+            (metadata.uid(), metadata.gid(), metadata.mode() & 0o777)
+        };
+
+        path.write("old").unwrap();
+        std::fs::set_permissions(path.unchecked(), PermissionsExt::from_mode(0o660)).unwrap();
+        // Only root can give a file away.
+        _ = chown(path.unchecked(), Some(1234), Some(5678));
+        let (user, group, _) = attributes();
+
+        write_atomically(&path, b"new").unwrap();
+        assert_eq!(attributes(), (user, group, 0o660));
+
+        write_atomically_private(&path, b"secret").unwrap();
+        assert_eq!(attributes(), (user, group, 0o600));
     }
 
     #[cfg(unix)]

@@ -91,7 +91,7 @@ impl EditedFile {
     fn replace(&self, from: &str, to: &str) -> Result<(), Diagnostic> {
         let current = fs::read_capped(&self.path, 2 * MAX_CONFIG_BYTES)?;
         if current == from.as_bytes() {
-            fs::replace_atomically(&RootedPath::from_file(&self.path), to.as_bytes())?;
+            fs::write_atomically(&RootedPath::from_file(&self.path), to.as_bytes())?;
         } else if current != to.as_bytes() {
             let message = format!("`{}` was changed during the upgrade", self.path.display());
             return Err(ExitCode::Local.error(message).hint("check the file, then run again"));
