@@ -77,25 +77,14 @@ impl<'i> ModuleInstaller<'i> {
     }
 
     /// Installs the modules of `root`. Failures of single modules are in the outcomes.
-    ///
-    /// `data_dir_owner` is the root module whose modules this run has installed in the same
-    /// directory.
     pub(crate) async fn install(
         &self,
         root: &RootModule,
-        data_dir_owner: Option<&RootModule>,
         lock_mode: LockMode,
     ) -> Result<InstalledModules, Diagnostic> {
         let modules_dir = ModulesDir::for_root(root);
         let mut walk = start_walk(root)?;
         let has_calls = !walk.advance().is_empty();
-        if let (true, Some(other)) = (has_calls, data_dir_owner) {
-            // Both root modules could have a module of the same name.
-            let (dir, other) = (root.data_dir.display(), other.dir.display());
-            let message = format!("`{dir}` already contains the modules of `{other}`");
-            let hint = "set `TF_DATA_DIR` to a relative path, so that each root module has its own directory";
-            return Err(ExitCode::Local.error(message).hint(hint));
-        }
         let _lock = if has_calls { modules_dir.lock(self.reporter).await } else { None };
         let old = modules_dir.read_manifest(root.tool)?;
         if has_calls {

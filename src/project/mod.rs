@@ -12,6 +12,7 @@ mod tree;
 mod upgrade;
 mod verify;
 
+pub(crate) use install::ensure_separate_data_dirs;
 pub(crate) use install::{InstallDirRequest, install_into_directory};
 pub use install::{InstallRequest, UnusedLocks, install_roots};
 pub(crate) use list::{ListedPackage, RootLocks, list_root};

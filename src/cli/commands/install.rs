@@ -16,7 +16,7 @@ use crate::configuration::RootKind;
 use crate::diagnostic::{Diagnostic, ExitCode, hint};
 use crate::project::{
     DependencyScope, InstallDirRequest, InstallRequest, RootsSummary, UnusedLocks,
-    install_into_directory, install_roots,
+    ensure_separate_data_dirs, install_into_directory, install_roots,
 };
 use crate::provider::LockMode;
 use crate::settings::temp_dir;
@@ -116,9 +116,13 @@ impl InstallArgs {
         let cache = session.writable_cache();
         let clients = root_modules.any_clients();
         let fetcher = clients.fetcher(&reporter, cache.as_ref());
+
+        let groups = root_modules.groups(session);
+        ensure_separate_data_dirs(groups.iter().flatten().map(|root| &root.module))?;
+
         let marks = (!self.locked).then(|| root_modules.mark_unfinished(session));
         let (mut roots, mut results) = (Vec::new(), Vec::new());
-        for group in root_modules.groups(session) {
+        for group in groups {
             let request = InstallRequest {
                 roots: group,
                 platform: platform.clone(),

@@ -14,4 +14,5 @@ mod units;
 
 pub(crate) use directory::{InstallDirRequest, install_into_directory};
 pub use request::{InstallRequest, UnusedLocks};
+pub(crate) use roots::ensure_separate_data_dirs;
 pub use roots::install_roots;

@@ -11,9 +11,9 @@ use tokio::task::yield_now;
 
 use crate::address::PackageId;
 use crate::configuration::RootModule;
-use crate::diagnostic::Diagnostic;
+use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs;
-use crate::fs::{RootedPath, run_blocking};
+use crate::fs::{ResolvedPath, RootedPath, run_blocking};
 use crate::module::{ModuleInstaller, ScratchDir};
 use crate::project::install::packages::{InstallResolution, install_packages};
 use crate::project::install::request::InstallRequest;
@@ -32,6 +32,39 @@ fn remove_stale_temps(data_dirs: &[RootedPath]) {
             tracing::info!("{error}: {}", error.source);
         }
     }
+}
+
+/// Fails if two root modules have the same data directory, under any name. Each would replace the
+/// packages and the module manifest of the other.
+pub(crate) fn ensure_separate_data_dirs<'r>(
+    roots: impl IntoIterator<Item = &'r RootModule>,
+) -> Result<(), Diagnostic> {
+    let resolve = |dir: &Path| {
+        ResolvedPath::resolve(dir).map_or_else(|_| dir.to_owned(), |resolved| resolved.target)
+    };
+
+    let mut owners = BTreeMap::new();
+    for root in roots.into_iter().filter(|root| !root.is_cache_only()) {
+        // A symlink in the checkout fails later, and only for its own root module.
+        let Ok(data_dir) = root.data_dir.checked().map(resolve) else {
+            continue;
+        };
+
+        if let Some(other) = owners.insert(data_dir.clone(), &root.dir)
+            && resolve(other) != resolve(&root.dir)
+        {
+            let message = format!(
+                "`{}` and `{}` have the same data directory `{}`",
+                other.display(),
+                root.dir.display(),
+                data_dir.display()
+            );
+            let hint = "unset `TF_DATA_DIR`, or set it to a relative path inside the root module";
+            return Err(ExitCode::Local.error(message).hint(hint));
+        }
+    }
+
+    Ok(())
 }
 
 /// Installs the modules and providers that the root modules require, and writes their lock files.
@@ -67,7 +100,6 @@ async fn prepare_roots<'a>(
     let mut installs = Vec::new();
     let mut installers = Vec::new();
     let scratch = ScratchDir::new(&request.temp_dir);
-    let mut data_dir_owners: BTreeMap<&RootedPath, &RootModule> = BTreeMap::new();
     let mut hardlink_pools: BTreeMap<&Path, HardlinkPool> = BTreeMap::new();
     for (index, root) in request.roots.iter().enumerate() {
         fetcher.reporter.on_root_start(index, request.roots.len());
@@ -80,15 +112,9 @@ async fn prepare_roots<'a>(
             }
             DependencyScope::All | DependencyScope::Modules => {
                 let installer = installer_for(root, &mut installers, fetcher, request.jobs);
-                let data_dir_owner = data_dir_owners.get(&root_module.data_dir).copied();
-                installer.install(root_module, data_dir_owner, request.lock_mode).await.map(Some)
+                installer.install(root_module, request.lock_mode).await.map(Some)
             }
         };
-        if let Ok(Some(modules)) = &modules
-            && !modules.outcomes.is_empty()
-        {
-            data_dir_owners.insert(&root_module.data_dir, root_module);
-        }
         let hardlink_pool = hardlink_pools.entry(root_module.repository.dir()).or_default().clone();
         let prepare =
             |modules| RootInstall::prepare(root, request, modules, hardlink_pool, fetcher.reporter);

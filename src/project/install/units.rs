@@ -25,7 +25,7 @@ pub(super) async fn cache_modules(
 ) -> Result<InstalledModules, Diagnostic> {
     let mut unit = unit.clone();
     unit.data_dir = scratch.next_path().await?;
-    let mut modules = installer.install(&unit, None, lock_mode).await?;
+    let mut modules = installer.install(&unit, lock_mode).await?;
     scratch.redact_paths(&mut modules.walk);
     Ok(modules)
 }

@@ -16,7 +16,10 @@ use crate::mirror::Mirror;
 use crate::mirror::providers::{PresentCheck, ProviderMirror, ProviderOptions};
 use crate::mirror::trust::TrustPolicy;
 use crate::mirror::verify::{MirrorRepairer, Repairs};
-use crate::project::{DependencyScope, InstallRequest, RootsSummary, UnusedLocks, install_roots};
+use crate::project::{
+    DependencyScope, InstallRequest, RootsSummary, UnusedLocks, ensure_separate_data_dirs,
+    install_roots,
+};
 use crate::provider::{LockMode, ProviderFetcher};
 use crate::report::{Finding, Fixability, Summary, VerifyReport};
 use crate::settings::temp_dir;
@@ -91,6 +94,8 @@ impl Fixer<'_> {
             let mut to_install = verification.findings.iter().filter(|it| needs_reinstall(it));
             to_install.any(|it| it.subject.module.is_some() == for_modules)
         };
+        ensure_separate_data_dirs(modules.iter().map(|(_, module)| module))?;
+
         let mut failures = Vec::new();
         if any_needs_reinstall(true) {
             // Modules without a lock entry are already reported, and must not stop the others.

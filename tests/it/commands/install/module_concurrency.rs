@@ -88,7 +88,22 @@ fn modules_of_two_root_modules_do_not_share_a_directory() {
     let data = fixture.fixture.cx.work_dir().join("data");
     fixture.fixture.cx.env("TF_DATA_DIR", &data);
     let outcome = fixture.install(".", ["--recursive"]).expect_code(1);
-    assert!(outcome.stderr.contains("already contains the modules of"), "{outcome}");
-    let installed = fs::read_to_string(data.join("modules/m/main.tf")).unwrap();
-    assert_eq!(installed, "# one\n");
+    assert!(outcome.stderr.contains("have the same data directory"), "{outcome}");
+    assert!(!data.exists());
+}
+
+#[test]
+fn roots_with_local_modules_cannot_share_a_relative_data_directory() {
+    let mut fixture = ModuleFixture::new();
+    for root in ["a", "b"] {
+        fixture.root(root, [("x", &format!("./{root}"))]);
+        fixture.fixture.cx.write(&format!("{root}/{root}/main.tf"), "");
+        fixture.fixture.backend_in(root);
+    }
+    fixture.fixture.cx.env("TF_DATA_DIR", "../data");
+
+    let outcome = fixture.install(".", ["--recursive"]).expect_code(1);
+
+    assert!(outcome.stderr.contains("have the same data directory"), "{outcome}");
+    assert!(!fixture.fixture.cx.work_dir().join("data").exists());
 }

@@ -131,16 +131,16 @@ fn jobs_limits_downloads_across_all_root_modules() {
 }
 
 #[test]
-fn one_data_directory_may_serve_all() {
+fn one_data_directory_cannot_serve_all() {
     let mut fixture = two_roots();
     let data = fixture.cx.work_dir().join("data");
     fixture.cx.env("TF_DATA_DIR", &data);
     fixture.cx.write("data/modules/far/main.tf", "");
-    recursive(&fixture, []).expect_code(0);
-    let outcome = recursive(&fixture, ["-v"]).expect_code(0);
-    let expected = "`a`: kept 1 provider\n`b/c`: kept 2 providers\n";
-    assert!(outcome.stdout.starts_with(expected), "{outcome}");
-    assert!(data.join("providers").join(HOST).is_dir());
+
+    let outcome = recursive(&fixture, []).expect_code(1);
+
+    assert!(outcome.stderr.contains("have the same data directory"), "{outcome}");
+    assert!(!data.join("providers").exists());
 }
 
 #[test]
