@@ -11,7 +11,6 @@ use crate::address::PackageId;
 use crate::archive::hash_directory;
 use crate::cache::error::CacheError;
 use crate::cache::layout::CacheLayout;
-use crate::cache::link_mode::LinkMode;
 use crate::cache::packages::PackageCache;
 use crate::cache::record::CacheRecord;
 use crate::fs;
@@ -84,10 +83,6 @@ impl CacheEntry {
 
     pub fn digest(&self) -> Sha256Digest {
         self.digest
-    }
-
-    pub(crate) fn link_mode(&self) -> LinkMode {
-        self.cache.link_mode()
     }
 
     /// The archive, if it exists and matches its digest. A damaged archive is deleted together with

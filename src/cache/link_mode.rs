@@ -1,7 +1,8 @@
 //! How the files of a provider get from the package cache to where the tools run them.
 //!
-//! Hard links are safe for providers: `terraform` and `tofu` check them against the lock file before
-//! they run them. They do not check modules, and people edit those, so modules are always copied.
+//! `terraform` and `tofu` leave an installed provider alone if the lock file has its `h1:` hash, and
+//! otherwise unpack over it. So only such providers are hard-linked. Plans and people write to
+//! modules, so those never are.
 //!
 //! Cached files stay writable. Without a lock file, `terraform init` unpacks a provider over its
 //! installed files, and fails if they are read-only. The cache then sees another modification time,
@@ -19,7 +20,7 @@ pub enum LinkMode {
     #[default]
     Auto,
     HardLink,
-    /// A clone or a copy: a change to it does not reach the cache.
+    /// A clone or a copy: no file is shared with a cache, a mirror or another root module.
     Copy,
 }
 

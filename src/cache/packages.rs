@@ -30,7 +30,6 @@ use crate::address::{PackageId, Platform, ProviderAddr};
 use crate::cache::dir_hashes::DirHashCache;
 use crate::cache::error::CacheError;
 use crate::cache::layout::{CacheLayout, parse_digest};
-use crate::cache::link_mode::LinkMode;
 use crate::cache::record::CacheRecord;
 use crate::fs::{DiskError, RootedPath, TempDir, TempFile};
 use crate::hash::Sha256Digest;
@@ -50,7 +49,6 @@ pub struct PackageCache {
     layout: CacheLayout,
     dir_hashes: DirHashCache,
     trust: CacheTrust,
-    link_mode: LinkMode,
     /// The keys whose signatures no longer count.
     revocations: RevokedKeys,
     /// Whether packages from OpenTofu's registry count without a signature.
@@ -120,7 +118,6 @@ impl PackageCache {
             dir_hashes: DirHashCache::new(layout.installed()),
             layout,
             trust,
-            link_mode: LinkMode::default(),
             revocations: RevokedKeys::default(),
             enforcement: GpgEnforcement::default(),
             has_grown: Arc::default(),
@@ -137,15 +134,6 @@ impl PackageCache {
     #[must_use]
     pub fn in_checkout(self) -> Self {
         Self { trust: CacheTrust::Untrusted, ..self }
-    }
-
-    #[must_use]
-    pub fn with_link_mode(self, link_mode: LinkMode) -> Self {
-        Self { link_mode, ..self }
-    }
-
-    pub(crate) fn link_mode(&self) -> LinkMode {
-        self.link_mode
     }
 
     /// Sets which keys are revoked and whether signatures are enforced. Packages that do not meet

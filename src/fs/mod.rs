@@ -58,6 +58,7 @@ mod tree_digest;
 mod tree_entry;
 #[cfg(unix)]
 mod unix;
+mod unshare;
 mod wait;
 mod walk;
 #[cfg(windows)]
@@ -112,6 +113,7 @@ pub use temp::TempFile;
 pub(crate) use temp_name::{is_temp_file, is_temp_name};
 pub(crate) use tree_digest::{TreeDigest, hash_tree};
 pub(crate) use tree_entry::{TargetKind, TreeEntry, dir_entries};
+pub(crate) use unshare::break_hard_links;
 pub(crate) use wait::poll_until_ready;
 pub(crate) use walk::{DirWalk, WalkLimits, walk, walk_unsorted};
 pub(crate) use write::{write_all_atomically, write_atomically, write_atomically_private};

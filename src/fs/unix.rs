@@ -121,6 +121,11 @@ pub(super) fn identity(metadata: &Metadata) -> Identity {
     }
 }
 
+/// Whether a file has more than one name.
+pub(super) fn has_hard_links(metadata: &Metadata) -> bool {
+    metadata.nlink() > 1
+}
+
 /// Whether the open file is a regular file and is still the one at `path`.
 pub(super) fn is_same_file(file: &File, path: &Path) -> bool {
     let (Ok(opened), Ok(metadata)) = (file.metadata(), path.symlink_metadata()) else {

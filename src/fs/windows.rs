@@ -113,6 +113,11 @@ pub(super) fn identity(metadata: &Metadata) -> Identity {
     Identity { inode: metadata.creation_time(), mode: 0, changed_ns: 0 }
 }
 
+/// The standard library has no stable link count.
+pub(super) fn has_hard_links(_metadata: &Metadata) -> bool {
+    false
+}
+
 /// The writer of a partial download keeps it open while it renames it, so nobody else has opened it
 /// before then.
 pub(super) fn is_same_file(_file: &File, path: &Path) -> bool {

@@ -14,7 +14,7 @@ use crate::hash::PackageHash;
 /// The packages that were installed for the root modules of a repository, each with its hash and
 /// directory. Clones share them.
 #[derive(Debug, Clone, Default)]
-pub struct HardlinkPool(Arc<Mutex<BTreeMap<PackageId, (PackageHash, PathBuf)>>>);
+pub(crate) struct HardlinkPool(Arc<Mutex<BTreeMap<PackageId, (PackageHash, PathBuf)>>>);
 
 impl HardlinkPool {
     /// The directory with these files, if another root module has them.

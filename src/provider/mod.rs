@@ -39,6 +39,7 @@ pub(crate) use hardlink_pool::HardlinkPool;
 pub use locked_hashes::LockMode;
 pub(crate) use locked_hashes::LockedHashes;
 pub(crate) use plugin_cache::{PluginCache, PluginCacheLock, UnlockedEntryPolicy};
+pub(crate) use providers_dir::HardLinks;
 pub(crate) use providers_dir::{ProvidersDir, StagedPackage};
 pub(crate) use release_policy::ReleasePolicy;
 pub(crate) use requirement::{ProviderRequirement, VersionLimit};

@@ -4,8 +4,8 @@
 //! `terraform` and `tofu` also write to it, in place. Risks and mitigations:
 //! - an entry that is damaged, incomplete, planted, or of another package: the caller uses it only
 //!   if a lock file has the hash of its files, or if the user accepts any entry;
-//! - a tool writes to the files of an entry: if they are hard links to the package cache, that cache
-//!   notices it and unpacks its archive again;
+//! - a tool unpacks over an entry, for any root module that lacks its hash: entries are never hard
+//!   links;
 //! - a provider runs from an entry that is being replaced: the new files are prepared next to it
 //!   and moved into place as a whole, and an entry with the right files stays;
 //! - several processes fill the same entry: each moves a complete package into place, and holds the
@@ -16,7 +16,7 @@
 use std::path::Path;
 
 use crate::address::{PackageId, Tool};
-use crate::cache::{CacheError, PackageCache, fingerprint_new_dir};
+use crate::cache::{CacheError, LinkMode, PackageCache, fingerprint_new_dir};
 use crate::fs::{FcntlLock, RootedPath};
 use crate::hash::PackageHash;
 use crate::package::find_plugin;
@@ -106,7 +106,7 @@ impl PluginCache {
             return Ok(());
         }
         let (staged, entry) = (self.entries.create_staging_dir(id)?, self.entries.dir(id));
-        package.copy_to(staged.path())?;
+        package.copy_to(staged.path(), LinkMode::Copy)?;
         let dir_hashes = cache.and_then(PackageCache::dir_hashes);
         // Other processes can change the entry as soon as it is in place.
         let key = dir_hashes.and_then(|_| fingerprint_new_dir(staged.path().unchecked()));

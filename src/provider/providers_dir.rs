@@ -20,10 +20,28 @@ use crate::provider::providers_dir_scan::ProvidersDirScan;
 pub struct ProvidersDir {
     root: RootedPath,
     links: LinkPolicy,
-    hardlink_pool: Option<HardlinkPool>,
+    /// `None` if no file may be a hard link.
+    hard_links: Option<HardLinks>,
 }
 
-/// Whether packages may be links to those of a filesystem mirror or of the package cache.
+/// Which packages of a root module may be hard links, and to what.
+#[derive(Debug, Clone)]
+pub(crate) struct HardLinks {
+    pub(crate) mode: LinkMode,
+    pub(crate) pool: HardlinkPool,
+    /// The hashes in a lock file that this run does not write. The tools unpack over any package
+    /// whose `h1:` is missing there. `None` if this run locks all packages that it installs.
+    pub(crate) only_for: Option<Arc<BTreeSet<PackageHash>>>,
+}
+
+impl HardLinks {
+    fn allows(&self, h1: &PackageHash) -> bool {
+        self.mode != LinkMode::Copy
+            && self.only_for.as_ref().is_none_or(|locked| locked.contains(h1))
+    }
+}
+
+/// Whether packages may be symlinks to those of a filesystem mirror.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum LinkPolicy {
     /// Yes, as in `terraform` and `tofu`, because a lock file verifies the packages.
@@ -50,7 +68,7 @@ enum StagedContent {
     /// The link with the name [`STAGED_LINK_NAME`] in a temporary directory.
     Link(TempDir),
     /// These files in the package cache, whose entry stays locked.
-    Cached { files: PathBuf, entry: Arc<CacheEntry> },
+    Cached { files: PathBuf, _entry: Arc<CacheEntry> },
 }
 
 /// The temporary name of a link.
@@ -60,18 +78,34 @@ impl ProvidersDir {
     /// A providers directory whose packages are checked with a lock file. `root` need not
     /// exist.
     pub fn new(root: RootedPath) -> Self {
-        Self { root, links: LinkPolicy::Allow, hardlink_pool: None }
+        Self { root, links: LinkPolicy::Allow, hard_links: None }
     }
 
     /// Creates a filesystem mirror in `root`, which does not depend on other mirrors.
     pub fn for_mirror(root: RootedPath) -> Self {
-        Self { root, links: LinkPolicy::Copy, hardlink_pool: None }
+        Self { root, links: LinkPolicy::Copy, hard_links: None }
     }
 
-    /// Hard-links the files of packages to those of other root modules.
+    /// Allows hard links to the package cache and to other root modules.
     #[must_use]
-    pub fn with_hardlink_pool(self, hardlink_pool: HardlinkPool) -> Self {
-        Self { hardlink_pool: Some(hardlink_pool), ..self }
+    pub(crate) fn with_hard_links(self, hard_links: HardLinks) -> Self {
+        Self { hard_links: Some(hard_links), ..self }
+    }
+
+    /// Replaces the package `id` with a copy if it is a symlink to files with the hash `h1`. Blocks.
+    pub(crate) fn replace_symlink(
+        &self,
+        id: &PackageId,
+        h1: &PackageHash,
+    ) -> Result<(), CacheError> {
+        let dir = self.dir(id);
+        if dir.unchecked().is_symlink() {
+            let staged = self.create_staging_dir(id)?;
+            copy_verified(dir.unchecked(), h1, &staged)?;
+            staged.persist(&dir)?;
+        }
+
+        Ok(())
     }
 
     pub fn root(&self) -> &RootedPath {
@@ -209,7 +243,7 @@ impl ProvidersDir {
         match cached.unpacked {
             None => self.stage(package),
             Some(files) => {
-                let content = StagedContent::Cached { files, entry };
+                let content = StagedContent::Cached { files, _entry: entry };
                 Ok(self.staged_package(package.id(), cached.h1_directory, content))
             }
         }
@@ -238,16 +272,12 @@ impl ProvidersDir {
 
 impl StagedPackage {
     /// Copies or links the files to the empty directory `to`.
-    pub(crate) fn copy_to(&self, to: &RootedPath) -> Result<(), CacheError> {
-        let (files, link_mode): (&Path, _) = match (&self.content, self.providers_dir.links) {
-            (StagedContent::Staged(dir) | StagedContent::Link(dir), _) => {
-                (dir.path().unchecked(), LinkMode::Copy)
-            }
-            (StagedContent::Cached { files, .. }, LinkPolicy::Copy) => (files, LinkMode::Copy),
-            (StagedContent::Cached { files, entry }, LinkPolicy::Allow) => {
-                (files, entry.link_mode())
-            }
+    pub(crate) fn copy_to(&self, to: &RootedPath, link_mode: LinkMode) -> Result<(), CacheError> {
+        let files = match &self.content {
+            StagedContent::Staged(dir) | StagedContent::Link(dir) => dir.path().unchecked(),
+            StagedContent::Cached { files, .. } => files,
         };
+
         let copy_method = fs::copy_tree(files, to, link_mode.copy_options())?;
         tracing::info!("installed the files of {} by {copy_method}", self.id);
         Ok(())
@@ -261,8 +291,11 @@ impl StagedPackage {
     /// may point to a cache that other root modules use. Blocks.
     pub fn install(self) -> Result<(), CacheError> {
         let target = self.providers_dir.dir(&self.id);
+        let hard_links =
+            self.providers_dir.hard_links.as_ref().filter(|links| links.allows(&self.h1));
+
         let staged = match self.content {
-            StagedContent::Cached { .. } => self.stage_from_cache()?,
+            StagedContent::Cached { .. } => self.stage_from_cache(hard_links)?,
             StagedContent::Staged(dir) => dir,
             StagedContent::Link(dir) => {
                 remove_symlink(&target)?;
@@ -271,15 +304,14 @@ impl StagedPackage {
         };
         remove_symlink(&target)?;
         staged.persist(&target)?;
-        if let Some(hardlink_pool) = self.providers_dir.hardlink_pool {
-            hardlink_pool.insert(self.id, self.h1, target.unchecked().to_owned());
+        if let Some(hard_links) = hard_links {
+            hard_links.pool.insert(self.id, self.h1, target.unchecked().to_owned());
         }
         Ok(())
     }
 
-    fn stage_from_cache(&self) -> Result<TempDir, CacheError> {
-        let link_source =
-            self.providers_dir.hardlink_pool.as_ref().and_then(|it| it.find(&self.id, &self.h1));
+    fn stage_from_cache(&self, hard_links: Option<&HardLinks>) -> Result<TempDir, CacheError> {
+        let link_source = hard_links.and_then(|links| links.pool.find(&self.id, &self.h1));
         if let Some(link_source) = link_source {
             let staged = self.providers_dir.create_staging_dir(&self.id)?;
             if fs::copy_tree(&link_source, staged.path(), CopyOptions::HARD_LINKED).is_ok() {
@@ -288,7 +320,7 @@ impl StagedPackage {
             }
         }
         let staged = self.providers_dir.create_staging_dir(&self.id)?;
-        self.copy_to(staged.path())?;
+        self.copy_to(staged.path(), hard_links.map_or(LinkMode::Copy, |links| links.mode))?;
         Ok(staged)
     }
 }

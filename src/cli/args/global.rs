@@ -64,8 +64,8 @@ pub struct GlobalArgs {
     /// How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]
     ///
     /// `auto` clones files where the file system can, and otherwise makes hard links. `hardlink`
-    /// makes hard links. `copy` never does, so that nobody can change the cache through a root
-    /// module. Across file systems, each mode copies.
+    /// makes hard links. Both link only providers whose `h1:` hash is in the lock file, and copy
+    /// across file systems. `copy` shares no file with anything, and replaces existing links.
     #[arg(long, value_name = "MODE", global = true, hide_short_help = true)]
     pub link_mode: Option<LinkMode>,
 

@@ -128,6 +128,7 @@ impl InstallArgs {
                 platform: platform.clone(),
                 lock_mode: self.lock_mode(),
                 unused_locks: UnusedLocks::Remove,
+                link_mode: session.cache.link_mode,
                 jobs: session.jobs,
                 scope: DependencyScope::from_flags(self.providers_only, self.modules_only),
                 temp_dir: temp_dir(session.environment),

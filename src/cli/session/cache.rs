@@ -16,7 +16,7 @@ pub(crate) struct SessionCache {
     is_in_checkout: bool,
     /// Whether the user named the directory.
     is_explicit: bool,
-    link_mode: LinkMode,
+    pub(crate) link_mode: LinkMode,
     /// Set when the cache is first opened for writing.
     writable: OnceCell<Option<PackageCache>>,
 }
@@ -61,7 +61,6 @@ impl SessionCache {
     }
 
     fn configure(&self, cache: PackageCache) -> PackageCache {
-        let cache = cache.with_link_mode(self.link_mode);
         if self.is_in_checkout { cache.in_checkout() } else { cache }
     }
 

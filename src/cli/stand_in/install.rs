@@ -214,6 +214,7 @@ impl<'a> CallInstaller<'a> {
             platform: Platform::current(),
             lock_mode: pass.lock_mode,
             unused_locks: UnusedLocks::Keep,
+            link_mode: session.cache.link_mode,
             jobs: session.jobs,
             scope: pass.scope,
             temp_dir: temp_dir(session.environment),

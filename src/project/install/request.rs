@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use crate::address::Platform;
+use crate::cache::LinkMode;
 use crate::project::roots::{DependencyScope, RootContext};
 use crate::provider::LockMode;
 
@@ -15,6 +16,8 @@ pub struct InstallRequest<'s> {
     /// How strictly each lock file applies.
     pub lock_mode: LockMode,
     pub unused_locks: UnusedLocks,
+    /// How providers share their files, where the lock file allows it.
+    pub link_mode: LinkMode,
     /// How many packages are processed at once.
     pub jobs: usize,
     pub scope: DependencyScope,

@@ -1,14 +1,15 @@
 //! The installation of one root module: its state, its providers directory and its lock file.
 
+use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
 use crate::address::{PackageId, ProviderAddr, Tool};
-use crate::cache::PackageCache;
+use crate::cache::{CacheError, LinkMode, PackageCache};
 use crate::configuration::{RootModule, UnresolvedCall};
 use crate::diagnostic::{CommandLine, Diagnostic, ExitCode, Hint, hint};
-use crate::fs::run_blocking;
+use crate::fs::{break_hard_links, run_blocking};
 use crate::lockfile::{LOCK_FILE_NAME, ProviderLock};
 use crate::module::InstalledModules;
 use crate::project::install::installer::{InstallJob, InstalledProvider, ProviderInstaller};
@@ -22,7 +23,7 @@ use crate::project::roots::{
     requirements_with_state, root_requirements, write_if_changed,
 };
 use crate::provider::{
-    CachedFetcher, HardlinkPool, LockMode, LockedHashes, PackageError, ProviderFetcher,
+    CachedFetcher, HardLinks, HardlinkPool, LockMode, LockedHashes, PackageError, ProviderFetcher,
     ProvidersDir, UnpackMode, WorkerSlot,
 };
 use crate::report::{Action, PackageOutcome, Reporter, Summary, Warnings, WriteMode};
@@ -34,6 +35,9 @@ pub(crate) const VERB: &str = "install";
 pub(crate) struct RootInstall<'a> {
     pub(crate) state: RootState<'a>,
     lock_mode: LockMode,
+    link_mode: LinkMode,
+    /// Whether all packages are installed, and the lock file is written if it had to be.
+    is_complete: Cell<bool>,
     providers_dir: ProvidersDir,
     temp_dir: &'a Path,
 }
@@ -68,8 +72,15 @@ impl<'a> RootInstall<'a> {
         };
         let options = RootOptions { verb: VERB, scope: request.scope, versions, reporter };
         let mut state = RootState::open(root, options, required, results)?;
+
+        let only_for = (request.lock_mode == LockMode::Locked).then(|| {
+            let locks = state.locks_on_disk.providers.values();
+            Arc::new(locks.flat_map(|lock| lock.hashes.iter().cloned()).collect())
+        });
+        let hard_links = HardLinks { mode: request.link_mode, pool: hardlink_pool, only_for };
         let providers_dir =
-            ProvidersDir::new(module.data_dir.join("providers")).with_hardlink_pool(hardlink_pool);
+            ProvidersDir::new(module.data_dir.join("providers")).with_hard_links(hard_links);
+
         require_installed_providers(&mut state, &providers_dir);
         let overridden = exclude_dev_overrides(&mut state.required, root);
         if request.unused_locks == UnusedLocks::Keep {
@@ -79,7 +90,14 @@ impl<'a> RootInstall<'a> {
             ensure_lock_file_current(&state, &overridden)?;
         }
         remove_unused_locks(&state, &overridden);
-        Ok(Self { state, lock_mode: request.lock_mode, providers_dir, temp_dir: &request.temp_dir })
+        Ok(Self {
+            state,
+            lock_mode: request.lock_mode,
+            link_mode: request.link_mode,
+            is_complete: Cell::new(false),
+            providers_dir,
+            temp_dir: &request.temp_dir,
+        })
     }
 
     pub(crate) fn tool(&self) -> Tool {
@@ -213,7 +231,69 @@ impl<'a> RootInstall<'a> {
         }
     }
 
+    /// Names the command that lets later runs link the package. The reporter prints it only once.
+    fn note_missing_h1(&self, id: &PackageId) {
+        let root = self.state.root;
+        if self.link_mode == LinkMode::Copy || root.plugin_cache.is_some() {
+            return;
+        }
+
+        let platform = &id.platform;
+        let recursive = if root.name.is_some() { " --recursive" } else { "" };
+        self.state.options.reporter.note(&format!(
+            "note: providers without a locked `h1:` hash are copied, and `init` unpacks them again; \
+             run `provender lock{recursive} --platform {platform}` to make both faster"
+        ));
+    }
+
+    /// Replaces the links of package `id` that must not stay after this run: all of them with
+    /// `--link-mode copy`, and hard links whose hash a failure has kept out of the lock file.
+    pub(crate) async fn replace_forbidden_links(
+        &self,
+        id: &PackageId,
+        cache: Option<&PackageCache>,
+    ) {
+        let may_link = self.link_mode != LinkMode::Copy;
+        if self.is_cache_only() || (may_link && self.is_complete.get()) {
+            return;
+        }
+
+        let lock = self.state.locks_on_disk.providers.get(&id.addr).cloned();
+        let is_complete = self.is_complete.get();
+        let providers_dir = self.providers_dir.clone();
+        let id = id.clone();
+        let cache = cache.cloned();
+
+        let replace = move || -> Result<(), CacheError> {
+            // A package that is missing or broken has been reported.
+            let Ok(Some(h1)) = providers_dir.hash(&id, cache.as_ref()) else {
+                return Ok(());
+            };
+
+            let is_locked = lock.is_some_and(|lock| lock.hashes.contains(&h1));
+            if may_link && is_locked {
+                return Ok(());
+            }
+
+            // An unverified symlink may lead to any files of this machine (promise 5).
+            if is_complete || is_locked {
+                providers_dir.replace_symlink(&id, &h1)?;
+            }
+            Ok(break_hard_links(&providers_dir.dir(&id))?)
+        };
+
+        if let Err(error) = run_blocking(replace).await {
+            self.state.fail(error.into());
+        }
+    }
+
     fn package_result(&self, id: PackageId, installed: InstalledProvider) -> PackageResult {
+        if self.lock_mode == LockMode::Locked
+            && !self.state.existing_hashes(&id).contains(&installed.h1)
+        {
+            self.note_missing_h1(&id);
+        }
+
         let hashes = hashes_after_install(
             self.tool(),
             self.state.existing_hashes(&id),
@@ -251,7 +331,10 @@ impl<'a> RootInstall<'a> {
             providers_dir.remove_ambiguous_dirs()?;
             text.map(|text| write_if_changed(&path, &text, WriteMode::Write)).transpose()
         };
-        match run_blocking(write).await {
+
+        let written = run_blocking(write).await;
+        self.is_complete.set(written.is_ok());
+        match written {
             Ok(None) => {}
             Ok(Some(_)) => self.state.detect_lost_platforms(&new),
             Err(error) => self.state.fail(error.into()),

@@ -85,7 +85,14 @@ pub async fn install_roots(
         // A root module without requirements may still have to update its lock file.
         install.finish_if_complete().await;
     }
-    install_packages(&readable, resolution, fetcher, request.jobs).await;
+
+    install_packages(&readable, resolution.clone(), fetcher, request.jobs).await;
+    for (id, installs) in resolution {
+        for install in installs {
+            install.replace_forbidden_links(&id, fetcher.cache).await;
+        }
+    }
+
     let states: Vec<_> = readable.iter().map(|install| &install.state).collect();
     warn_about_lost_platforms(&states);
     let installs = installs.into_iter();

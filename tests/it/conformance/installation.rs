@@ -128,6 +128,7 @@ pub(super) async fn install_root(
         platform: platform.parse().expect("a platform"),
         lock_mode: LockMode::Keep,
         unused_locks: UnusedLocks::Remove,
+        link_mode: provender::cache::LinkMode::Auto,
         jobs: 1,
         scope: kinds,
         temp_dir: std::env::temp_dir(),

@@ -162,6 +162,7 @@ impl Fixer<'_> {
                 platform: platform.clone(),
                 lock_mode,
                 unused_locks: UnusedLocks::Remove,
+                link_mode: self.session.cache.link_mode,
                 jobs: self.session.jobs,
                 scope,
                 temp_dir: temp_dir(self.session.environment),

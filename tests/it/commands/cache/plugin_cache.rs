@@ -138,9 +138,9 @@ fn entry_that_the_lock_file_knows_is_linked_without_a_request() {
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
     let of = |root: &str| fixture.cx.read(&format!("{root}/.terraform.lock.hcl"));
     assert_eq!(of("a"), of("b"));
-    // Its hash was noted when it was written.
+    // Its hash was noted when it was written, like that of the separate files in the package cache.
     let notes = tree::names(&fixture.cx.cache().join("v1/installed"));
-    assert_eq!(notes.len(), 1, "{notes:?}");
+    assert_eq!(notes.len(), 2, "{notes:?}");
 }
 
 #[test]

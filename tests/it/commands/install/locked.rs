@@ -75,6 +75,7 @@ fn locked_installs_what_the_lock_file_names_and_leaves_it() {
     --- stdout
     installed 1 provider in [TIME]
     --- stderr
+    note: providers without a locked `h1:` hash are copied, and `init` unpacks them again; run `provender lock --platform linux_amd64` to make both faster
     installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
     // The `h1:` is new, but that is neither written nor an error.

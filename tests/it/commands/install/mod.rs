@@ -14,6 +14,8 @@ pub(super) mod modules;
 mod native_syntax;
 mod plugin_dir;
 pub(super) mod provider_archives;
+#[cfg(unix)]
+mod provider_links;
 mod recursive;
 mod requirements;
 mod root;

@@ -485,7 +485,7 @@ fn excluded_directories_are_skipped() {
 
 #[cfg(unix)]
 #[test]
-fn each_repository_gets_one_copy_for_all_its_root_modules() {
+fn root_modules_of_a_repository_share_one_copy() {
     use std::os::unix::fs::MetadataExt;
 
     let fixture = two_roots();
@@ -495,13 +495,12 @@ fn each_repository_gets_one_copy_for_all_its_root_modules() {
     }
     // From the registry, then from the cache.
     for _ in 0..2 {
-        recursive(&fixture, ["--link-mode=copy"]).expect_code(0);
+        recursive(&fixture, []).expect_code(0);
         let program = |dir: &str| {
             let name = "terraform-provider-net_v1.1.0_x5";
             net_in(&fixture, dir).join(name).metadata().unwrap().ino()
         };
         assert_eq!(program("b/c"), program("b/d"));
-        assert_ne!(program("a"), program("b/c"));
         for dir in ["a", "b/c", "b/d"] {
             fixture.uninstall_in(dir);
         }
