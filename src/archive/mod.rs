@@ -29,9 +29,9 @@ pub(crate) use h1::DirectoryHashError;
 pub use h1::{hash_directory, hash_zip};
 pub use module::{ChecksumSource, ModuleChecksum, ModuleFormat, ModuleLimits, unpack_module};
 pub(crate) use module::{
-    ModuleArchiveError, ModuleFilesError, ModuleHashError, ModuleHashes, ModuleWriter, UrlFormat,
-    check_installable, check_size, digest_module, hash_module, is_visible_copy, is_within_limits,
-    pack_module,
+    FileChanges, FileList, ModuleArchiveError, ModuleFilesError, ModuleHashError, ModuleHashes,
+    ModuleWriter, UrlFormat, check_installable, check_size, digest_module, hash_module,
+    is_visible_copy, is_within_limits, pack_module,
 };
 pub(crate) use plugin_name::is_plugin_name;
 pub(crate) use streaming::{StreamedContents, StreamingArchive};

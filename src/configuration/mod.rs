@@ -41,7 +41,7 @@ pub(crate) use root_modules::{
     RootModuleSearch, RootModulesError, find_root_modules,
 };
 pub use scan::{CallSource, ModuleKind, ScanError, scan_module};
-pub(crate) use scan::{DeclaredProvider, StateLocation};
+pub(crate) use scan::{DeclaredProvider, StateLocation, is_configuration_file};
 pub(crate) use state::state_files;
 pub use state::{STATE_FILE, read_state_providers};
 pub(crate) use terragrunt::{UnitEnvironment, UnitSource, UnknownPart};

@@ -36,8 +36,8 @@ pub struct RootModule {
     chosen_by: ChosenBy,
     /// How provider addresses in its state are read.
     pub state_addresses: StateAddressMode,
-    /// The directory of this user's locks on root modules, if the home directory is known.
-    pub locks_dir: Option<PathBuf>,
+    /// This user's data directory, if the home directory is known.
+    pub(crate) user_data_dir: Option<PathBuf>,
     /// The nearest directory with `.git`, or the root module's own directory.
     pub repository: ReadRoot,
     /// `false` if it is inside a downloaded package or a cache. Its lock files are then ignored for
@@ -107,7 +107,7 @@ impl RootModule {
             cli_variable_args: Vec::new(),
             data_dir,
             state_addresses: StateAddressMode::from_environment(choice.tool, environment),
-            locks_dir: user_data_dir(environment).map(|dir| dir.join("locks")),
+            user_data_dir: user_data_dir(environment),
             dir,
             tool: choice.tool,
             chosen_by: choice.chosen_by,

@@ -77,13 +77,9 @@ impl CopyOptions {
     pub(crate) const RESOLVED: Self = Self::new(&[CopyMethod::Copy], Symlinks::Resolve);
 
     /// A module's directory as the tools copy it for a second use (facts/modules 3.3): with
-    /// symlinks, and without names that start with a dot. Uses the cheapest method that works.
-    pub(crate) const VISIBLE_SHARED: Self =
-        Self { symlinks: Symlinks::Preserve, skip_hidden: true, ..Self::SHARED };
-
-    /// Like [`Self::VISIBLE_SHARED`], but with independent files.
+    /// symlinks, and without names that start with a dot. The files are independent.
     pub(crate) const VISIBLE: Self =
-        Self { methods: Self::REFLINKED.methods, ..Self::VISIBLE_SHARED };
+        Self { symlinks: Symlinks::Preserve, skip_hidden: true, ..Self::REFLINKED };
 
     const fn new(methods: &'static [CopyMethod], symlinks: Symlinks) -> Self {
         Self { methods, symlinks, skip_hidden: false }
@@ -294,18 +290,13 @@ mod tests {
         fs::set_permissions(from.join("d"), fs::Permissions::from_mode(0o700)).unwrap();
         symlink("d/x.sh", from.join("l")).unwrap();
         symlink("/nowhere", from.join("broken")).unwrap();
-        copy_tree(&from, &RootedPath::new(&to), CopyOptions::VISIBLE_SHARED).unwrap();
-        let shared = root.path().join("shared");
-        fs::create_dir(&shared).unwrap();
-        copy_tree(&from, &RootedPath::new(&shared), CopyOptions::VISIBLE_SHARED).unwrap();
-        for to in [to, shared] {
-            let mut names: Vec<String> = crate::fs::list::file_names(&to).unwrap();
-            names.sort();
-            assert_eq!(names, ["broken", "d", "l"]);
-            assert_eq!(fs::read_link(to.join("l")).unwrap(), Path::new("d/x.sh"));
-            let mode = |path: &str| to.join(path).metadata().unwrap().permissions().mode() & 0o777;
-            assert_eq!((mode("d"), mode("d/x.sh")), (0o700, 0o755));
-        }
+        copy_tree(&from, &RootedPath::new(&to), CopyOptions::VISIBLE).unwrap();
+        let mut names: Vec<String> = crate::fs::list::file_names(&to).unwrap();
+        names.sort();
+        assert_eq!(names, ["broken", "d", "l"]);
+        assert_eq!(fs::read_link(to.join("l")).unwrap(), Path::new("d/x.sh"));
+        let mode = |path: &str| to.join(path).metadata().unwrap().permissions().mode() & 0o777;
+        assert_eq!((mode("d"), mode("d/x.sh")), (0o700, 0o755));
     }
 
     #[test]

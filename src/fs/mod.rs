@@ -108,7 +108,7 @@ pub use rooted_path::RootedPath;
 pub use safe_path::SafePath;
 pub(crate) use safe_path::UnsafePathReason;
 pub(crate) use stale::{remove_stale_temps, remove_stale_temps_below};
-pub(crate) use system::{canonicalize, is_owner_executable, name_to_bytes, read_at};
+pub(crate) use system::{canonicalize, dir_identity, is_owner_executable, name_to_bytes, read_at};
 pub use temp::TempFile;
 pub(crate) use temp_name::{is_temp_file, is_temp_name};
 pub(crate) use tree_digest::{TreeDigest, hash_tree};

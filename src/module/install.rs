@@ -1,25 +1,28 @@
 //! `install` for modules: does what `init` does for `.terraform/modules` (facts/modules 3).
 //!
-//! Follows the calls, and installs the modules that are missing or differ from the module lock. The
+//! Follows the calls, and installs the modules that are missing or that `installed` rejects. The
 //! module manifest is written at the end, without the calls that failed, as the tools do. If there
 //! is a module lock, locked calls get exactly the locked packages; see `lock_check`.
 
 use futures_util::{StreamExt, stream};
-use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
 use tracing::Instrument;
 
 use crate::address::{CallKey, ModuleSource};
 use crate::configuration::{ModuleWalk, RootModule, UnresolvedCall};
 use crate::diagnostic::{Diagnostic, ExitCode, hint};
 use crate::module::cached_fetcher::CachedModuleFetcher;
+use crate::module::changes::{ChangeFinder, save_file_list};
 use crate::module::error::ModuleInstallError;
+use crate::module::install_records::InstallRecords;
+use crate::module::installed::{InstallState, LockedCall, check_unlocked};
 use crate::module::job::{ModuleJob, ResolvedModuleJob};
 use crate::module::lock_check::ModuleLockCheck;
 use crate::module::manifest_format::{ModuleRecord, ModulesManifest};
 use crate::module::modules_dir::ModulesDir;
 use crate::module::resolver::ModuleResolver;
-use crate::module::verify::check_installed_files;
+use crate::module::scratch_dir::ScratchDir;
 use crate::module::visitor::{ModuleVisitor, fetch_each, visit_modules};
 use crate::provider::{LockMode, ProviderFetcher};
 use crate::report::{Action, ModuleOutcome, Reporter, module_span};
@@ -27,6 +30,8 @@ use crate::report::{Action, ModuleOutcome, Reporter, module_span};
 /// Installs the modules of all root modules in a run.
 pub(crate) struct ModuleInstaller<'i> {
     module_fetcher: CachedModuleFetcher<'i>,
+    /// For packages that installed modules are compared with.
+    scratch: ScratchDir,
     jobs: usize,
     reporter: &'i dyn Reporter,
 }
@@ -46,20 +51,12 @@ struct RootModuleInstaller<'s, 'i> {
     walk: ModuleWalk,
     manifest: ModulesManifest,
     lock_check: ModuleLockCheck,
-    /// The state before this run, for the calls whose modules are being installed.
-    previous_states: BTreeMap<CallKey, InstallState>,
+    /// The manifest before this run.
+    old_manifest: &'s ModulesManifest,
+    records: InstallRecords,
+    /// The calls whose modules are being replaced by other ones.
+    outdated: BTreeSet<CallKey>,
     outcomes: Vec<ModuleOutcome>,
-}
-
-/// How the installed module of a call compares with the call and its lock entry.
-enum InstallState {
-    /// It matches. Holds the directory of the package if that is known.
-    UpToDate(ModuleRecord, Option<PathBuf>),
-    /// Its files differ from the locked ones.
-    Modified(ModuleInstallError),
-    /// Another module, or another version.
-    Outdated,
-    Missing,
 }
 
 impl<'i> ModuleInstaller<'i> {
@@ -67,9 +64,15 @@ impl<'i> ModuleInstaller<'i> {
         resolver: &'i ModuleResolver,
         jobs: usize,
         fetcher: &'i ProviderFetcher<'_>,
+        temp_dir: &Path,
     ) -> Self {
         let reporter = fetcher.reporter;
-        Self { module_fetcher: CachedModuleFetcher::new(resolver, fetcher.cache), jobs, reporter }
+        Self {
+            module_fetcher: CachedModuleFetcher::new(resolver, fetcher.cache),
+            scratch: ScratchDir::new(temp_dir),
+            jobs,
+            reporter,
+        }
     }
 
     pub(crate) fn resolver(&self) -> &'i ModuleResolver {
@@ -94,13 +97,19 @@ impl<'i> ModuleInstaller<'i> {
         if lock_mode == LockMode::Upgrade {
             manifest.records.clear();
         }
+
+        let user_data_dir = if has_calls { root.user_data_dir.as_deref() } else { None };
+        let records = InstallRecords::read(&modules_dir, user_data_dir);
+
         let mut root_installer = RootModuleInstaller {
             installer: self,
             modules_dir,
             walk,
             manifest,
             lock_check: ModuleLockCheck::read(root, lock_mode)?,
-            previous_states: BTreeMap::new(),
+            old_manifest: &old,
+            records,
+            outdated: BTreeSet::new(),
             outcomes: Vec::new(),
         };
         visit_modules(
@@ -110,7 +119,7 @@ impl<'i> ModuleInstaller<'i> {
             self.jobs,
         )
         .await;
-        root_installer.finish(&old).await
+        root_installer.finish().await
     }
 }
 
@@ -141,15 +150,21 @@ impl ModuleVisitor for RootModuleInstaller<'_, '_> {
         let mut level = Vec::new();
         for (installed, call) in checked {
             match installed {
-                InstallState::UpToDate(record, package) => {
-                    let version = record.version.as_ref();
-                    self.outcomes.push(ModuleOutcome::for_call(&call, version, Action::Kept));
-                    self.walk.resolve_call(&call.key, package, record.dir, record.version);
+                Err(error) => {
+                    let locked = self.lock_check.lock_entry(&call).cloned();
+                    self.record(ModuleJob::new(call, locked), Err(error)).await;
                 }
-                other @ (InstallState::Modified(_)
-                | InstallState::Outdated
-                | InstallState::Missing) => {
-                    self.previous_states.insert(call.key.clone(), other);
+                Ok(InstallState::UpToDate(record, package)) => self.keep(&call, record, package),
+                Ok(InstallState::Adopted(record)) => {
+                    self.records.insert(&call.key, self.lock_check.lock_entry(&call));
+                    let package = self.modules_dir.own_package(&call.key, &record.dir);
+                    self.keep(&call, record, package);
+                }
+                Ok(state @ (InstallState::Outdated | InstallState::Missing)) => {
+                    if matches!(state, InstallState::Outdated) {
+                        self.outdated.insert(call.key.clone());
+                    }
+
                     let locked = self.lock_check.lock_entry(&call).cloned();
                     let previous = self.lock_check.locked_version(&call);
                     level.push(ModuleJob { previous, ..ModuleJob::new(call, locked) });
@@ -163,11 +178,15 @@ impl ModuleVisitor for RootModuleInstaller<'_, '_> {
         &self,
         calls: Vec<ResolvedModuleJob>,
     ) -> Vec<(ModuleJob, Result<String, ModuleInstallError>)> {
-        let ModuleInstaller { module_fetcher, jobs, reporter } = self.installer;
+        let ModuleInstaller { module_fetcher, jobs, reporter, .. } = self.installer;
         let install = async |resolved: &ResolvedModuleJob| {
             let ModuleJob { call, version, .. } = &resolved.job;
-            let dir =
-                module_fetcher.install(resolved, &self.modules_dir.package_dir(&call.key)).await?;
+            let package = self.modules_dir.package_dir(&call.key);
+            let dir = module_fetcher.install(resolved, &package).await?;
+            if let Some(locked) = resolved.job.locked_package() {
+                save_file_list(&self.modules_dir, package.unchecked(), locked).await;
+            }
+
             let (key, source) = (&call.key, call.source.redacted());
             let version = version.as_ref().map(|it| format!(" {it}")).unwrap_or_default();
             let text = format!("installed module `{key}` from `{source}`{version}");
@@ -178,23 +197,16 @@ impl ModuleVisitor for RootModuleInstaller<'_, '_> {
     }
 
     async fn record(&mut self, job: ModuleJob, result: Result<String, ModuleInstallError>) {
-        let ModuleJob { call, version, .. } = job;
-        let result = match (result, self.previous_states.remove(&call.key)) {
-            // The problem with the installed files is the more useful error.
-            (Err(error), Some(InstallState::Modified(mismatch))) if error.is_offline() => {
-                Err(mismatch)
-            }
-            (Ok(dir), Some(InstallState::Outdated)) => {
-                // Another version may call other modules.
-                self.manifest.remove_subtree(&call.key);
-                Ok(dir)
-            }
-            // A module that failed keeps its record.
-            (result, _) => result,
-        };
+        let ModuleJob { call, version, locked, .. } = job;
         let outcome = ModuleOutcome::for_call(&call, version.as_ref(), Action::Installed);
         match result {
             Ok(dir) => {
+                if self.outdated.remove(&call.key) {
+                    // Another version may call other modules.
+                    self.manifest.remove_subtree(&call.key);
+                }
+                self.records.insert(&call.key, locked.as_ref());
+
                 let package = self.modules_dir.package_dir(&call.key).unchecked().to_owned();
                 self.walk.resolve_call(&call.key, Some(package), dir, version);
                 self.outcomes.push(outcome);
@@ -210,54 +222,45 @@ impl ModuleVisitor for RootModuleInstaller<'_, '_> {
 
 impl RootModuleInstaller<'_, '_> {
     /// Compares the installed module with the call and its lock entry.
-    async fn check_installed(&self, call: &UnresolvedCall) -> InstallState {
-        let (key, modules_dir) = (&call.key, &self.modules_dir);
-        let Some(record) = modules_dir.installed_record(&self.manifest, call).cloned() else {
-            return InstallState::Missing;
+    async fn check_installed(
+        &self,
+        call: &UnresolvedCall,
+    ) -> Result<InstallState, ModuleInstallError> {
+        let modules_dir = &self.modules_dir;
+        let locked = self.lock_check.lock_entry(call);
+
+        let version = match locked {
+            Some(locked) => locked.version.as_ref(),
+            None => self.manifest.records.get(&call.key).and_then(|record| record.version.as_ref()),
         };
-        if let (ModuleSource::Registry(module), Some(version)) = (&call.source, &record.version)
+        if let (ModuleSource::Registry(module), Some(version)) = (&call.source, version)
             && self.installer.resolver().policy.rules.check_module(&module.addr, version).is_err()
         {
-            return InstallState::Outdated;
+            return Ok(InstallState::Outdated);
         }
-        let (Some(lock), Some(locked)) = (&self.lock_check.lock, self.lock_check.lock_entry(call))
-        else {
-            let package = modules_dir.own_package(key, &record.dir);
-            let is_plausible = modules_dir.is_plausible_dir(key, &record.dir, &call.source);
-            return if is_plausible {
-                InstallState::UpToDate(record, package)
-            } else {
-                InstallState::Outdated
-            };
+
+        let (Some(lock), Some(locked)) = (&self.lock_check.lock, locked) else {
+            return Ok(check_unlocked(call, modules_dir, &self.manifest, &self.records).await);
         };
-        if locked.version != record.version {
-            return InstallState::Outdated;
-        }
-        if let Some(package) = modules_dir.find_package(key, &record.dir, &locked.directory) {
-            return match check_installed_files(package.clone(), modules_dir, lock, locked).await {
-                Ok(()) => InstallState::UpToDate(record, Some(package)),
-                Err(error) => InstallState::Modified(error),
-            };
-        }
-        // Perhaps only the record is wrong.
-        let (own_package, dir) = (
-            modules_dir.package_dir(key).unchecked().to_owned(),
-            modules_dir.manifest_dir(key, &locked.directory),
-        );
-        let exists = modules_dir.is_trusted_dir(key, &dir, &record.source);
-        match check_installed_files(own_package.clone(), modules_dir, lock, locked).await {
-            Ok(()) if exists => {
-                InstallState::UpToDate(ModuleRecord { dir, ..record }, Some(own_package))
-            }
-            Ok(()) | Err(_) => InstallState::Outdated,
-        }
+
+        // The lock entry also holds with `--upgrade` and below a replaced module, for which the
+        // new manifest has no records.
+        let ModuleInstaller { module_fetcher, scratch, .. } = self.installer;
+        let finder = ChangeFinder { fetcher: module_fetcher, scratch, modules_dir, lock };
+        LockedCall { call, locked, finder }.check(self.old_manifest, &self.records).await
+    }
+
+    fn keep(&mut self, call: &UnresolvedCall, record: ModuleRecord, package: Option<PathBuf>) {
+        self.outcomes.push(ModuleOutcome::for_call(call, record.version.as_ref(), Action::Kept));
+        self.walk.resolve_call(&call.key, package, record.dir, record.version);
     }
 
     /// Writes the module manifest.
-    async fn finish(mut self, old: &ModulesManifest) -> Result<InstalledModules, Diagnostic> {
+    async fn finish(mut self) -> Result<InstalledModules, Diagnostic> {
         self.outcomes.sort_by(|a, b| a.key.cmp(&b.key));
         record_tree(&mut self.manifest, &self.walk);
-        self.modules_dir.write_manifest(old, &self.manifest).await?;
+        self.records.write();
+        self.modules_dir.write_manifest(self.old_manifest, &self.manifest).await?;
         self.lock_check.report(self.installer.reporter);
         let has_failed = self.outcomes.iter().any(|it| it.error.is_some());
         if !has_failed && self.walk.failures.is_empty() && !self.walk.has_unknown_parts() {

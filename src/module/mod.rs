@@ -3,6 +3,7 @@
 //! - `install` fills `.terraform/modules` (`modules_dir`, `manifest_format`); `install_by_address`
 //!   installs
 //!   one module into a directory.
+//! - `installed` decides whether an installed module stays, with `install_records` and `changes`.
 //! - `visitor` follows the calls of a module tree, for `install`, `lock` and `mirror`.
 //! - `resolver` selects a version and asks the registry for the location of its package.
 //! - `tags` lists the versions of a module in a git repository.
@@ -15,10 +16,13 @@
 
 mod cache;
 mod cached_fetcher;
+mod changes;
 mod error;
 mod getter;
 mod install;
 mod install_by_address;
+mod install_records;
+mod installed;
 mod job;
 mod lock_check;
 mod manifest_format;
@@ -36,6 +40,7 @@ mod versions;
 mod visitor;
 
 pub(crate) use cached_fetcher::{CachedModuleFetcher, FetchedModulePackage};
+pub(crate) use changes::ChangeFinder;
 pub(crate) use error::ModuleInstallError;
 pub use getter::ModuleFetcher;
 pub(crate) use getter::{
@@ -43,6 +48,7 @@ pub(crate) use getter::{
 };
 pub(crate) use install::{InstalledModules, ModuleInstaller, start_walk};
 pub(crate) use install_by_address::{InstallModuleRequest, copy_module, install_module};
+pub(crate) use install_records::remove_install_records;
 pub(crate) use job::{ModuleJob, ModulePackage, ResolvedModuleJob};
 pub(crate) use lock_check::{
     ModuleLockGap, find_lock_entry, find_lock_gap, locked_versions_note, module_lock_differs,

@@ -1,12 +1,13 @@
 //! `.terraform/modules` of a root module, with the module packages and the module manifest.
 
+use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
 use crate::address::{CallKey, ModuleSource, PackageDir, Tool, clean_path};
 use crate::configuration::{RootModule, UnresolvedCall};
 use crate::diagnostic::{Diagnostic, ResultExt};
 use crate::fs;
-use crate::fs::{DiskError, FileLock, ReadRoot, RootedPath, run_blocking};
+use crate::fs::{DiskError, FileLock, ReadRoot, RootedPath, TempFile, run_blocking};
 use crate::module::getter::local_directory;
 use crate::module::manifest_format::{MODULES_MANIFEST_NAME, ModuleRecord, ModulesManifest};
 use crate::report::Reporter;
@@ -19,6 +20,7 @@ const MAX_MANIFEST_BYTES: u64 = 64 << 20;
 const LOCK_NAME_CHARS: usize = 3;
 
 /// The directory with the installed modules of a root module.
+#[derive(Clone)]
 pub(crate) struct ModulesDir {
     root: PathBuf,
     dir: RootedPath,
@@ -40,7 +42,7 @@ impl ModulesDir {
             tool: root.tool,
             repository: root.repository.clone(),
             dir,
-            locks_dir: root.locks_dir.clone(),
+            locks_dir: root.user_data_dir.as_ref().map(|dir| dir.join("locks")),
         }
     }
 
@@ -81,6 +83,55 @@ impl ModulesDir {
     /// The directory in which the package of a call is installed.
     pub(crate) fn package_dir(&self, key: &CallKey) -> RootedPath {
         self.dir.join(key.as_str())
+    }
+
+    /// A path in `.terraform/provender`, which the tools do not read.
+    pub(super) fn private_path(&self, name: &str) -> RootedPath {
+        self.dir.with_file_name("provender").join(name)
+    }
+
+    /// The content of the file [`Self::private_path`], which may have come with the checkout.
+    pub(super) fn read_private(&self, name: &str) -> Option<Vec<u8>> {
+        fs::read_capped(self.private_path(name).checked().ok()?, MAX_MANIFEST_BYTES).ok()
+    }
+
+    /// Writes the file [`Self::private_path`]. Later runs can do without it, so it is not synced,
+    /// and a failure is only logged.
+    pub(super) fn write_private(&self, name: &str, content: &serde_json::Value) {
+        let path = self.private_path(name);
+        let written = TempFile::create_beside(&self.manifest_path()).and_then(|mut file| {
+            file.write_all(content.to_string().as_bytes())
+                .map_err(DiskError::wrap("write", path.unchecked()))?;
+            path.parent_dir().as_ref().map_or(Ok(()), fs::create_dir_all)?;
+            file.persist_unsynced(&path)
+        });
+
+        if let Err(error) = written {
+            tracing::info!("{error}: {}", error.source);
+        }
+    }
+
+    /// Saves the package of a call in a new directory before it is replaced, and returns that
+    /// directory. Blocks.
+    pub(super) fn move_aside(&self, key: &CallKey) -> Result<RootedPath, DiskError> {
+        let backups = self.private_path("changed").join(key.as_str());
+        let mut number = 1_u64;
+        while backups.join(number.to_string()).checked_exists()? {
+            number += 1;
+        }
+
+        let backup = backups.join(number.to_string());
+        let package = self.package_dir(key);
+        match fs::move_creating_parents(&package, &backup) {
+            // Overlayfs cannot rename a directory in a layer of a container image.
+            Err(error) if error.source.kind() == ErrorKind::CrossesDevices => {
+                fs::create_dir_all(&backup)?;
+                fs::copy_tree_hashed(package.checked()?, &backup)?;
+            }
+            moved => moved?,
+        }
+
+        Ok(backup)
     }
 
     /// The name in the manifest for the directory `subdir` in the package of a call.

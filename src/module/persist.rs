@@ -36,8 +36,8 @@ pub(crate) async fn persist_package(
     Ok(())
 }
 
-/// Copies an installed package. Copies in the same modules directory can share their files. A copy
-/// in another one is independent and has the hidden files, because it is the first use there. If
+/// Copies an installed package. Plans write to modules, so the files are never hard links. Only a
+/// copy in another modules directory has the hidden files, because it is the first use there. If
 /// the package is a symlink to a local directory, only the symlink is copied.
 pub(crate) async fn copy_package(
     from: PathBuf,
@@ -51,7 +51,7 @@ pub(crate) async fn copy_package(
         let content = staged.path().join("package");
         fs::create_dir_all(&content)?;
         let copy_method = if from.parent() == target.unchecked().parent() {
-            fs::copy_tree(&from, &content, CopyOptions::VISIBLE_SHARED)?
+            fs::copy_tree(&from, &content, CopyOptions::VISIBLE)?
         } else {
             fs::copy_tree_hashed(&from, &content)?;
             CopyMethod::Copy

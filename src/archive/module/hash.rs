@@ -79,11 +79,11 @@ impl ModuleHashes {
 }
 
 /// A file of a package.
-struct HashLine {
-    name: Vec<u8>,
+pub(super) struct HashLine {
+    pub(super) name: Vec<u8>,
     is_hidden: bool,
-    exact: Sha256Digest,
-    with_lf: Sha256Digest,
+    pub(super) exact: Sha256Digest,
+    pub(super) with_lf: Sha256Digest,
 }
 
 /// Computes the hashes of the module package in the directory `path`, which may be a link. Blocks,
@@ -138,7 +138,7 @@ fn read_entries(path: &Path) -> Result<BTreeMap<Vec<u8>, DirEntry>, ModuleHashEr
     Ok(entries)
 }
 
-fn read_lines(path: &Path) -> Result<Vec<HashLine>, ModuleHashError> {
+pub(super) fn read_lines(path: &Path) -> Result<Vec<HashLine>, ModuleHashError> {
     let root = real_path(path).map_err(read_error(path))?;
     let mut buffer = ReadBuffer::new(ReadBuffer::DEFAULT_SIZE);
     let mut lines = Vec::new();
@@ -171,7 +171,7 @@ fn file_name(root: &Path, path: &Path) -> Result<Vec<u8>, DirectoryHashError> {
     relative_name(root, path).ok_or_else(|| DirectoryHashError::InvalidName { path: path.into() })
 }
 
-fn is_hidden(name: &[u8]) -> bool {
+pub(super) fn is_hidden(name: &[u8]) -> bool {
     name.split(|byte| *byte == b'/').any(|part| part.starts_with(b"."))
 }
 
@@ -247,8 +247,7 @@ mod tests {
         symlink("d/x.sh", first.path().join("l")).unwrap();
         symlink("/nowhere", first.path().join("broken")).unwrap();
         let second = tempfile::tempdir().unwrap();
-        copy_tree(first.path(), &RootedPath::new(second.path()), CopyOptions::VISIBLE_SHARED)
-            .unwrap();
+        copy_tree(first.path(), &RootedPath::new(second.path()), CopyOptions::VISIBLE).unwrap();
         assert!(hash(&first).matches_copy(&hash(&second)));
     }
 

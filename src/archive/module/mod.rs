@@ -3,10 +3,12 @@
 //! - `unpack` extracts an archive with `tar` or `zip` through `writer`, within `limits`.
 //! - `pack` creates the zip archive for a mirror.
 //! - `hash` computes the hash in the module lock, with `files` and `line_endings`.
+//! - `file_list` finds the files in which an installed package differs from that hash.
 //! - `format` and `checksum` interpret the extension, `archive=` and `checksum=` of a source.
 
 mod checksum;
 mod error;
+mod file_list;
 mod files;
 mod format;
 mod hash;
@@ -22,6 +24,7 @@ mod zip;
 
 pub use checksum::{ChecksumSource, ModuleChecksum};
 pub(crate) use error::ModuleArchiveError;
+pub(crate) use file_list::{FileChanges, FileList};
 pub(crate) use files::{ModuleFilesError, check_installable, check_size, is_within_limits};
 pub use format::ModuleFormat;
 pub(crate) use format::UrlFormat;

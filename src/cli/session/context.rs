@@ -193,7 +193,8 @@ impl<'e> Session<'e> {
     /// The root module in `dir`, with the variables of this run.
     pub(crate) fn root_module(&self, dir: PathBuf, tool: ToolChoice) -> RootModule {
         let mut root = RootModule::new(dir, self.environment, tool);
-        root.locks_dir.take_if(|dir| self.checkout.find_untrusted_symlink(dir).is_some());
+        root.user_data_dir
+            .take_if(|dir| self.checkout.find_untrusted_symlink(&dir.join("locks")).is_some());
         let home = home_dir(self.environment);
         let root = if self.is_recursive {
             root.with_search_root(&self.dir, home.as_deref())

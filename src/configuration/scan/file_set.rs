@@ -114,6 +114,11 @@ pub(crate) fn is_stack_file(name: &str) -> bool {
     strip_any_suffix(name, &suffixes).is_some()
 }
 
+/// Whether any tool can read a file with this name as part of a called module.
+pub(crate) fn is_configuration_file(name: &str) -> bool {
+    strip_any_suffix(name, configuration_suffixes(Tool::Tofu)).is_some() || is_stack_file(name)
+}
+
 fn configuration_suffixes(tool: Tool) -> &'static [&'static str] {
     match tool {
         Tool::Terraform => &[".tf", ".tf.json"],

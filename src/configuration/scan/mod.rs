@@ -42,7 +42,7 @@ mod test_file;
 mod tool_hints;
 
 pub use file_set::ModuleKind;
-pub(crate) use file_set::{DEFAULT_TEST_DIR, is_stack, is_stack_file};
+pub(crate) use file_set::{DEFAULT_TEST_DIR, is_configuration_file, is_stack, is_stack_file};
 pub(crate) use local_calls::LocalCalls;
 pub(crate) use module::StateLocation;
 pub use module_call::CallSource;

@@ -35,8 +35,13 @@ impl ModuleLock {
     /// Whether `installed` is the hash of an installed package of `locked`. Hidden files may only
     /// be missing if another call has the same package.
     pub fn accepts(&self, locked: &LockedModule, installed: &ModuleHash) -> bool {
-        let mut uses = self.calls.values().filter(|it| it.hash == locked.hash);
-        *installed == locked.hash || (locked.hash.matches_copy(installed) && uses.nth(1).is_some())
+        *installed == locked.hash
+            || (locked.hash.matches_copy(installed) && self.has_several_uses(locked))
+    }
+
+    /// Whether more than one call has the package of `locked`.
+    pub(crate) fn has_several_uses(&self, locked: &LockedModule) -> bool {
+        self.calls.values().filter(|other| other.hash == locked.hash).nth(1).is_some()
     }
 
     /// The locked modules below the call `key`, without the call itself.

@@ -114,11 +114,11 @@ async fn prepare_roots<'a>(
         let modules = match request.scope {
             DependencyScope::Providers => Ok(None),
             DependencyScope::All | DependencyScope::Modules if root_module.is_cache_only() => {
-                let installer = installer_for(root, &mut installers, fetcher, request.jobs);
+                let installer = installer_for(root, &mut installers, fetcher, request);
                 cache_modules(installer, root_module, request.lock_mode, &scratch).await.map(Some)
             }
             DependencyScope::All | DependencyScope::Modules => {
-                let installer = installer_for(root, &mut installers, fetcher, request.jobs);
+                let installer = installer_for(root, &mut installers, fetcher, request);
                 installer.install(root_module, request.lock_mode).await.map(Some)
             }
         };
@@ -138,12 +138,17 @@ fn installer_for<'i, 'a: 'i>(
     root: &'i RootContext<'a>,
     installers: &'i mut Vec<ModuleInstaller<'a>>,
     fetcher: &'a ProviderFetcher<'_>,
-    jobs: usize,
+    request: &InstallRequest<'_>,
 ) -> &'i ModuleInstaller<'a> {
     let position =
         installers.iter().position(|it| std::ptr::eq(it.resolver(), root.module_resolver));
     let index = position.unwrap_or_else(|| {
-        installers.push(ModuleInstaller::new(root.module_resolver, jobs, fetcher));
+        installers.push(ModuleInstaller::new(
+            root.module_resolver,
+            request.jobs,
+            fetcher,
+            &request.temp_dir,
+        ));
         installers.len() - 1
     });
     &installers[index]

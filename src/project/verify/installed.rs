@@ -60,7 +60,7 @@ pub(crate) async fn verify_installed(
     for (root_index, root) in request.roots.iter().enumerate() {
         fetcher.reporter.on_root_start(root_index, request.roots.len());
         let name = root.name.as_deref();
-        let verified = verify_modules(&root.module, name, request.jobs).await;
+        let verified = verify_modules(root, fetcher, &request.temp_dir, request.jobs).await;
         findings.extend(verified.findings);
         failures.extend(verified.failures);
         modules.extend(verified.outcomes);

@@ -2,15 +2,17 @@
 //! with the files of the packages.
 //!
 //! The manifest decides from which directory the tools load a module, even a local one, so each
-//! entry is compared with the directory where the module has to be. All files except hidden ones
-//! are read. As in `install`, a lock entry only counts for a call that it matches, and entries that
+//! entry is compared with the directory where the module has to be. All files are read. Added files
+//! that are not configuration are only a note.
+//!
+//! As in `install`, a lock entry only counts for a call that it matches, and entries that
 //! are no longer called (facts/modules 3.2) are ignored.
 //!
 //! Local calls are checked even without a lock. Another source in the manifest can mean that the
 //! tools have computed one which no check has seen.
 
-use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
 
 use futures_util::{StreamExt, stream};
 
@@ -21,11 +23,15 @@ use crate::diagnostic::{Classify, Diagnostic, ExitCode, with_causes};
 use crate::fs::run_blocking;
 use crate::lockfile::{LockFileError, LockedModule, ModuleLock};
 use crate::module::{
-    ModuleLockGap, ModuleRecord, ModulesDir, ModulesManifest, find_lock_gap, is_locked_package,
-    read_module_lock, start_walk,
+    CachedModuleFetcher, ChangeFinder, ModuleLockGap, ModuleRecord, ModulesDir, ModulesManifest,
+    ScratchDir, find_lock_gap, is_locked_package, read_module_lock, start_walk,
 };
+use crate::project::roots::RootContext;
 use crate::project::verify::lock_file::parse_finding;
-use crate::report::{Action, Finding, FindingKind, FindingSubject, ModuleOutcome, ModuleSubject};
+use crate::provider::ProviderFetcher;
+use crate::report::{
+    Action, Finding, FindingKind, FindingSubject, ModuleOutcome, ModuleSubject, Reporter,
+};
 use crate::secret::redact_url;
 use crate::version::ModuleVersion;
 
@@ -42,13 +48,16 @@ pub(crate) struct ModuleVerification {
     pub(crate) has_unchecked: bool,
 }
 
-/// Compares the module lock of `root` with what is installed. `name` is the root module's name in
-/// reports.
+/// Compares the module lock of a root module with what is installed. To name the files that differ,
+/// it may fetch a package to `temp_dir`.
 pub(crate) async fn verify_modules(
-    root: &RootModule,
-    name: Option<&str>,
+    context: &RootContext<'_>,
+    fetcher: &ProviderFetcher<'_>,
+    temp_dir: &Path,
     jobs: usize,
 ) -> ModuleVerification {
+    let root = &context.module;
+
     let mut verified = ModuleVerification::default();
     match (read_module_lock(root), root.working_copy()) {
         (Ok(_), None) => {}
@@ -57,7 +66,14 @@ pub(crate) async fn verify_modules(
             Err(error) => verified.failures.push(error),
         },
         (Ok(Some(lock)), Some(installed)) => {
-            if let Err(error) = verified.compare(&installed, &lock, jobs).await {
+            let finder = ChangeFinder {
+                fetcher: &CachedModuleFetcher::new(context.module_resolver, fetcher.cache),
+                scratch: &ScratchDir::new(temp_dir),
+                modules_dir: &ModulesDir::for_root(&installed),
+                lock: &lock,
+            };
+
+            if let Err(error) = verified.compare(&installed, finder, fetcher.reporter, jobs).await {
                 verified.failures.push(error);
             }
         }
@@ -67,7 +83,7 @@ pub(crate) async fn verify_modules(
         }
         (Err(LockFileError::Other(error)), _) => verified.failures.push(error),
     }
-    verified.label(name)
+    verified.label(context.name.as_deref())
 }
 
 /// Checks the local calls of a root module without a module lock.
@@ -94,14 +110,13 @@ impl ModuleVerification {
     async fn compare(
         &mut self,
         root: &RootModule,
-        lock: &ModuleLock,
+        finder: ChangeFinder<'_>,
+        reporter: &dyn Reporter,
         jobs: usize,
     ) -> Result<(), Diagnostic> {
-        let modules_dir = ModulesDir::for_root(root);
+        let ChangeFinder { modules_dir, lock, .. } = finder;
         let manifest = modules_dir.read_manifest(root.tool)?;
-        let mut calls =
-            ModuleTreeCheck { root, lock, manifest: &manifest, modules_dir: &modules_dir }
-                .walk()?;
+        let mut calls = ModuleTreeCheck { root, lock, manifest: &manifest, modules_dir }.walk()?;
         self.has_unchecked = calls.has_unlocked;
         self.findings.append(&mut calls.findings);
         self.failures.append(&mut calls.failures);
@@ -109,10 +124,12 @@ impl ModuleVerification {
             lock.calls.iter().filter(|(key, _)| calls.uses_entry(key)).map(|(key, locked)| {
                 CallCheck {
                     key,
-                    lock,
+                    call: calls.locked.get(key),
                     locked,
                     record: manifest.records.get(key),
-                    modules_dir: &modules_dir,
+                    modules_dir,
+                    finder,
+                    reporter,
                 }
             });
         let checks =
@@ -147,10 +164,13 @@ impl ModuleVerification {
 /// A locked call, and its record in the manifest.
 struct CallCheck<'c> {
     key: &'c CallKey,
-    lock: &'c ModuleLock,
+    /// `None` if the module that calls it cannot be read.
+    call: Option<&'c UnresolvedCall>,
     locked: &'c LockedModule,
     record: Option<&'c ModuleRecord>,
     modules_dir: &'c ModulesDir,
+    finder: ChangeFinder<'c>,
+    reporter: &'c dyn Reporter,
 }
 
 impl CallCheck<'_> {
@@ -200,18 +220,38 @@ impl CallCheck<'_> {
         let finding = |kind| self.finding(kind).at(&package);
         match hash {
             Ok(hash) => {
-                let Self { modules_dir, lock, locked, .. } = self;
-                if is_locked_package(&package, &hash, modules_dir, lock, locked).await {
+                let Self { modules_dir, finder, locked, .. } = self;
+                if is_locked_package(&package, &hash, modules_dir, finder.lock, locked).await {
                     return Ok(None);
                 }
                 let (actual, expected) = hash.differing_hashes(&self.locked.hash);
-                let finding = finding(FindingKind::Mismatch);
-                Ok(Some(finding.actual(actual).expected(expected)))
+                let finding = finding(FindingKind::Mismatch).actual(actual).expected(expected);
+                Ok(self.explain_mismatch(&package).await.map(|text| finding.because(text)))
             }
             Err(error) if error.exit_code() == ExitCode::Verification => {
                 Ok(Some(finding(FindingKind::Damaged).actual(&with_causes(&error))))
             }
             Err(error) => Err(error.into()),
+        }
+    }
+
+    /// Names the files that give `package` another hash. `None` if they may stay.
+    async fn explain_mismatch(&self, package: &Path) -> Option<String> {
+        match self.finder.find(package, self.locked, self.call).await {
+            Ok(changes) if changes.is_harmless() => {
+                if changes.has_added_files() {
+                    let dir = package.strip_prefix(".").unwrap_or(package).display();
+                    self.reporter.note(&format!(
+                        "note: `{dir}` has files that are not in its package: {changes}"
+                    ));
+                }
+                None
+            }
+            Ok(changes) => Some(changes.to_string()),
+            Err(error) if error.mismatch().is_some() => {
+                Some("its source does not have the locked package either".to_owned())
+            }
+            Err(error) => Some(format!("cannot tell which files differ: {}", with_causes(&error))),
         }
     }
 
@@ -239,7 +279,7 @@ struct ModuleTreeCheck<'i> {
 #[derive(Default)]
 struct WalkResult {
     /// The calls that match their lock entries.
-    locked: BTreeSet<CallKey>,
+    locked: BTreeMap<CallKey, UnresolvedCall>,
     /// The calls whose modules could not be read, each with a final `.`.
     unread: Vec<String>,
     /// Whether an installed module is not locked.
@@ -252,7 +292,7 @@ struct WalkResult {
 impl WalkResult {
     /// Whether `install` would use the lock entry with this key.
     fn uses_entry(&self, key: &CallKey) -> bool {
-        self.locked.contains(key) || self.unread.iter().any(|prefix| key.starts_with(prefix))
+        self.locked.contains_key(key) || self.unread.iter().any(|prefix| key.starts_with(prefix))
     }
 }
 
@@ -265,7 +305,7 @@ impl ModuleTreeCheck<'_> {
             let record = self.modules_dir.installed_record(self.manifest, call);
             let package = match (find_lock_gap(self.lock, call), record) {
                 (None, _) => {
-                    calls.locked.insert(call.key.clone());
+                    calls.locked.insert(call.key.clone(), call.clone());
                     record.and_then(|record| self.package_dir(&call.key, record).ok())
                 }
                 (Some(_), Some(record))

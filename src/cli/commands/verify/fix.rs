@@ -16,6 +16,7 @@ use crate::mirror::Mirror;
 use crate::mirror::providers::{PresentCheck, ProviderMirror, ProviderOptions};
 use crate::mirror::trust::TrustPolicy;
 use crate::mirror::verify::{MirrorRepairer, Repairs};
+use crate::module::remove_install_records;
 use crate::project::{
     DependencyScope, InstallRequest, RootsSummary, UnusedLocks, ensure_separate_data_dirs,
     install_roots,
@@ -108,6 +109,10 @@ impl Fixer<'_> {
                     .any(|it| it.subject.module.is_some() && it.lock_name == *name)
             };
             let roots: Vec<_> = modules.iter().filter(|(name, _)| has_findings(name)).collect();
+            for installed in roots.iter().filter_map(|(_, module)| module.working_copy()) {
+                remove_install_records(&installed)?;
+            }
+
             failures.extend(
                 self.reinstall_scope(
                     &roots,

@@ -9,6 +9,8 @@ mod locked;
 #[cfg(unix)]
 mod locked_checks;
 #[cfg(unix)]
+mod module_changes;
+#[cfg(unix)]
 mod module_concurrency;
 pub(super) mod modules;
 mod native_syntax;

@@ -431,9 +431,9 @@ fn installed_files_that_were_changed_are_fetched_again_or_refused() {
     fixture.install([]).expect_code(0);
     let installed = fixture.cx.work_dir().join(".terraform/modules/far/main.tf");
     let right = fs::read_to_string(&installed).unwrap();
-    // The file may share its bytes with the package cache.
+    // Without its record, the directory is one that something else has installed.
     let spoil = || {
-        fs::remove_file(&installed).unwrap();
+        _ = fs::remove_dir_all(fixture.cx.work_dir().join(".terraform/provender"));
         fs::write(&installed, "# evil\n").unwrap();
     };
     spoil();
@@ -449,9 +449,6 @@ fn installed_files_that_were_changed_are_fetched_again_or_refused() {
         fixture.install(["--modules-only", more]).expect_code(0);
         assert_eq!(fs::read_to_string(&installed).unwrap(), right, "{more}");
     }
-    // Hidden files do not count.
-    fs::write(installed.with_file_name(".x"), "").unwrap();
-    fixture.install(["--offline"]).expect_code(0);
 }
 
 #[test]

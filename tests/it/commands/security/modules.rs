@@ -233,6 +233,6 @@ fn a_module_without_its_hidden_files_is_not_the_locked_one() {
     let hidden = fixture.cx.work_dir().join(".terraform/modules/m/.policy");
     fs::remove_file(&hidden).unwrap();
     fixture.run(["verify"]).expect_code(10);
-    fixture.install(["--locked"]).expect_code(0);
+    fixture.run(["verify", "--fix"]).expect_code(0);
     assert!(hidden.exists());
 }
