@@ -154,7 +154,11 @@ fn reject_unknown_selectors(
     request: &LockRequest<'_>,
 ) {
     let readable: Vec<_> = states.iter().filter_map(|state| state.as_ref().ok()).collect();
-    let requires = |addr| readable.iter().any(|it| it.required.requirements.contains_key(addr));
+    let requires = |addr| {
+        readable
+            .iter()
+            .any(|state| state.has_failed_modules || state.required.requirements.contains_key(addr))
+    };
     let calls =
         |name: &ModuleSelector| readable.iter().any(|it| it.has_call(|it| name.matches_call(it)));
     let provider =

@@ -70,7 +70,7 @@ pub(crate) struct RootState<'r> {
     pub(crate) old_locks: Locks,
     /// Whether a module failed. Since it may have constraints of its own, locked versions stay
     /// then.
-    has_failed_modules: bool,
+    pub(crate) has_failed_modules: bool,
     results: RefCell<RootResults>,
 }
 
@@ -88,8 +88,8 @@ struct RootResults {
 }
 
 impl<'r> RootState<'r> {
-    /// Reads the lock file of `root`. `modules` are the results for its modules. Providers are
-    /// installed and locked even if modules fail.
+    /// Reads the lock file of `root`. `modules` are the results for its modules. If the package
+    /// of a module has failed, only providers that are already locked remain required.
     pub(crate) fn open(
         root: &'r RootContext<'r>,
         options: RootOptions<'r>,
@@ -120,6 +120,13 @@ impl<'r> RootState<'r> {
         for (addr, lock) in old_locks.providers.iter().filter(|_| root.module.is_first_party) {
             root.source.policy().record_locked(addr, &lock.version, &lock.hashes);
         }
+
+        // The missing module may exclude the version that would be locked now, and the next run
+        // would then fail.
+        if modules.modules.iter().any(|module| module.error.is_some()) {
+            required.requirements.retain(|addr, _| old_locks.providers.contains_key(addr));
+        }
+
         let has_failed_modules = modules.exit_code().is_some();
         let results = RootResults {
             summary: label_with_root(modules, options.verb, root.name.as_deref()),

@@ -72,7 +72,7 @@ fn modules_and_their_providers_are_installed() {
 }
 
 #[test]
-fn one_module_that_cannot_be_fetched_stops_nothing_else() {
+fn one_module_that_cannot_be_fetched_stops_no_other_module() {
     let fixture = scene();
     let git = "git::https://localhost:1/x.git?ref=--upload-pack=evil";
     let calls = far() + &call("mercurial", "hg::https://hg.example.test/x") + &call("option", git);
@@ -80,10 +80,9 @@ fn one_module_that_cannot_be_fetched_stops_nothing_else() {
     assert_snapshot!(fixture.install(["-j1"]), @"
     code: 1
     --- stdout
-    installed 1 provider and 1 module in [TIME], 2 failures
+    installed 1 module in [TIME], 2 failures
     --- stderr
     installed module `far` from `registry.example.test/acme/far/any` 1.0.0
-    installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
     error: cannot install module `mercurial` (main.tf:4)
       caused by: `hg` sources are not supported yet
 
@@ -91,7 +90,7 @@ fn one_module_that_cannot_be_fetched_stops_nothing_else() {
     error: cannot install module `option` (main.tf:7)
       caused by: refused the git source: its ref starts with `-`
     ");
-    assert!(fixture.lock_file().unwrap().contains("acme/net"));
+    assert_eq!(fixture.lock_file(), None);
     assert!(!fixture.cx.read(MANIFEST).contains("mercurial"));
 }
 

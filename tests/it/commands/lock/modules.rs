@@ -8,7 +8,7 @@ use insta::assert_snapshot;
 use crate::commands::fixture::{Fixture, HOST, LINUX, module};
 use crate::commands::install::modules::{call, far, file, scene};
 use crate::support::archive::{ArchiveEntry, zip};
-use crate::support::{Outcome, Reply, tree};
+use crate::support::{Outcome, ProviderSpec, Reply, tree};
 
 pub(crate) const LOCK: &str = ".provender.lock.hcl";
 const BASE: &str = "/v1/modules/acme/far/any";
@@ -323,7 +323,7 @@ fn a_root_module_without_remote_calls_gets_no_module_lock() {
 }
 
 #[test]
-fn a_module_that_cannot_be_fetched_leaves_the_module_lock_and_the_providers_are_locked() {
+fn module_that_cannot_be_fetched_leaves_both_lock_files() {
     let fixture = scene();
     let calls = far() + &call("gone", &format!("{HOST}/acme/gone/any"));
     fixture.cx.write("main.tf", calls + &module([("acme/dns", "")]));
@@ -333,12 +333,13 @@ fn a_module_that_cannot_be_fetched_leaves_the_module_lock_and_the_providers_are_
         !outcome.stderr.contains("locked module"),
         "nothing claims the lock of `far`: {outcome}"
     );
-    let summary =
-        "locked 2 packages (2.7 KiB), skipped 1 module, 1 failure\nwrote `.terraform.lock.hcl`\n";
-    assert_eq!(outcome.stdout, summary);
+    assert_eq!(outcome.stdout, "skipped 1 module, 1 failure\n");
     assert_eq!(module_lock(&fixture), None);
-    let providers = fixture.lock_file().unwrap();
-    assert!(providers.contains("acme/dns") && providers.contains("acme/net"));
+    assert_eq!(fixture.lock_file(), None);
+
+    let outcome = lock(&fixture, &[&format!("{HOST}/acme/dns")]).expect_code(12);
+    assert!(outcome.stderr.contains("cannot lock module `gone`"), "{outcome}");
+
     let offline = ["--offline", "--no-cache", "--modules-only"];
     let outcome = lock(&fixture, &offline).expect_code(12);
     assert!(outcome.stderr.contains("cannot lock module `far`"), "{outcome}");
@@ -357,6 +358,24 @@ fn locked_providers_stay_where_a_module_with_constraints_may_be_missing() {
         let outcome = fixture.run([verb, "--upgrade", "--platform", "linux_amd64"]);
         assert_ne!(outcome.code, 0, "{outcome}");
         assert_eq!(fixture.lock_file(), locked_value, "{verb}");
+    }
+}
+
+#[test]
+fn failed_download_of_a_module_locks_no_provider_that_it_may_constrain() {
+    for verb in ["install", "lock"] {
+        let fixture = scene();
+        let archive = format!("{BASE}/1.0.0/module.zip");
+        fixture.registry.publish(&ProviderSpec::new("acme/net").version("1.0.0").version("2.0.0"));
+        fixture.cx.write("main.tf", module([("acme/net", "")]) + &far());
+
+        fixture.registry.route(&archive, Reply::status(404));
+        assert_ne!(fixture.run([verb, "--platform", LINUX]).code, 0, "{verb}");
+        assert_eq!(fixture.lock_file(), None, "{verb}");
+
+        let members = [file("main.tf", &module([("acme/net", "< 2.0.0")]))];
+        fixture.registry.route(&archive, Reply::body(zip(&members)));
+        fixture.run([verb, "--platform", LINUX]).expect_code(0);
     }
 }
 
