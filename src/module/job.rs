@@ -20,13 +20,15 @@ pub(crate) struct ModuleJob {
     /// The version in the module lock, if another one may be selected. The minimum age does not
     /// apply to it.
     pub(crate) previous: Option<ModuleVersion>,
+    /// The version to select instead of the newest one, if it is available and the rules allow it.
+    pub(crate) preferred: Option<ModuleVersion>,
 }
 
 impl ModuleJob {
     /// A call that keeps the version of its lock entry.
     pub(crate) fn new(call: UnresolvedCall, locked: Option<LockedModule>) -> Self {
         let version = locked.as_ref().and_then(|locked| locked.version.clone());
-        Self { tree_index: 0, call, locked, version, previous: None }
+        Self { tree_index: 0, call, locked, version, previous: None, preferred: None }
     }
 
     /// The lock entry, if it identifies a package.

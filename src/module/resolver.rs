@@ -118,6 +118,11 @@ impl ModuleResolver {
                 let version = if let Some(version) = &job.version {
                     self.policy.rules.check_module(addr, version)?;
                     version.clone()
+                } else if let Some(version) = &job.preferred
+                    && self.available_versions(addr, offline).await?.contains(version)
+                    && self.check_release(addr, version, None).await?.is_none()
+                {
+                    version.clone()
                 } else {
                     let (constraints, locked) = (&call.constraints, &job.previous);
                     self.select_version(addr, constraints.as_ref(), offline, locked.as_ref())

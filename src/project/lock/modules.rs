@@ -4,11 +4,11 @@
 //! The lock entry of a call stays as long as it matches the call; `--upgrade` resolves it again.
 //! The files of a package have to be read in any case, because they may call further modules and
 //! require providers. So each package is put into a temporary directory, from the cache or by
-//! fetching it, and compared with its entry. Installed modules are not used, because they do not
-//! say which commit or archive they come from.
+//! fetching it, and compared with its entry. A call without an entry keeps its installed version.
+//! The installed files are not used, because they do not say which commit or archive they come from.
 //!
 //! Each package is fetched once for all root modules. If a module cannot be fetched, the module
-//! lock does not change, but the providers of the other modules are still locked. If a source
+//! lock does not change, and no provider is added to the lock file. If a source
 //! cannot be evaluated, or there is no network, the entries of a call and of everything below it
 //! stay.
 
@@ -16,16 +16,16 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use crate::archive::ModuleHashes;
-use crate::configuration::{ModuleCallError, ModuleWalk, UnresolvedCall};
+use crate::configuration::{ModuleCallError, ModuleWalk, RootModule, UnresolvedCall};
 use crate::diagnostic::{Diagnostic, hint};
 use crate::fs;
 use crate::fs::run_blocking;
 use crate::lockfile::{LockedModule, MODULE_LOCK_NAME, ModuleLock};
 use crate::module::{
     CachedModuleFetcher, DownloadedModule, FetchedModulePackage, ModuleInstallError, ModuleJob,
-    ModuleResolver, ModuleVisitor, ResolvedModuleJob, ScratchDir, check_directory,
-    check_downloaded, fetch_each, find_lock_entry, module_lock_differs, pins_package,
-    read_module_lock, start_walk, visit_modules,
+    ModuleResolver, ModuleVisitor, ModulesDir, ModulesManifest, ResolvedModuleJob, ScratchDir,
+    check_directory, check_downloaded, fetch_each, find_lock_entry, module_lock_differs,
+    pins_package, read_module_lock, start_walk, visit_modules,
 };
 use crate::project::lock::module_diff::diff_module_locks;
 use crate::project::lock::module_selector::ModuleSelector;
@@ -37,6 +37,7 @@ use crate::project::roots::{
 };
 use crate::provider::ProviderFetcher;
 use crate::report::{Action, ModuleOutcome, Reporter, Warnings, WriteMode};
+use crate::version::ModuleVersion;
 
 /// Locks the modules of all root modules in a run.
 pub(crate) struct ModuleLocker<'l> {
@@ -164,6 +165,7 @@ impl<'l> ModuleLocker<'l> {
             module_fetcher,
             old: old.unwrap_or_default(),
             new: ModuleLock::default(),
+            installed: self.installed_modules(module),
             tree: LockedModules {
                 walk: start_walk(module)?,
                 completeness: Completeness::Complete,
@@ -188,6 +190,17 @@ impl<'l> ModuleLocker<'l> {
             return Ok(Some(root_locker.tree));
         }
         Ok(Some(root_locker.finish(module.dir.join(MODULE_LOCK_NAME), had_lock).await))
+    }
+
+    /// The installed modules whose versions stay. A strict run does not believe the checkout
+    /// (promise 3), and no run needs a readable manifest.
+    fn installed_modules(&self, root: &RootModule) -> ModulesManifest {
+        if self.is_strict {
+            return ModulesManifest::default();
+        }
+
+        let manifest = ModulesDir::for_root(root).read_manifest(root.tool);
+        manifest.inspect_err(|error| tracing::info!("{error}")).unwrap_or_default()
     }
 
     /// Writes or compares the module lock.
@@ -246,6 +259,7 @@ struct RootModuleLocker<'s, 'l> {
     chosen: &'s ChosenVersions,
     old: ModuleLock,
     new: ModuleLock,
+    installed: ModulesManifest,
     tree: LockedModules,
 }
 
@@ -264,8 +278,12 @@ impl ModuleVisitor for RootModuleLocker<'_, '_> {
             if let Some(version) = self.chosen.modules.get(&call.key).filter(is_allowed) {
                 return ModuleJob { version: Some(version.clone()), ..ModuleJob::new(call, None) };
             }
-            let locked = locked.filter(|_| self.locker.keeps_lock(&call));
-            ModuleJob { previous, ..ModuleJob::new(call, locked.cloned()) }
+            if !self.locker.keeps_lock(&call) {
+                return ModuleJob { previous, ..ModuleJob::new(call, None) };
+            }
+
+            let preferred = self.installed_version(&call);
+            ModuleJob { previous, preferred, ..ModuleJob::new(call, locked.cloned()) }
         });
         Some(jobs.collect()).filter(|jobs: &Vec<_>| !jobs.is_empty())
     }
@@ -307,6 +325,16 @@ impl ModuleVisitor for RootModuleLocker<'_, '_> {
 }
 
 impl RootModuleLocker<'_, '_> {
+    /// The installed version of a call, if it still matches its source and constraint.
+    fn installed_version(&self, call: &UnresolvedCall) -> Option<ModuleVersion> {
+        let record = self.installed.records.get(&call.key)?;
+        if !record.satisfies(&call.source, call.constraints.as_ref()) {
+            return None;
+        }
+
+        record.version.clone()
+    }
+
     /// Writes or compares the module lock, unless a module failed.
     async fn finish(mut self, path: PathBuf, had_lock: bool) -> LockedModules {
         let is_unevaluated = |failure: &ModuleCallError| failure.problem.is_evaluation_error();

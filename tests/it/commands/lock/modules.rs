@@ -380,6 +380,26 @@ fn failed_download_of_a_module_locks_no_provider_that_it_may_constrain() {
 }
 
 #[test]
+fn first_lock_keeps_the_installed_version_unless_it_has_to_change() {
+    let cases: [(&[&str], &[&str], &str); 3] = [
+        (&["1.0.0", "2.0.0"], &[], "1.0.0"),
+        (&["1.0.0", "2.0.0"], &["--upgrade"], "2.0.0"),
+        (&["0.9.0", "2.0.0"], &[], "2.0.0"),
+    ];
+
+    for (published, arguments, expected) in cases {
+        let fixture = scene();
+        fixture.cx.write("main.tf", far());
+        fixture.install([]).expect_code(0);
+        publish_versions(&fixture, published);
+
+        lock(&fixture, arguments).expect_code(0);
+
+        assert_eq!(locked_value(&fixture, "version"), expected, "{published:?} {arguments:?}");
+    }
+}
+
+#[test]
 fn packages_are_fetched_once_for_all_root_modules() {
     let fixture = scene();
     for dir in ["a", "b"] {
