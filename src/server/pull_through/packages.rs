@@ -285,3 +285,36 @@ impl Reporter for ProgressSender {
         tracing::info!("{text}");
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::pin::pin;
+
+    use futures_util::FutureExt as _;
+
+    use super::*;
+
+    #[test]
+    fn client_gets_bytes_that_are_written_after_the_last_event() {
+        let target = tempfile::NamedTempFile::new().unwrap();
+        let file = Some(Arc::new(Mutex::new(target.reopen().unwrap())));
+        let progress = Progress { file, received: 1 << 20, ..Progress::default() };
+        let (_sender, download) = watch::channel(Some(progress));
+        let reader = Reader { download, restarts: 0, offset: 0 };
+
+        // With one blocking thread, the write comes after the client has found the file empty.
+        let mut builder = tokio::runtime::Builder::new_current_thread();
+        let runtime = builder.max_blocking_threads(1).enable_time().build().unwrap();
+        let next = runtime.block_on(async {
+            let mut next = pin!(reader.next_chunk());
+            assert!(next.as_mut().now_or_never().is_none());
+
+            let path = target.path().to_owned();
+            run_blocking(move || std::fs::write(path, "late")).await.unwrap();
+            tokio::time::timeout(Duration::from_secs(60), next).await
+        });
+
+        let (chunk, _) = next.expect("the client wakes up").unwrap().unwrap();
+        assert_eq!(chunk, "late");
+    }
+}
