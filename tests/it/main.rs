@@ -26,5 +26,7 @@ mod interruption;
 mod layering;
 #[cfg(test)]
 mod real_terraform;
+#[cfg(all(test, unix))]
+mod sequences;
 #[cfg(test)]
 mod support_selftest;

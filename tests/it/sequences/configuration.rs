@@ -1,0 +1,99 @@
+//! The `.tf` files of the repository.
+
+use std::collections::BTreeMap;
+
+use super::origins::{GIT_URL, HOST, TAGS};
+use super::step::{Constraint, Dependency, Root};
+
+/// The two calls of the registry module, and the file in `path.module` to which each appends. Only
+/// the second file is part of the package.
+pub(super) const REGISTRY_CALLS: [(&str, &str); 2] =
+    [("blue", "built.txt"), ("green", "shipped.txt")];
+
+/// What a root module depends on.
+pub(super) type Dependencies = BTreeMap<Dependency, Constraint>;
+
+impl Constraint {
+    /// In a syntax that means the same to the tools and to `semver`.
+    pub(super) fn text(self) -> &'static str {
+        match self {
+            Self::Any => ">= 1.0.0",
+            Self::FirstMajor => ">= 1.0.0, < 2.0.0",
+            Self::Oldest => "= 1.0.0",
+            Self::NotOldest => ">= 1.1.0",
+            Self::Unreleased => ">= 1.2.0",
+        }
+    }
+
+    pub(super) fn allows(self, version: &str) -> bool {
+        semver::VersionReq::parse(self.text()).unwrap().matches(&version.parse().unwrap())
+    }
+
+    /// The tag that takes its place in a git source.
+    pub(super) fn tag(self) -> &'static str {
+        TAGS[usize::from(self != Self::Oldest)]
+    }
+}
+
+pub(super) fn initial_dependencies(root: Root) -> Dependencies {
+    let dependencies = match root {
+        Root::Dev | Root::Prod => [Dependency::RegistryModule, Dependency::Provider("dns")],
+        Root::Stage => [Dependency::GitModule, Dependency::Provider("net")],
+    };
+
+    let all = dependencies.into_iter().chain([Dependency::SharedModule]);
+    all.map(|dependency| (dependency, Constraint::Any)).collect()
+}
+
+/// The `main.tf` of a root module. `module_version` replaces the registry module's constraint.
+pub(super) fn root_module(
+    root: Root,
+    dependencies: &Dependencies,
+    module_version: Option<&str>,
+) -> String {
+    let mut providers = Vec::new();
+    let mut blocks = Vec::new();
+    for (&dependency, &constraint) in dependencies {
+        match dependency {
+            Dependency::Provider(name) => providers.push((name, constraint)),
+            Dependency::RegistryModule => {
+                let version = module_version.unwrap_or(constraint.text());
+                blocks.extend(REGISTRY_CALLS.map(|call| registry_call(root, call, version)));
+            }
+            Dependency::GitModule => {
+                blocks.push(call("vpc", &format!("git::{GIT_URL}?ref={}", constraint.tag())));
+            }
+            Dependency::SharedModule => blocks.push(call("shared", "../shared")),
+        }
+    }
+
+    blocks.push(required_providers(&providers));
+    blocks.concat()
+}
+
+pub(super) fn required_providers(providers: &[(&str, Constraint)]) -> String {
+    let entry = |(name, constraint): &(&str, Constraint)| {
+        let version = constraint.text();
+        format!("    {name} = {{ source = \"{HOST}/acme/{name}\", version = \"{version}\" }}\n")
+    };
+    let entries: Vec<_> = providers.iter().map(entry).collect();
+
+    format!("terraform {{\n  required_providers {{\n{}  }}\n}}\n", entries.concat())
+}
+
+fn call(name: &str, source: &str) -> String {
+    format!("module \"{name}\" {{\n  source = \"{source}\"\n}}\n")
+}
+
+fn registry_call(root: Root, (name, file): (&str, &str), version: &str) -> String {
+    let root = root.name();
+    format!(
+        r#"module "{name}" {{
+  source  = "{HOST}/acme/app/any"
+  version = "{version}"
+  file    = "{file}"
+  line    = "{root}-{name}"
+}}
+"#
+    )
+}

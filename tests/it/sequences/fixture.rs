@@ -1,0 +1,259 @@
+//! What each step does to the two copies.
+
+use std::collections::BTreeMap;
+
+use super::checkout::{Checkout, LOCK_FILE, Transcript, remove};
+use super::configuration::{Dependencies, initial_dependencies, required_providers, root_module};
+use super::differences::{self, ModuleLock};
+use super::laws::{LAWS, Transition};
+use super::origins::{FOREIGN_PLATFORM, GitRepository, Registry, platforms};
+use super::step::{Constraint, InitOption, LockScope, Root, Step, Via};
+use crate::support::terraform::RealTool;
+
+const PLAN_FILE: &str = "saved.tfplan";
+
+pub(super) struct Fixture {
+    /// The copy that sees only the real tool.
+    pub(super) reference: Checkout,
+    pub(super) ours: Checkout,
+    registry: Registry,
+    dependencies: BTreeMap<Root, Dependencies>,
+    module_locks: BTreeMap<Root, ModuleLock>,
+}
+
+/// The commands of one step in both copies.
+#[derive(Default)]
+pub(super) struct Runs {
+    pub(super) reference: Transcript,
+    pub(super) ours: Transcript,
+}
+
+impl Fixture {
+    /// `dev` starts without a lock file, `prod` with one from this platform, and `stage` with one
+    /// from another platform.
+    pub(super) fn new(tool: &RealTool, repository: &GitRepository) -> Self {
+        let registry = Registry::start(tool);
+        let fixture = Self {
+            reference: Checkout::new(tool, &registry, repository),
+            ours: Checkout::new(tool, &registry, repository),
+            registry,
+            dependencies: Root::ALL.map(|root| (root, initial_dependencies(root))).into(),
+            module_locks: BTreeMap::new(),
+        };
+
+        fixture.write_shared_module(Constraint::Any);
+        for root in Root::ALL {
+            fixture.write_root_module(root);
+        }
+        for (root, platform) in [Root::Prod, Root::Stage].into_iter().zip(platforms()) {
+            fixture.write_lock_file(root, &platform);
+        }
+        fixture
+    }
+
+    /// Takes a step in both copies. Fails with the first law that it breaks, and all output.
+    pub(super) fn check(&mut self, step: Step) -> Result<Runs, String> {
+        let before = BTreeMap::from(Root::ALL.map(|root| (root, self.ours.snapshot(root))));
+
+        let mut runs = Runs::default();
+        self.perform(step, &mut runs);
+
+        let transition = Transition { step, runs: &runs, before: &before, fixture: self };
+        match LAWS.iter().try_for_each(|law| law(&transition)) {
+            Ok(()) => Ok(runs),
+            Err(violation) => Err(format!(
+                "{violation}\n\n=== the tool alone\n{}=== with provender\n{}",
+                runs.reference, runs.ours
+            )),
+        }
+    }
+
+    fn perform(&mut self, step: Step, runs: &mut Runs) {
+        match step {
+            Step::Init(root, option, via) => self.init(root, option, via, runs),
+            Step::Plan(root, init) => {
+                self.run_tool(root, init, &format!("plan -no-color -out={PLAN_FILE}"), runs);
+            }
+            Step::Apply(root, init) => self.apply(root, init, runs),
+            Step::Lock(root, scope) => self.lock(root, scope, runs),
+            Step::AddOrRemove(root, dependency) => {
+                let dependencies = self.dependencies.entry(root).or_default();
+                if dependencies.remove(&dependency).is_none() {
+                    dependencies.insert(dependency, Constraint::Any);
+                }
+                self.write_root_module(root);
+            }
+            Step::Constrain(root, dependency, constraint) => {
+                self.dependencies.entry(root).or_default().insert(dependency, constraint);
+                self.write_root_module(root);
+            }
+            Step::ConstrainShared(constraint) => self.write_shared_module(constraint),
+            Step::Publish(package) => self.registry.publish(package, 1),
+            Step::TakeForeignLockFile(root) => self.write_lock_file(root, FOREIGN_PLATFORM),
+            Step::DeleteDataDir(root) => self.delete(root, ".terraform"),
+            Step::DeleteLockFile(root) => self.delete(root, LOCK_FILE),
+            Step::DeleteCache => remove(&self.ours.context.cache()),
+            Step::FreshClone => {
+                for root in Root::ALL {
+                    self.reference.replace_by_clone(root);
+                    self.ours.replace_by_clone(root);
+                }
+            }
+        }
+    }
+
+    fn init(&self, root: Root, option: InitOption, via: Via, runs: &mut Runs) {
+        let init = init_arguments(option);
+        let before = self.reference.state(root);
+
+        runs.reference.append(self.reference.tool(root, &init));
+        if option == InitOption::Upgrade
+            && let Some(version) = self.held_version(root)
+        {
+            differences::restore_written_files(&self.reference, root, &before, version);
+        }
+
+        let runs_tool_alone = option == InitOption::NoModules
+            && differences::lacks_a_module(&runs.reference)
+            && (via == Via::Install || self.module_locks.contains_key(&root));
+
+        runs.ours.append(match via {
+            _ if runs_tool_alone => self.ours.tool(root, &init),
+            Via::Exec => self.ours.exec(root, &init),
+            Via::Install => self.install_and_init(root, option),
+        });
+    }
+
+    fn install_and_init(&self, root: Root, option: InitOption) -> Transcript {
+        let module_lock = self.module_locks.get(&root);
+        let is_locked = module_lock.is_some_and(|lock| lock.is_current(&self.dependencies[&root]));
+        let installs: &[&str] = match option {
+            InitOption::Plain | InitOption::NoBackend => &["install"],
+            InitOption::Upgrade => &["install --upgrade"],
+            InitOption::NoModules => &["install --providers-only"],
+            InitOption::ReadonlyLockFile if is_locked => &["install --locked"],
+            InitOption::ReadonlyLockFile => {
+                &["install --modules-only", "install --providers-only --locked"]
+            }
+        };
+
+        let mut transcript = Transcript::default();
+        for arguments in installs {
+            transcript.append(self.ours.provender(root, arguments));
+        }
+
+        // A second upgrade by the tool would hide what `install` has selected.
+        let option = if option == InitOption::Upgrade { InitOption::Plain } else { option };
+        transcript.append(self.ours.tool(root, &init_arguments(option)));
+        transcript
+    }
+
+    /// Runs the tool in both copies, unless the `init` before it fails.
+    fn run_tool(&self, root: Root, init: Option<Via>, arguments: &str, runs: &mut Runs) {
+        if let Some(via) = init {
+            self.init(root, InitOption::Plain, via, runs);
+        }
+
+        if runs.is_success() {
+            runs.reference.append(self.reference.tool(root, arguments));
+            runs.ours.append(self.ours.tool(root, arguments));
+        }
+    }
+
+    fn apply(&self, root: Root, init: Option<Via>, runs: &mut Runs) {
+        let has_plan = self.reference.path(root, PLAN_FILE).exists();
+        let plan = if has_plan { PLAN_FILE } else { "-auto-approve" };
+
+        self.run_tool(root, init, &format!("apply -no-color {plan}"), runs);
+        self.delete(root, PLAN_FILE);
+    }
+
+    fn lock(&mut self, root: Root, scope: LockScope, runs: &mut Runs) {
+        // The tools lock providers only if the modules are installed.
+        runs.reference.append(self.reference.tool(root, "get -no-color"));
+        runs.ours.append(self.ours.provender(root, "install --modules-only"));
+        if !runs.is_success() {
+            return;
+        }
+
+        let [current, foreign] = platforms();
+        let providers_lock = format!("providers lock -platform={current} -platform={foreign}");
+        runs.reference.append(self.reference.tool(root, &providers_lock));
+
+        let flag = if scope == LockScope::Providers { "--providers-only" } else { "" };
+        let lock = format!("lock --platform={current},{foreign} {flag}");
+        runs.ours.append(self.ours.provender(root, &lock));
+
+        if scope == LockScope::ProvidersAndModules {
+            runs.ours.append(self.ours.provender(root, "install --modules-only"));
+            self.record_module_lock(root);
+        }
+    }
+
+    fn record_module_lock(&mut self, root: Root) {
+        let was_locked = self.held_version(root).is_some();
+        let lock = ModuleLock::new(&self.dependencies[&root], &self.reference.state(root));
+        self.module_locks.insert(root, lock);
+        self.write_root_module(root);
+
+        if !was_locked && let Some(version) = self.held_version(root) {
+            differences::revert_moved_change(&self.reference, &self.ours, root, version);
+        }
+    }
+
+    fn held_version(&self, root: Root) -> Option<&str> {
+        self.module_locks.get(&root)?.held_version(&self.dependencies[&root])
+    }
+
+    fn write_root_module(&self, root: Root) {
+        let dependencies = &self.dependencies[&root];
+        let held = self.held_version(root);
+
+        self.reference.write(root, "main.tf", &root_module(root, dependencies, held));
+        self.ours.write(root, "main.tf", &root_module(root, dependencies, None));
+    }
+
+    fn write_shared_module(&self, constraint: Constraint) {
+        for checkout in [&self.reference, &self.ours] {
+            checkout.context.write("shared/main.tf", required_providers(&[("net", constraint)]));
+        }
+    }
+
+    /// Keeps the locked versions, if there are any.
+    fn write_lock_file(&self, root: Root, platform: &str) {
+        let mut versions = self.reference.state(root).locked_providers;
+        if versions.is_empty() {
+            versions.insert("dns".to_owned(), "1.0.0".to_owned());
+            versions.insert("net".to_owned(), "1.1.0".to_owned());
+        }
+
+        let text = self.registry.lock_file(&versions, platform);
+        for checkout in [&self.reference, &self.ours] {
+            checkout.write(root, LOCK_FILE, &text);
+        }
+    }
+
+    fn delete(&self, root: Root, relative: &str) {
+        for checkout in [&self.reference, &self.ours] {
+            remove(&checkout.path(root, relative));
+        }
+    }
+}
+
+impl Runs {
+    pub(super) fn is_success(&self) -> bool {
+        self.reference.is_success() && self.ours.is_success()
+    }
+}
+
+fn init_arguments(option: InitOption) -> String {
+    let flag = match option {
+        InitOption::Plain => "",
+        InitOption::Upgrade => "-upgrade",
+        InitOption::ReadonlyLockFile => "-lockfile=readonly",
+        InitOption::NoModules => "-get=false",
+        InitOption::NoBackend => "-backend=false",
+    };
+
+    format!("init -no-color {flag}")
+}

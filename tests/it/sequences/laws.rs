@@ -1,0 +1,73 @@
+//! What must hold after each step.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Debug;
+
+use super::checkout::Snapshot;
+use super::fixture::{Fixture, Runs};
+use super::step::{Root, Step};
+
+/// A step that both copies have taken.
+pub(super) struct Transition<'a> {
+    pub(super) step: Step,
+    pub(super) runs: &'a Runs,
+    /// Our root modules before the step.
+    pub(super) before: &'a BTreeMap<Root, Snapshot>,
+    /// The copies after the step. A law may run commands that leave them unchanged.
+    pub(super) fixture: &'a Fixture,
+}
+
+/// Returns a description of the violation, if there is one.
+type Law = fn(&Transition<'_>) -> Result<(), String>;
+
+pub(super) const LAWS: &[Law] =
+    &[success_agrees, other_root_modules_are_unchanged, versions_and_files_agree];
+
+fn success_agrees(transition: &Transition<'_>) -> Result<(), String> {
+    let Runs { reference, ours } = transition.runs;
+    agree("success", &reference.is_success(), &ours.is_success())
+}
+
+/// Writing the same bytes again is a change, too: it breaks a provider that is running.
+fn other_root_modules_are_unchanged(transition: &Transition<'_>) -> Result<(), String> {
+    for (&root, before) in transition.before {
+        if transition.step.may_change(root) {
+            continue;
+        }
+
+        let after = transition.fixture.ours.snapshot(root);
+        let mut changed: BTreeSet<_> = before.keys().chain(after.keys()).collect();
+        changed.retain(|path| before.get(*path) != after.get(*path));
+        if !changed.is_empty() {
+            return Err(format!("files of `{}` have changed: {changed:?}", root.name()));
+        }
+    }
+
+    Ok(())
+}
+
+fn versions_and_files_agree(transition: &Transition<'_>) -> Result<(), String> {
+    for root in Root::ALL {
+        let reference = transition.fixture.reference.state(root);
+        let ours = transition.fixture.ours.state(root);
+
+        agree("locked providers", &reference.locked_providers, &ours.locked_providers)?;
+        agree("started providers", &reference.started_providers, &ours.started_providers)?;
+        for call in reference.modules.keys().chain(ours.modules.keys()) {
+            let subject = format!("module `{call}`");
+            agree(&subject, &reference.modules.get(call), &ours.modules.get(call))?;
+        }
+    }
+
+    Ok(())
+}
+
+fn agree<T: Debug + PartialEq>(subject: &str, reference: &T, ours: &T) -> Result<(), String> {
+    if reference == ours {
+        return Ok(());
+    }
+
+    Err(format!(
+        "the copies differ in {subject}\n  tool alone: {reference:?}\n  provender:  {ours:?}"
+    ))
+}

@@ -1,0 +1,64 @@
+//! Runs random sequences of steps on two copies of a repository: one sees only the real tool, the
+//! other also `provender`. After each step, the laws must hold. A failing sequence is shrunk.
+//!
+//! | module | holds |
+//! |---|---|
+//! | `step` | the steps, and how often each is drawn |
+//! | `fixture` | what each step does to the two copies |
+//! | `laws` | what must hold after a step |
+//! | `differences` | the list of intended differences |
+//! | `configuration`, `checkout` | the repository's `.tf` files; one copy of the repository |
+//! | `origins`, `plugin` | the published packages; the provider that the tools start |
+//! | `runner` | seeds, shrinking, and the variables in `docs/development.md` |
+//!
+//! A new command adds a variant to `Step`, an arm to `Fixture::perform`, and its laws to `LAWS`.
+
+mod checkout;
+mod configuration;
+mod differences;
+mod fixture;
+mod laws;
+mod origins;
+mod plugin;
+mod runner;
+mod step;
+
+use crate::support::terraform;
+
+use fixture::Fixture;
+use origins::GitRepository;
+use runner::Settings;
+use step::{InitOption, LockScope, Root, Step, Via};
+
+#[test]
+fn random_sequences_agree_with_the_tool_alone() {
+    let failed_seeds = runner::run(&Settings::from_environment());
+
+    assert!(failed_seeds.is_empty(), "these seeds failed, see above: {failed_seeds:?}");
+}
+
+/// The copies would also agree if the fixture made every command fail.
+#[test]
+fn usual_workflow_succeeds_and_writes_into_the_modules() {
+    let root = Root::Dev;
+    let steps = [
+        Step::Lock(root, LockScope::ProvidersAndModules),
+        Step::Plan(root, Some(Via::Install)),
+        Step::Apply(root, None),
+        Step::Init(root, InitOption::ReadonlyLockFile, Via::Exec),
+    ];
+    let repository = GitRepository::create();
+
+    for tool in terraform::all() {
+        let mut fixture = Fixture::new(&tool, &repository);
+        for step in steps {
+            let runs = fixture.check(step).unwrap_or_else(|error| panic!("{step:?}: {error}"));
+            assert!(runs.ours.is_success(), "{step:?}\n{}", runs.ours);
+        }
+
+        let state = fixture.ours.state(root);
+        assert_eq!(state.started_providers["net"], "1.1.0\n");
+        assert_eq!(state.modules["blue"].files["built.txt"], "dev-blue\n");
+        assert_eq!(state.modules["green"].files["shipped.txt"], "1.1.0\ndev-green\n");
+    }
+}
