@@ -50,6 +50,7 @@ struct RootModuleInstaller<'s, 'i> {
     modules_dir: ModulesDir,
     walk: ModuleWalk,
     manifest: ModulesManifest,
+    lock_mode: LockMode,
     lock_check: ModuleLockCheck,
     /// The manifest before this run.
     old_manifest: &'s ModulesManifest,
@@ -93,10 +94,6 @@ impl<'i> ModuleInstaller<'i> {
         if has_calls {
             modules_dir.ensure_manifest()?;
         }
-        let mut manifest = old.clone();
-        if lock_mode == LockMode::Upgrade {
-            manifest.records.clear();
-        }
 
         let user_data_dir = if has_calls { root.user_data_dir.as_deref() } else { None };
         let records = InstallRecords::read(&modules_dir, user_data_dir);
@@ -105,7 +102,8 @@ impl<'i> ModuleInstaller<'i> {
             installer: self,
             modules_dir,
             walk,
-            manifest,
+            manifest: old.clone(),
+            lock_mode,
             lock_check: ModuleLockCheck::read(root, lock_mode)?,
             old_manifest: &old,
             records,
@@ -139,7 +137,9 @@ impl ModuleVisitor for RootModuleInstaller<'_, '_> {
         }
         for call in &accepted {
             let record = self.manifest.records.get(&call.key);
-            if !record.is_some_and(|it| it.satisfies(&call.source, call.constraints.as_ref())) {
+            let matches_call = record
+                .is_some_and(|record| record.satisfies(&call.source, call.constraints.as_ref()));
+            if !matches_call || self.lock_mode == LockMode::Upgrade {
                 self.manifest.remove_subtree(&call.key);
             }
         }
