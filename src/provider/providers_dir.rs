@@ -11,6 +11,7 @@ use crate::cache::{CacheEntry, CacheError, CachedPackage, LinkMode, PackageCache
 use crate::fs;
 use crate::fs::{CopyOptions, DiskError, RootedPath, TempDir};
 use crate::hash::PackageHash;
+use crate::lockfile::Locks;
 use crate::package::{UnpackedPackage, VerifiedPackage, find_plugin};
 use crate::provider::hardlink_pool::HardlinkPool;
 use crate::provider::providers_dir_scan::ProvidersDirScan;
@@ -119,6 +120,34 @@ impl ProvidersDir {
 
     fn provider_dir(&self, addr: &ProviderAddr) -> RootedPath {
         self.root.join(addr.hostname().for_display()).join(addr.namespace()).join(addr.ty())
+    }
+
+    /// Replaces the hard links of every package whose hash is not in `locks`, because the tools
+    /// would unpack over them. Blocks.
+    pub(crate) fn break_unlocked_links(
+        &self,
+        locks: &Locks,
+        cache: Option<&PackageCache>,
+    ) -> Result<(), DiskError> {
+        if !self.root.exists_without_links() {
+            return Ok(());
+        }
+
+        for (id, _) in ProvidersDirScan::read(&self.root)?.packages {
+            let dir = self.dir(&id);
+            if !dir.exists_without_links() {
+                continue;
+            }
+
+            let is_locked = locks.providers.get(&id.addr).is_some_and(
+                |lock| matches!(self.hash(&id, cache), Ok(Some(h1)) if lock.hashes.contains(&h1)),
+            );
+            if !is_locked {
+                fs::break_hard_links(&dir)?;
+            }
+        }
+
+        Ok(())
     }
 
     /// The providers that have a directory here, even an empty one. Blocks.

@@ -246,15 +246,18 @@ impl<'a> RootInstall<'a> {
         ));
     }
 
-    /// Replaces the links of package `id` that must not stay after this run: all of them with
-    /// `--link-mode copy`, and hard links whose hash a failure has kept out of the lock file.
+    /// Whether all packages are installed, and the lock file is written if it had to be.
+    pub(crate) fn is_complete(&self) -> bool {
+        self.is_complete.get()
+    }
+
+    /// With `--link-mode copy`, replaces all links of package `id`.
     pub(crate) async fn replace_forbidden_links(
         &self,
         id: &PackageId,
         cache: Option<&PackageCache>,
     ) {
-        let may_link = self.link_mode != LinkMode::Copy;
-        if self.is_cache_only() || (may_link && self.is_complete.get()) {
+        if self.is_cache_only() || self.link_mode != LinkMode::Copy {
             return;
         }
 
@@ -271,9 +274,6 @@ impl<'a> RootInstall<'a> {
             };
 
             let is_locked = lock.is_some_and(|lock| lock.hashes.contains(&h1));
-            if may_link && is_locked {
-                return Ok(());
-            }
 
             // An unverified symlink may lead to any files of this machine (promise 5).
             if is_complete || is_locked {

@@ -10,6 +10,7 @@ use std::path::Path;
 use tokio::task::yield_now;
 
 use crate::address::PackageId;
+use crate::cache::PackageCache;
 use crate::configuration::RootModule;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs;
@@ -20,9 +21,9 @@ use crate::project::install::request::InstallRequest;
 use crate::project::install::root_install::RootInstall;
 use crate::project::install::units::cache_modules;
 use crate::project::roots::{
-    DependencyScope, RootContext, select_all_versions, warn_about_lost_platforms,
+    DependencyScope, RootContext, read_locks, select_all_versions, warn_about_lost_platforms,
 };
-use crate::provider::{HardlinkPool, ProviderFetcher};
+use crate::provider::{HardlinkPool, ProviderFetcher, ProvidersDir};
 use crate::report::Summary;
 
 /// Removes leftovers of killed runs without a cache from data directories.
@@ -93,10 +94,31 @@ pub async fn install_roots(
         }
     }
 
+    for (root, install) in request.roots.iter().zip(&installs) {
+        if !root.module.is_cache_only() && !install.as_ref().is_ok_and(RootInstall::is_complete) {
+            break_unlocked_links(&root.module, fetcher.cache).await;
+        }
+    }
+
     let states: Vec<_> = readable.iter().map(|install| &install.state).collect();
     warn_about_lost_platforms(&states);
     let installs = installs.into_iter();
     installs.map(|install| install.map(|install| install.state.into_summary())).collect()
+}
+
+/// After a failure, the lock file may lack the hashes of packages that this run or an earlier one
+/// has hard-linked. An `init` that follows must not write to the files of other root modules.
+async fn break_unlocked_links(root: &RootModule, cache: Option<&PackageCache>) {
+    // The tools install nothing with a broken lock file.
+    let Ok(locks) = read_locks(root) else { return };
+    let providers_dir = ProvidersDir::new(root.data_dir.join("providers"));
+    let cache = cache.cloned();
+
+    let result =
+        run_blocking(move || providers_dir.break_unlocked_links(&locks, cache.as_ref())).await;
+    if let Err(error) = result {
+        tracing::warn!("{error}: {}", error.source);
+    }
 }
 
 /// Reads all root modules, and installs their modules.
