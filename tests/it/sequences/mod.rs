@@ -28,7 +28,7 @@ use crate::support::terraform;
 use fixture::Fixture;
 use origins::GitRepository;
 use runner::Settings;
-use step::{InitOption, LockScope, Root, Step, Via};
+use step::{Constraint, Dependency, InitOption, LockScope, Root, Step, Via};
 
 #[test]
 fn random_sequences_agree_with_the_tool_alone() {
@@ -60,5 +60,37 @@ fn usual_workflow_succeeds_and_writes_into_the_modules() {
         assert_eq!(state.started_providers["net"], "1.1.0\n");
         assert_eq!(state.modules["blue"].files["built.txt"], "dev-blue\n");
         assert_eq!(state.modules["green"].files["shipped.txt"], "1.1.0\ndev-green\n");
+    }
+}
+
+#[test]
+fn init_after_a_failed_install_leaves_other_root_modules_alone() {
+    assert_laws_hold(&[
+        Step::Init(Root::Prod, InitOption::Upgrade, Via::Install),
+        Step::Init(Root::Dev, InitOption::Plain, Via::Install),
+        Step::TakeForeignLockFile(Root::Dev),
+        Step::AddOrRemove(Root::Dev, Dependency::SharedModule),
+        Step::Init(Root::Dev, InitOption::ReadonlyLockFile, Via::Install),
+    ]);
+}
+
+#[test]
+fn upgrade_keeps_the_version_of_a_module_that_is_not_called() {
+    assert_laws_hold(&[
+        Step::Constrain(Root::Dev, Dependency::RegistryModule, Constraint::Oldest),
+        Step::Init(Root::Dev, InitOption::Plain, Via::Install),
+        Step::AddOrRemove(Root::Dev, Dependency::RegistryModule),
+        Step::Init(Root::Dev, InitOption::Upgrade, Via::Install),
+        Step::AddOrRemove(Root::Dev, Dependency::RegistryModule),
+        Step::Init(Root::Dev, InitOption::Plain, Via::Install),
+    ]);
+}
+
+/// Runs a fixed sequence with one tool. Unlike a seed, it stays the same when a step is added.
+fn assert_laws_hold(steps: &[Step]) {
+    let Some(tool) = terraform::all().into_iter().next() else { return };
+
+    if let Err(error) = runner::check(&tool, &GitRepository::create(), steps) {
+        panic!("{error}");
     }
 }

@@ -84,7 +84,11 @@ pub(super) fn run(settings: &Settings) -> Vec<usize> {
 }
 
 /// Fails with the steps up to the first one that breaks a law.
-fn check(tool: &RealTool, repository: &GitRepository, steps: &[Step]) -> Result<(), TestCaseError> {
+pub(super) fn check(
+    tool: &RealTool,
+    repository: &GitRepository,
+    steps: &[Step],
+) -> Result<(), TestCaseError> {
     let mut fixture = Fixture::new(tool, repository);
 
     let mut history = Vec::new();
