@@ -1893,7 +1893,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__install)
-            opts="-C -j -q -v -h -V --dir --platform --upgrade --locked --recursive --exclude --providers-only --modules-only --from --expired-keys --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --dir --platform --upgrade --locked --recursive --no-recursive --exclude --providers-only --modules-only --from --expired-keys --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1995,7 +1995,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__list)
-            opts="-C -j -q -v -h -V --mirror --recursive --format --exclude --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --mirror --recursive --format --no-recursive --exclude --from --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2010,6 +2010,10 @@ _provender() {
                     return 0
                     ;;
                 --exclude)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --from)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -2089,7 +2093,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__lock)
-            opts="-C -j -q -v -h -V --platform --upgrade --format --check --recursive --exclude --missing-platform --providers-only --modules-only --from --expired-keys --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --platform --upgrade --prune --like-tool --check --recursive --no-recursive --exclude --missing-platform --providers-only --modules-only --from --expired-keys --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2097,10 +2101,6 @@ _provender() {
             case "${prev}" in
                 --platform)
                     COMPREPLY=($(compgen -f "${cur}"))
-                    return 0
-                    ;;
-                --format)
-                    COMPREPLY=($(compgen -W "text markdown" -- "${cur}"))
                     return 0
                     ;;
                 --exclude)
@@ -2839,12 +2839,16 @@ _provender() {
             return 0
             ;;
         provender__subcmd__outdated)
-            opts="-C -j -q -v -h -V --check --all --recursive --exclude --from --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --check --all --recursive --platform --no-recursive --exclude --from --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
             case "${prev}" in
+                --platform)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --exclude)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -3141,7 +3145,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__tree)
-            opts="-i -C -j -q -v -h -V --invert --format --recursive --exclude --from --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-i -C -j -q -v -h -V --invert --depth --format --recursive --no-recursive --exclude --from --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -3152,6 +3156,10 @@ _provender() {
                     return 0
                     ;;
                 -i)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --depth)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -3243,12 +3251,16 @@ _provender() {
             return 0
             ;;
         provender__subcmd__upgrade)
-            opts="-C -j -q -v -h -V --major --dry-run --recursive --format --platform --missing-platform --exclude --from --expired-keys --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --except --major --dry-run --recursive --format --platform --missing-platform --no-recursive --exclude --from --expired-keys --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
             case "${prev}" in
+                --except)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --format)
                     COMPREPLY=($(compgen -W "text markdown" -- "${cur}"))
                     return 0
@@ -3349,7 +3361,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__verify)
-            opts="-C -j -q -v -h -V --lock --mirror --registry --recursive --exclude --platform --quick --require-signature --keys --fix --expired-keys --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --lock --mirror --registry --recursive --no-recursive --exclude --platform --quick --require-signature --keys --fix --expired-keys --var --var-file --allow-env --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0

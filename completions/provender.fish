@@ -78,7 +78,7 @@ warn\t'Accept them with a warning'
 reject\t'Reject them'"
 complete -c provender -n "__fish_provender_using_subcommand install" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand install" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand install" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand install" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
 complete -c provender -n "__fish_provender_using_subcommand install" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand install" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand install" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
@@ -98,6 +98,7 @@ never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand install" -l upgrade -d 'Select the newest versions that the constraints allow, instead of the locked ones'
 complete -c provender -n "__fish_provender_using_subcommand install" -l locked -d 'Fail if the lock file would change (exit code 11)'
 complete -c provender -n "__fish_provender_using_subcommand install" -l recursive -d 'Install every root module in `--chdir` and below, downloading each package once'
+complete -c provender -n "__fish_provender_using_subcommand install" -l no-recursive -d 'Use only the root module in `--chdir`, even if the project file has `recursive = true`'
 complete -c provender -n "__fish_provender_using_subcommand install" -l providers-only -d 'Install only providers, using the modules that are already installed'
 complete -c provender -n "__fish_provender_using_subcommand install" -l modules-only -d 'Install only modules, leaving providers and their lock file alone'
 complete -c provender -n "__fish_provender_using_subcommand install" -l offline -d 'Do not use the network'
@@ -154,7 +155,7 @@ warn\t'Accept them with a warning'
 reject\t'Reject them'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
@@ -311,7 +312,7 @@ complete -c provender -n "__fish_provender_using_subcommand prune" -l lock -d 'K
 complete -c provender -n "__fish_provender_using_subcommand prune" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand prune" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand prune" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand prune" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand prune" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
 complete -c provender -n "__fish_provender_using_subcommand prune" -l wanted-within -d 'How long a version stays needed after a run of `provender mirror` wanted it' -r
 complete -c provender -n "__fish_provender_using_subcommand prune" -l grace -d 'How long to keep the files of a version that is no longer listed' -r
 complete -c provender -n "__fish_provender_using_subcommand prune" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
@@ -380,8 +381,6 @@ complete -c provender -n "__fish_provender_using_subcommand serve" -l no-progres
 complete -c provender -n "__fish_provender_using_subcommand serve" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand serve" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand lock" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: those of the project file, or else the current one]' -r
-complete -c provender -n "__fish_provender_using_subcommand lock" -l format -d 'With `--upgrade`, how to print the changed versions [default: text]' -r -f -a "text\t''
-markdown\t''"
 complete -c provender -n "__fish_provender_using_subcommand lock" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -l missing-platform -d 'What to do if a version is not published for a platform' -r -f -a "error\t'Continue with the other platforms and exit with 12'
 skip\t'Continue with the other platforms and print a note'"
@@ -391,7 +390,7 @@ warn\t'Accept them with a warning'
 reject\t'Reject them'"
 complete -c provender -n "__fish_provender_using_subcommand lock" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand lock" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand lock" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand lock" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand lock" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
@@ -409,8 +408,11 @@ complete -c provender -n "__fish_provender_using_subcommand lock" -l color -d 'W
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand lock" -l upgrade -d 'Select the newest versions that the constraints allow, instead of the locked ones'
+complete -c provender -n "__fish_provender_using_subcommand lock" -l prune -d 'Remove unused providers, even if a backend\'s state or another workspace may need them'
+complete -c provender -n "__fish_provender_using_subcommand lock" -l like-tool -d 'Set for `providers lock`, which follows the rules of the tools\' command'
 complete -c provender -n "__fish_provender_using_subcommand lock" -l check -d 'Write nothing, and exit with 11 if a lock file would change'
 complete -c provender -n "__fish_provender_using_subcommand lock" -l recursive -d 'Lock every root module in `--chdir` and below, downloading each package once'
+complete -c provender -n "__fish_provender_using_subcommand lock" -l no-recursive -d 'Use only the root module in `--chdir`, even if the project file has `recursive = true`'
 complete -c provender -n "__fish_provender_using_subcommand lock" -l providers-only -d 'Lock only providers, using the modules that are already installed'
 complete -c provender -n "__fish_provender_using_subcommand lock" -l modules-only -d 'Lock only modules, leaving the providers\' lock file alone'
 complete -c provender -n "__fish_provender_using_subcommand lock" -l offline -d 'Do not use the network'
@@ -422,11 +424,12 @@ complete -c provender -n "__fish_provender_using_subcommand lock" -l json -d 'Pr
 complete -c provender -n "__fish_provender_using_subcommand lock" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand lock" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand lock" -s V -l version -d 'Print version'
+complete -c provender -n "__fish_provender_using_subcommand outdated" -l platform -d 'Platforms that a new version needs, e.g. `linux_amd64,darwin_arm64`; repeatable [default: as for `lock`]' -r
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l from -d 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand outdated" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand outdated" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
 complete -c provender -n "__fish_provender_using_subcommand outdated" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
@@ -443,9 +446,10 @@ complete -c provender -n "__fish_provender_using_subcommand outdated" -l allow-h
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
-complete -c provender -n "__fish_provender_using_subcommand outdated" -l check -d 'Exit with 11 if a newer allowed version exists for any provider or module'
-complete -c provender -n "__fish_provender_using_subcommand outdated" -l all -d 'Also list what is up to date'
+complete -c provender -n "__fish_provender_using_subcommand outdated" -l check -d 'Exit with 11 if the constraints allow a newer version, or if a locked branch has moved'
+complete -c provender -n "__fish_provender_using_subcommand outdated" -l all -d 'Also list what is up to date or cannot be checked'
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l recursive -d 'Check every root module in `--chdir` and below'
+complete -c provender -n "__fish_provender_using_subcommand outdated" -l no-recursive -d 'Use only the root module in `--chdir`, even if the project file has `recursive = true`'
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l offline -d 'Do not use the network'
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l no-cache -d 'Do not read or write the package cache'
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
@@ -455,10 +459,11 @@ complete -c provender -n "__fish_provender_using_subcommand outdated" -l json -d
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand outdated" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand outdated" -s V -l version -d 'Print version'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l except -d 'Keep the version of this provider, module, repository or call; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l format -d 'How to print the changed versions' -r -f -a "text\t''
 markdown\t''"
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l platform -d 'Platforms to lock, e.g. `linux_amd64,darwin_arm64`; repeatable [default: as for `lock`]' -r
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l missing-platform -d 'What to do if a version is not published for a platform' -r -f -a "error\t'Continue with the other platforms and exit with 12'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l missing-platform -d 'What to do if a version is not published for a platform; `error` holds a new one back' -r -f -a "error\t'Continue with the other platforms and exit with 12'
 skip\t'Continue with the other platforms and print a note'"
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l from -d 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
@@ -467,7 +472,7 @@ warn\t'Accept them with a warning'
 reject\t'Reject them'"
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
@@ -484,9 +489,10 @@ complete -c provender -n "__fish_provender_using_subcommand upgrade" -l allow-ho
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l major -d 'Also upgrade to new major versions, and raise upper bounds'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l major -d 'Also take new major versions, or minor ones below 1.0, and raise upper bounds'
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l dry-run -d 'Write nothing, and print a diff of the configuration'
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l recursive -d 'Upgrade every root module in `--chdir` and below'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l no-recursive -d 'Use only the root module in `--chdir`, even if the project file has `recursive = true`'
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l offline -d 'Do not use the network'
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l no-cache -d 'Do not read or write the package cache'
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
@@ -497,13 +503,14 @@ complete -c provender -n "__fish_provender_using_subcommand upgrade" -l no-progr
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand tree" -s i -l invert -d 'Show who requires this provider or module, and what holds it back' -r
+complete -c provender -n "__fish_provender_using_subcommand tree" -l depth -d 'Show only this many levels below the root module, or with `--invert` above the package' -r
 complete -c provender -n "__fish_provender_using_subcommand tree" -l format -d 'How to draw the graph' -r -f -a "text\t'An indented tree'
 mermaid\t'A Mermaid flowchart, for a pull request or a README'"
 complete -c provender -n "__fish_provender_using_subcommand tree" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand tree" -l from -d 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand tree" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand tree" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand tree" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand tree" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
 complete -c provender -n "__fish_provender_using_subcommand tree" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand tree" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand tree" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
@@ -521,6 +528,7 @@ complete -c provender -n "__fish_provender_using_subcommand tree" -l color -d 'W
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand tree" -l recursive -d 'Show every root module in `--chdir` and below'
+complete -c provender -n "__fish_provender_using_subcommand tree" -l no-recursive -d 'Use only the root module in `--chdir`, even if the project file has `recursive = true`'
 complete -c provender -n "__fish_provender_using_subcommand tree" -l offline -d 'Do not use the network'
 complete -c provender -n "__fish_provender_using_subcommand tree" -l no-cache -d 'Do not read or write the package cache'
 complete -c provender -n "__fish_provender_using_subcommand tree" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
@@ -531,12 +539,13 @@ complete -c provender -n "__fish_provender_using_subcommand tree" -l no-progress
 complete -c provender -n "__fish_provender_using_subcommand tree" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand tree" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand list" -l mirror -d 'List the contents of this mirror instead: a directory, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX` [default: `PROVENDER_MIRROR`, or `mirror` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand list" -l format -d 'The form of the output; `cyclonedx` is an SBOM of the lock files' -r -f -a "text\t''
+complete -c provender -n "__fish_provender_using_subcommand list" -l format -d 'The form of the output; `cyclonedx` is an SBOM of what the configuration resolves to' -r -f -a "text\t''
 cyclonedx\t''"
 complete -c provender -n "__fish_provender_using_subcommand list" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand list" -l from -d 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand list" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand list" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand list" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand list" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
 complete -c provender -n "__fish_provender_using_subcommand list" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand list" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand list" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
@@ -554,6 +563,7 @@ complete -c provender -n "__fish_provender_using_subcommand list" -l color -d 'W
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand list" -l recursive -d 'List every root module in `--chdir` and below, and what each directory is taken for'
+complete -c provender -n "__fish_provender_using_subcommand list" -l no-recursive -d 'Use only the root module in `--chdir`, even if the project file has `recursive = true`'
 complete -c provender -n "__fish_provender_using_subcommand list" -l offline -d 'Do not use the network'
 complete -c provender -n "__fish_provender_using_subcommand list" -l no-cache -d 'Do not read or write the package cache'
 complete -c provender -n "__fish_provender_using_subcommand list" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
@@ -573,7 +583,7 @@ warn\t'Accept them with a warning'
 reject\t'Reject them'"
 complete -c provender -n "__fish_provender_using_subcommand verify" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand verify" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand verify" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand verify" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
 complete -c provender -n "__fish_provender_using_subcommand verify" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand verify" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand verify" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
@@ -592,6 +602,7 @@ always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand verify" -l registry -d 'Check that every locked hash belongs to a published package; use this for pull requests'
 complete -c provender -n "__fish_provender_using_subcommand verify" -l recursive -d 'Verify every root module in `--chdir` and below'
+complete -c provender -n "__fish_provender_using_subcommand verify" -l no-recursive -d 'Use only the root module in `--chdir`, even if the project file has `recursive = true`'
 complete -c provender -n "__fish_provender_using_subcommand verify" -l quick -d 'Skip the `h1` hashes of packages in a mirror'
 complete -c provender -n "__fish_provender_using_subcommand verify" -l require-signature -d 'Report packages in a mirror that have no verified signature'
 complete -c provender -n "__fish_provender_using_subcommand verify" -l fix -d 'Repair what can be repaired, then verify again; lock files are never changed'

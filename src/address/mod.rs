@@ -35,7 +35,7 @@ pub(crate) use hostname::HostnameError;
 pub(crate) use module::{
     CallKey, ModuleAddr, ModulePattern, ModuleRequest, OutsidePackageError, PackageDir,
     RegistryModule, RemoteModule, clean_path, identifier_length, is_identifier, join_subdir,
-    split_subdir,
+    short_repository, short_source, split_subdir,
 };
 pub use module::{ModuleSource, ModuleSourceError};
 pub(crate) use oci_repository::{

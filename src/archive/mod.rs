@@ -30,8 +30,8 @@ pub use h1::{hash_directory, hash_zip};
 pub use module::{ChecksumSource, ModuleChecksum, ModuleFormat, ModuleLimits, unpack_module};
 pub(crate) use module::{
     FileChanges, FileList, ModuleArchiveError, ModuleFilesError, ModuleHashError, ModuleHashes,
-    ModuleWriter, UrlFormat, check_installable, check_size, digest_module, hash_module,
-    is_visible_copy, is_within_limits, pack_module,
+    ModuleWriter, UrlFormat, check_installable, check_size, digest_module, hash_installable,
+    hash_module, is_visible_copy, is_within_limits, pack_module,
 };
 pub(crate) use plugin_name::is_plugin_name;
 pub(crate) use streaming::{StreamedContents, StreamingArchive};

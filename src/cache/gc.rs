@@ -79,10 +79,7 @@ impl Entry {
                 Some(entry) => entry.remove().map(|()| true),
                 None => Ok(false),
             },
-            Self::Module(module) => {
-                let modules = cache.modules();
-                modules.remove(module.key, &module.identity).map(|()| true)
-            }
+            Self::Module(module) => cache.modules().remove(module.key, &module.identity),
         }
     }
 

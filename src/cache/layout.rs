@@ -62,6 +62,10 @@ impl CacheLayout {
         self.root.join("locks")
     }
 
+    pub(crate) fn module_readers_lock(&self) -> RootedPath {
+        self.locks().join("module-readers.lock")
+    }
+
     pub(crate) fn installed(&self) -> RootedPath {
         self.root.join("installed")
     }

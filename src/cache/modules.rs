@@ -5,6 +5,7 @@
 //! v1/modules/KEY/IDENTITY.json    the expected content of the tree
 //! v1/modules/KEY/latest           the last known identity of the source
 //! v1/locks/KEY.lock               locked while any of these files change
+//! v1/locks/module-readers.lock    shared by the processes that read trees in place
 //! ```
 //!
 //! Like the whole cache, it belongs to the user. Threats and mitigations:
@@ -17,7 +18,7 @@
 //! - *passwords and keys in the text of a source*: only the digest of the text is stored, and a
 //!   copy without secrets. Trees in which git stores a password are not cached.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use sha2::{Digest as _, Sha256};
@@ -119,6 +120,27 @@ impl ModuleCache {
         identities.next().is_none().then_some(only)
     }
 
+    /// Keeps `cache gc` from deleting any module while the lock exists. A lock for each package
+    /// would need too many open files. Blocks.
+    pub(crate) fn lock_for_reading(&self) -> Result<FileLock, CacheError> {
+        Ok(FileLock::shared(&self.layout().module_readers_lock(), warn_about_waiting)?)
+    }
+
+    /// The directory of a package, which then counts as used. The caller holds
+    /// [`Self::lock_for_reading`], verifies the files, and does not change them. Blocks.
+    pub(crate) fn use_in_place(
+        &self,
+        key: ModuleCacheKey,
+        identity: &PackageIdentity,
+    ) -> Option<PathBuf> {
+        if !self.contains(key, identity) {
+            return None;
+        }
+
+        self.touch(key, identity);
+        Some(self.tree_path(key, identity)?.unchecked().to_owned())
+    }
+
     /// Copies a package into the empty directory `dest` and returns whether it was complete and
     /// unchanged. If not, `dest` may contain anything, and a damaged tree is dropped. Blocks.
     pub fn copy_to(
@@ -172,9 +194,7 @@ impl ModuleCache {
             return Ok(());
         };
         // For example, the same archive was downloaded again.
-        if self.read_record(key, identity).is_some()
-            && self.find_corruption(key, identity)?.is_none()
-        {
+        if self.is_intact(key, identity)? {
             self.touch(key, identity);
             return self.set_latest(key, identity);
         }
@@ -188,6 +208,11 @@ impl ModuleCache {
             content: fs::copy_tree_hashed(tree, &content)?,
         };
         let _lock = self.lock(key)?;
+        if self.is_intact(key, identity)? {
+            // Another process was faster, and a third may be reading its tree.
+            return self.set_latest(key, identity);
+        }
+
         // The old record does not match the new tree, so a process that reads now uses neither.
         fs::rename_dir(&content, &target)?;
         let path = self.record_path(key, identity);
@@ -274,6 +299,15 @@ impl ModuleCache {
         Ok(corruption)
     }
 
+    fn is_intact(
+        &self,
+        key: ModuleCacheKey,
+        identity: &PackageIdentity,
+    ) -> Result<bool, CacheError> {
+        Ok(self.read_record(key, identity).is_some()
+            && self.find_corruption(key, identity)?.is_none())
+    }
+
     fn find_corruption(
         &self,
         key: ModuleCacheKey,
@@ -295,14 +329,20 @@ impl ModuleCache {
         }))
     }
 
-    /// Deletes a package. Waits for the lock of its source. Blocks.
+    /// Deletes a package, or returns `false` if a process is reading modules in place. Waits for the
+    /// lock of its source. Blocks.
     pub fn remove(
         &self,
         key: ModuleCacheKey,
         identity: &PackageIdentity,
-    ) -> Result<(), CacheError> {
+    ) -> Result<bool, CacheError> {
         let _lock = self.lock(key)?;
-        self.remove_while_locked(key, identity)
+        let Some(_readers) = FileLock::try_exclusive(&self.layout().module_readers_lock())? else {
+            return Ok(false);
+        };
+
+        self.remove_while_locked(key, identity)?;
+        Ok(true)
     }
 
     /// Removes leftovers of killed processes and trees without a record, and returns their number.
@@ -393,8 +433,10 @@ impl ModuleCache {
     }
 
     fn lock(&self, key: ModuleCacheKey) -> Result<FileLock, CacheError> {
-        let on_wait = || tracing::warn!("waiting for another process that uses the package cache");
-        let lock = FileLock::exclusive(&self.layout().lock(key.0), on_wait);
-        Ok(lock?)
+        Ok(FileLock::exclusive(&self.layout().lock(key.0), warn_about_waiting)?)
     }
+}
+
+fn warn_about_waiting() {
+    tracing::warn!("waiting for another process that uses the package cache");
 }

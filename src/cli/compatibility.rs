@@ -69,7 +69,7 @@ fn command_index(args: &[OsString]) -> Option<usize> {
 }
 
 fn translate_lock(rest: &[OsString]) -> Vec<OsString> {
-    let command = ["lock", "--providers-only"].map(OsString::from);
+    let command = ["lock", "--providers-only", "--like-tool"].map(OsString::from);
     command.into_iter().chain(rest.iter().filter_map(translate_option)).collect()
 }
 
@@ -144,14 +144,14 @@ pub(crate) fn compat_hint(args: &[OsString]) -> Option<Hint> {
         }
         ["add", ..] => hint!("add it to the configuration, then run ", retry["install"]),
         ["remove", ..] => hint!("remove it from the configuration, then run ", retry["install"]),
-        ["tree" | "ls", ..] => hint!("run ", ["list"]),
-        ["update" | "upgrade", ..] => {
+        ["ls", ..] => hint!("run ", ["list"]),
+        ["update", ..] => {
             hint!(
                 "run ",
-                ["lock", "--upgrade"],
+                ["upgrade"],
                 ", or ",
-                ["install", "--upgrade"],
-                " to install as well"
+                ["lock", "--upgrade"],
+                " to change only the lock files"
             )
         }
         ["cache", "clean" | "clear" | "prune" | "purge", ..] => {
@@ -255,15 +255,15 @@ mod tests {
         for (theirs, ours) in [
             (
                 "provender -chdir=a providers lock -platform=linux_amd64 -platform darwin_arm64",
-                "provender --chdir=a lock --providers-only --platform=linux_amd64 --platform darwin_arm64",
+                "provender --chdir=a lock --providers-only --like-tool --platform=linux_amd64 --platform darwin_arm64",
             ),
             (
                 "p providers lock -fs-mirror=m -enable-plugin-cache -no-color hashicorp/aws",
-                "p lock --providers-only --from=m --color=never hashicorp/aws",
+                "p lock --providers-only --like-tool --from=m --color=never hashicorp/aws",
             ),
             (
                 "p --tool tofu providers lock -net-mirror https://m.example/ -- a/b",
-                "p --tool tofu lock --providers-only --from https://m.example/ -- a/b",
+                "p --tool tofu lock --providers-only --like-tool --from https://m.example/ -- a/b",
             ),
             (
                 "p providers mirror -platform=linux_amd64 -lock-file=false dir",

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use clap::{Parser, Subcommand};
 
-use crate::cli::args::{ExcludeArgs, GlobalArgs, VariableArgs};
+use crate::cli::args::{GlobalArgs, SearchArgs, VariableArgs};
 use crate::cli::commands::{
     AuthArgs, CacheArgs, CompletionsArgs, ExecArgs, ExplainArgs, InstallArgs, ListArgs, LockArgs,
     LoginArgs, LogoutArgs, ManArgs, MirrorArgs, OutdatedArgs, PruneArgs, ServeArgs, TreeArgs,
@@ -12,7 +12,7 @@ use crate::cli::commands::{
 };
 use crate::cli::manual::ADDRESS_HELP;
 use crate::cli::output::SummaryFormat;
-use crate::cli::session::CommandOptions;
+use crate::cli::session::{CommandOptions, Recursion};
 
 /// Vendor providers and modules for Terraform and OpenTofu
 #[derive(Debug, Parser)]
@@ -94,8 +94,8 @@ pub enum Command {
     ///
     /// Providers: writes exactly what `terraform providers lock` or `tofu providers lock` would,
     /// for the root module in `--chdir`. Locked versions are kept, and hashes are added but never
-    /// removed. Packages come from their registries, whatever the CLI configuration says, or from a
-    /// mirror with `--from`. Each package is downloaded once, into the package cache. If a package
+    /// removed. Packages come from the same sources as for `install`, or from their registries with
+    /// `--from registry`. Each package is downloaded once, into the package cache. If a package
     /// is not published for a platform, that is reported, and the rest is written.
     ///
     /// Modules, unless you name providers: records every module that is not local in
@@ -106,19 +106,17 @@ pub enum Command {
     Lock(LockArgs),
     /// Show which providers and modules have newer versions
     ///
-    /// Prints one line for each provider that the configuration requires, and for each registry
-    /// module that it calls, if a newer version is allowed or there is a new major version: the
-    /// current version, the newest version that the constraints allow, and the newest version of
-    /// all. The current version is the locked one, or for a module that is not
-    /// locked, the installed one. Calls inside modules that are not installed are left out. Nothing
-    /// is downloaded or changed.
+    /// Prints a row for each provider and module that has a newer version: the current version, the
+    /// newest that the constraints allow, the compatible one that `upgrade` selects, and the newest
+    /// of all. Says what holds a version back, and counts what cannot be checked. Works on a fresh
+    /// clone, and changes nothing in it.
     Outdated(OutdatedArgs),
     /// Upgrade the versions in the configuration, and lock them
     ///
-    /// Edits the `version` of providers and modules, tags in `?ref=`, and the sources of Terragrunt
-    /// units. Each constraint keeps its style, and nothing else in a file changes. Chooses the newest
-    /// versions that all modules accept, within the current major version unless you pass `--major`
-    /// or name a version. If a root module cannot be resolved or locked, none of its files changes.
+    /// Edits the `version` of providers and modules, tags and commit pins in `?ref=`, and the sources
+    /// of Terragrunt units, and follows locked branches. Each constraint keeps its style, and nothing
+    /// else in a file changes. Takes the versions that `outdated` shows as compatible, unless you pass
+    /// `--major` or name a version. An obstacle holds back one dependency, and the others move.
     Upgrade(UpgradeArgs),
     /// Show the modules and providers of a root module as a tree
     ///
@@ -132,7 +130,7 @@ pub enum Command {
     /// List what a root module has locked and installed, or what a mirror holds
     ///
     /// Reads only names, lock files and the mirror's records, without hashing packages. Use
-    /// `verify` to check them.
+    /// `verify` to check them. For an SBOM, it resolves the configuration as `tree` does.
     List(ListArgs),
     /// Verify lock files, installed packages and mirrors
     ///
@@ -181,13 +179,13 @@ pub enum Command {
 fn for_roots<'a>(
     variables: &'a VariableArgs,
     is_recursive: bool,
-    exclude: &'a ExcludeArgs,
+    search: &'a SearchArgs,
 ) -> CommandOptions<'a> {
     CommandOptions {
         variables: &variables.variables,
         allowed_env: &variables.allowed_env,
-        is_recursive,
-        excluded: &exclude.exclude,
+        recursion: Recursion::from_flags(is_recursive, search),
+        excluded: &search.exclude.exclude,
         ..CommandOptions::default()
     }
 }
@@ -203,37 +201,67 @@ impl Command {
                 } else {
                     SummaryFormat::Packages
                 },
-                ..for_roots(&args.variables, args.recursive, &args.exclude)
+                from: args.from.from.as_deref(),
+                ..for_roots(&args.variables, args.recursive, &args.search)
+                    .recursive_unless(!args.addresses.is_empty())
             },
-            Self::Exec(args) => CommandOptions { keys: args.keys, ..CommandOptions::default() },
+            Self::Exec(args) => CommandOptions {
+                keys: args.keys,
+                from: args.from.from.as_deref(),
+                ..CommandOptions::default()
+            },
             Self::Mirror(args) => args.options(),
-            Self::Prune(args) => for_roots(&args.variables, args.is_recursive(), &args.exclude),
+            Self::Prune(args) => CommandOptions {
+                variables: &args.variables.variables,
+                allowed_env: &args.variables.allowed_env,
+                recursion: Recursion::on_if(args.recursive),
+                excluded: &args.exclude.exclude,
+                ..CommandOptions::default()
+            },
             Self::Lock(args) => CommandOptions {
                 keys: args.keys,
-                ..for_roots(&args.variables, args.recursive, &args.exclude)
+                from: args.from.from.as_deref(),
+                platforms: &args.platform,
+                ..for_roots(&args.variables, args.recursive, &args.search)
+                    .recursive_unless(args.like_tool)
             },
             Self::Upgrade(args) => CommandOptions {
                 keys: args.keys,
-                ..for_roots(&args.variables, args.recursive, &args.exclude)
+                from: args.from.from.as_deref(),
+                platforms: &args.platform,
+                ..for_roots(&args.variables, args.recursive, &args.search)
             },
             Self::Verify(args) => CommandOptions {
                 keys: args.keys,
-                ..for_roots(&args.variables, args.recursive, &args.exclude)
+                platforms: &args.platform,
+                ..for_roots(&args.variables, args.recursive, &args.search)
+                    .recursive_unless(args.mirror.is_some() || !args.lock.is_empty())
             },
-            Self::Outdated(args) => for_roots(&args.variables, args.recursive, &args.exclude),
-            Self::Tree(args) => for_roots(&args.variables, args.recursive, &args.exclude),
-            Self::List(args) => for_roots(&args.variables, args.recursive, &args.exclude),
+            Self::Outdated(args) => CommandOptions {
+                platforms: &args.platform,
+                from: args.from.from.as_deref(),
+                ..for_roots(&args.variables, args.recursive, &args.search)
+            },
+            Self::Tree(args) => CommandOptions {
+                from: args.from.from.as_deref(),
+                ..for_roots(&args.variables, args.recursive, &args.search)
+            },
+            Self::List(args) => CommandOptions {
+                from: args.from.from.as_deref(),
+                ..for_roots(&args.variables, args.recursive, &args.search)
+                    .recursive_unless(args.mirror.is_some())
+            },
+            Self::Versions(VersionsArgs { from, .. }) | Self::Explain(ExplainArgs { from, .. }) => {
+                CommandOptions { from: from.from.as_deref(), ..CommandOptions::default() }
+            }
             // A broken project file must not keep a shell from starting, or the cache from being
             // emptied.
             Self::Cache(_) | Self::Completions(_) | Self::Man(_) => {
                 CommandOptions { ignores_project_file: true, ..CommandOptions::default() }
             }
-            Self::Serve(_)
-            | Self::Versions(_)
-            | Self::Explain(_)
-            | Self::Login(_)
-            | Self::Logout(_)
-            | Self::Auth(_) => CommandOptions::default(),
+            Self::Serve(_) | Self::Login(_) | Self::Logout(_) | Self::Auth(_) => {
+                CommandOptions::default()
+            }
         }
     }
 

@@ -29,7 +29,7 @@ const SHORT_HELP: &[(&str, &str, &str)] = &[
     ("outdated", "check all recursive exclude from chdir tool min-age json", "--recursive"),
     (
         "upgrade",
-        "major dry-run recursive exclude format platform chdir tool min-age json",
+        "major except dry-run recursive exclude format platform chdir tool min-age json",
         "--recursive --dry-run",
     ),
     (

@@ -10,7 +10,7 @@ use tokio::sync::oneshot;
 use crate::cli::output::restore_terminal;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs::cancel_lock_waits;
-use crate::process::{has_foreground_command, kill_all};
+use crate::process::{defer_interruption, has_foreground_command, kill_all};
 
 /// How long blocking work may continue after an interruption to remove its temporary files. Any
 /// leftovers are harmless.
@@ -48,6 +48,16 @@ impl InterruptListener {
                     tokio::time::sleep(DEBOUNCE).await;
                     let _elapsed = tokio::time::timeout(timeout, wait_for_signal()).await;
                 }
+
+                let second_signal = async {
+                    tokio::time::sleep(DEBOUNCE).await;
+                    wait_for_signal().await;
+                };
+                let _guard = tokio::select! {
+                    guard = defer_interruption() => guard,
+                    () = second_signal => return,
+                };
+
                 cancel_lock_waits();
                 restore_terminal();
                 // The program may have ended in the meantime.

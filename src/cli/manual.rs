@@ -134,7 +134,11 @@ fn section(title: &'static str, introduction: &str, entries: &[(&str, &str)]) ->
 const ENVIRONMENT: &[(&str, &str)] = &[
     ("PROVENDER_TOOL", "`terraform` or `tofu`: same as `--tool`."),
     ("PROVENDER_CONFIG", "The project file: same as `--config`."),
-    ("PROVENDER_MIRROR", "The mirror, if no `--from`, `--to` or `--mirror` names one."),
+    (
+        "PROVENDER_MIRROR",
+        "The mirror, if no `--from`, `--to` or `--mirror` names one; `registry` for none.",
+    ),
+    ("PROVENDER_ALLOW_ENV", "Names of variables, separated by commas: adds to `--allow-env`."),
     ("PROVENDER_MIN_AGE", "The minimum age of releases: same as `--min-age`."),
     ("PROVENDER_CACHE_DIR", "The directory of the package cache: same as `--cache-dir`."),
     ("PROVENDER_LINK_MODE", "How providers are installed from the cache: same as `--link-mode`."),
@@ -471,7 +475,7 @@ const JSON_FIELDS: &[(&str, &str)] = &[
     (
         "directories",
         "Only for `list --recursive`: a list of objects with `directory`, `role` and `reason`. The roles of root modules are `root`, \
-         `unit` and `stack`; the others are `source`, `component`, `included`, `module` and `library`.",
+         `unit` and `stack`; the others are `source`, `component`, `included`, `snippets`, `module` and `library`.",
     ),
     (
         "mirrored",
@@ -491,13 +495,14 @@ const JSON_FIELDS: &[(&str, &str)] = &[
     ),
     (
         "outdated",
-        "Only for `outdated`: a list of objects with `kind` (`provider` or `module`), `address`, `root` (with `--recursive`), \
-         `constraints`, `locked`, `allowed`, `same_major` (the newest of the current major version), `newest`, \
-         `newer_prerelease` (versions or null) and `behind` (whether a newer \
-         version than the locked or installed one is allowed). If a version is held back, `held_back` has it as `version`, \
-         and `until` (a time, or null if it was released after `not_after`). A module has its source as `address`, the \
-         `key` of its call, the version from the module lock as `locked`, and the `installed` version (or null). \
-         The versions of a git source are its tags.",
+        "Only for `outdated`: a list of objects with `kind` (`provider` or `module`), `address`, `key` (the call of a \
+         module), `root` (with `--recursive`), `constraints`, and these versions, each of which may be null: `current` \
+         (locked, or else installed, or else what `lock` would select), `locked`, `allowed` (the newest that the constraints \
+         allow), `compatible` (what `upgrade` selects, which is `current` if nothing can move), `newest` and \
+         `newer_prerelease`. `behind` says whether it fails `--check`. If `upgrade` cannot take a newer compatible version, \
+         `held_back` has that `version` (null if the source is unreachable), the `reason`, and `until` (when it has the \
+         minimum age, or null). The versions of a git source are its tags, or the commits of its branch. `unchecked` says \
+         why a module is not compared.",
     ),
     (
         "dependencies",
@@ -509,8 +514,10 @@ const JSON_FIELDS: &[(&str, &str)] = &[
     ),
     (
         "upgrades",
-        "Only for `upgrade`: a list of objects with `address`, the `old` and the `new` version, and `roots` (empty without \
-         `--recursive`).",
+        "Only for `upgrade`: a list of objects with `address` (as in `outdated`), the `old` and the `new` version (null for \
+         a dependency that a new module version adds or drops), and `roots` (empty without `--recursive`). Beside it, \
+         `edited_files` lists the configuration files, and `held_back` has objects with `address`, `version`, `reason`, \
+         `until` and `roots`.",
     ),
     (
         "explanation",

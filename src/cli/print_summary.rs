@@ -2,14 +2,10 @@
 
 use std::io;
 
-use clap::ValueEnum;
-
-use crate::cli::output::{
-    JsonReport, Verbosity, changes_table, markdown_lines, stdout_width, verification_lines,
-};
+use crate::cli::output::{JsonReport, Verbosity, changes_table, stdout_width, verification_lines};
 use crate::cli::session::Session;
 use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::project::{LockRequest, RootsSummary, VersionChanges};
+use crate::project::RootsSummary;
 use crate::report::{Summary, VerifyReport};
 
 /// Prints errors and the summary, or the JSON document. Returns the exit code.
@@ -70,28 +66,6 @@ pub(super) fn report_roots(
         printer.errors(tree.summaries().flat_map(Summary::errors));
         printer.summary(session.summary_format.roots_lines(tree, printer.verbosity()));
     }
-    tree.exit_code()
-}
-
-/// How `upgrade` and `lock --upgrade` print their result.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum ChangesFormat {
-    Text,
-    Markdown,
-}
-
-/// Prints errors, and the changes as a table for a pull request. Returns the exit code.
-pub(super) async fn report_markdown(
-    session: &Session<'_>,
-    request: &LockRequest<'_>,
-    mut changes: VersionChanges<'_>,
-    tree: &RootsSummary,
-) -> Option<ExitCode> {
-    if let Some(platform) = request.platforms.first() {
-        changes.look_up_details(platform, request.jobs).await;
-    }
-    session.printer.errors(tree.summaries().flat_map(Summary::errors));
-    session.printer.output(markdown_lines(&changes));
     tree.exit_code()
 }
 

@@ -160,7 +160,7 @@ pub(super) fn with_session<T>(
         tokio::select! {
             result = async {
                 let result = work(&session).await;
-                session.project.policy().undated_warning().iter().for_each(|it| session.printer.note(it));
+                session.note_undated_releases();
                 session.save_signing_keys().await;
                 session.cache.trim().await;
                 result

@@ -30,7 +30,7 @@ pub(crate) use init_args::{Flag, ParsedFlags, VariableArg, parse_flags, plugin_d
 pub(crate) use module_call_error::ModuleCallError;
 pub use module_call_error::ModuleCallErrorKind;
 pub(crate) use module_walk::{
-    DependencyGraph, GraphCall, GraphModule, PACKAGE_PLACEHOLDER, TreeModule,
+    DependencyGraph, GraphCall, GraphModule, PACKAGE_PLACEHOLDER, ParsedPackages, TreeModule,
 };
 pub use module_walk::{ModuleWalk, UnresolvedCall};
 pub(crate) use root_kind::{RootKind, is_working_copy};
@@ -41,9 +41,9 @@ pub(crate) use root_modules::{
     RootModuleSearch, RootModulesError, find_root_modules,
 };
 pub use scan::{CallSource, ModuleKind, ScanError, scan_module};
-pub(crate) use scan::{DeclaredProvider, StateLocation, is_configuration_file};
-pub(crate) use state::state_files;
+pub(crate) use scan::{DeclaredProvider, StateLocation, has_unread_tests, is_configuration_file};
 pub use state::{STATE_FILE, read_state_providers};
+pub(crate) use state::{read_workspace_providers, state_files};
 pub(crate) use terragrunt::{UnitEnvironment, UnitSource, UnknownPart};
 pub(crate) use tool_choice::ChosenBy;
 pub use tool_choice::ToolChoice;

@@ -1,7 +1,7 @@
 //! Reads the providers that a local `terraform.tfstate` uses, which count as required
 //! (facts/modules 5.2.6).
 //!
-//! Only the local state of the selected workspace is read, never a remote one. Only provider
+//! Only local states are read, never a remote one. Only provider
 //! addresses are taken from it, so that messages cannot contain its values.
 //!
 //! Attacks and their defences:
@@ -15,7 +15,7 @@
 //!   the configuration: that state is read, too.
 //! - *A provider address with comments or escapes*, which the tools read as HCL: refused.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -163,6 +163,36 @@ pub fn read_state_providers(
         providers.extend(texts.filter(|text| !text.is_empty()));
     }
     parse_provider_addresses(path, tool, &providers)
+}
+
+/// The providers in the states of all workspaces of a root module without a backend, each with the
+/// name of one workspace. `None` if the providers of a state are unknown. Blocks.
+pub(crate) fn read_workspace_providers(
+    root: &RootModule,
+) -> Option<BTreeMap<ProviderAddr, String>> {
+    let mut workspaces = vec![(DEFAULT_WORKSPACE.to_owned(), root.dir.clone())];
+    let parent = path_in_repository(root, WORKSPACES_DIR)?;
+    if parent.is_dir() {
+        for name in fs::file_names(&parent).ok()? {
+            let dir = parent.join(&name);
+            workspaces.extend(dir.is_dir().then_some((name, dir)));
+        }
+    }
+
+    let mut providers = BTreeMap::new();
+    for (name, dir) in workspaces {
+        let state =
+            read_state_providers(&dir.join(STATE_FILE), &root.repository, root.tool).ok()?;
+        if !state.warnings.is_empty() {
+            return None;
+        }
+
+        for addr in state.providers {
+            providers.insert(root.state_addresses.translate(addr.clone()), name.clone());
+            providers.insert(addr, name.clone());
+        }
+    }
+    Some(providers)
 }
 
 /// The state files that the tools may read with this `backend`, or with the one that `init` has

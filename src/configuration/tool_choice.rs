@@ -17,7 +17,9 @@ use crate::configuration::terragrunt::{Unit, unit_file};
 use crate::fs::{self, ReadRoot};
 use crate::hcl::MAX_HCL_BYTES;
 use crate::lockfile::{LOCK_FILE_NAME, parse_header_tool};
-use crate::settings::{Environment, environment, find_repository_root, tofu_only_config_file};
+use crate::settings::{
+    Environment, ProjectSettings, environment, find_repository_root, tofu_only_config_file,
+};
 
 /// The maximum size of files that select tool versions.
 const MAX_VERSION_FILE_BYTES: u64 = 1 << 16;
@@ -53,6 +55,15 @@ impl ToolChoice {
     pub fn from_project_file(tool: Tool, path: &Path) -> Self {
         tracing::info!("using `{tool}` because of `{}`", path.display());
         Self { tool, chosen_by: ChosenBy::ProjectFile }
+    }
+
+    /// The tool that the project files of a directory name, unless the user has chosen one.
+    pub(crate) fn with_project(self, project: &ProjectSettings) -> Self {
+        match (self.chosen_by, project.tool()) {
+            (ChosenBy::User, _) | (_, None) => self,
+            (ChosenBy::ProjectFile, Some((tool, _))) if tool == self.tool => self,
+            (_, Some((tool, path))) => Self::from_project_file(tool, path),
+        }
     }
 
     /// Detects the tool from `TG_TF_PATH`, the CLI configuration, or else the programs in `PATH`.

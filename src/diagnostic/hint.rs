@@ -106,8 +106,9 @@ impl CommandLine {
 
     /// With an address, `install` does not work on root modules.
     fn works_on_roots(&self) -> bool {
-        ["lock", "install", "tree"].contains(&self.subcommand)
-            && self.args.first().is_none_or(|word| word.starts_with("--"))
+        let has_address = self.args.first().is_some_and(|word| !word.starts_with("--"));
+        ["lock", "tree", "upgrade"].contains(&self.subcommand)
+            || (self.subcommand == "install" && !has_address)
     }
 }
 

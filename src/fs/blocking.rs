@@ -4,6 +4,7 @@ use std::any::Any;
 use std::sync::LazyLock;
 use std::thread::available_parallelism;
 
+use futures_util::{Stream, StreamExt, stream};
 use tokio::sync::Semaphore;
 use tokio::task::spawn_blocking;
 use tracing::Span;
@@ -15,30 +16,62 @@ where
     T: Send + 'static,
     F: FnOnce() -> T + Send + 'static,
 {
-    let result = run_erased(Box::new(move || Box::new(work()))).await;
-    *result.downcast().expect("it is what `work` has returned")
+    start_blocking(work).await
+}
+
+/// Runs `work` on each item on the blocking pool, and yields the results in order. While the caller
+/// handles one result, all cores work on the next few items.
+pub(crate) fn read_ahead<T, R>(
+    items: Vec<T>,
+    work: impl Fn(T) -> R + Copy + Send + 'static,
+) -> impl Stream<Item = R> + Unpin
+where
+    T: Send + 'static,
+    R: Send + 'static,
+{
+    let started = stream::iter(items).map(move |item| start_blocking(move || work(item)));
+    started.buffered(core_count() + 2)
+}
+
+/// Starts `work` at once, before the future is polled.
+fn start_blocking<T, F>(work: F) -> impl Future<Output = T>
+where
+    T: Send + 'static,
+    F: FnOnce() -> T + Send + 'static,
+{
+    let task = start_erased(Box::new(move || Box::new(work())));
+    async move { *task.await.downcast::<T>().expect("it is what `work` has returned") }
 }
 
 /// Not generic, because the compiler would otherwise generate Tokio's task code for each of our
 /// 150 callers.
-async fn run_erased(work: Box<dyn FnOnce() -> Box<dyn Any + Send> + Send>) -> Box<dyn Any + Send> {
+fn start_erased(
+    work: Box<dyn FnOnce() -> Box<dyn Any + Send> + Send>,
+) -> impl Future<Output = Box<dyn Any + Send>> {
     let span = Span::current();
-    match spawn_blocking(move || span.in_scope(work)).await {
-        Ok(result) => result,
-        Err(error) => match error.try_into_panic() {
-            Ok(panic) => std::panic::resume_unwind(panic),
-            // The pool only cancels work while the process is shutting down.
-            Err(_) => std::future::pending().await,
-        },
+    let task = spawn_blocking(move || span.in_scope(work));
+
+    async move {
+        match task.await {
+            Ok(result) => result,
+            Err(error) => match error.try_into_panic() {
+                Ok(panic) => std::panic::resume_unwind(panic),
+                // The pool only cancels work while the process is shutting down.
+                Err(_) => std::future::pending().await,
+            },
+        }
     }
+}
+
+/// The number of cores that this process may use. Asks the system once, since that reads files.
+pub(crate) fn core_count() -> usize {
+    static COUNT: LazyLock<usize> = LazyLock::new(|| available_parallelism().map_or(1, Into::into));
+    *COUNT
 }
 
 /// The number of packages that are unpacked or hashed at once. A few more than processors, since
 /// some wait for the disk.
-static CPU_PERMITS: LazyLock<Semaphore> = LazyLock::new(|| {
-    let processors = available_parallelism().map_or(1, Into::into);
-    Semaphore::new(processors.max(4))
-});
+static CPU_PERMITS: LazyLock<Semaphore> = LazyLock::new(|| Semaphore::new(core_count().max(4)));
 
 /// Like [`run_blocking`], but with limited concurrency, for unpacking and hashing packages. This
 /// bounds memory when many downloads finish together.

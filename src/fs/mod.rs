@@ -70,7 +70,7 @@ use unix as system;
 #[cfg(windows)]
 use windows as system;
 
-pub(crate) use blocking::{run_blocking, run_cpu_bound};
+pub(crate) use blocking::{core_count, read_ahead, run_blocking, run_cpu_bound};
 pub(crate) use case::is_case_insensitive;
 pub(crate) use chunks::ChunkReader;
 pub(crate) use copy::{copy_hashed_to, copy_into};

@@ -42,10 +42,12 @@ pub(crate) fn open_file(path: &Path) -> io::Result<io::Take<File>> {
 
 pub(super) fn read(path: &Path, max_size: u64) -> io::Result<Vec<u8>> {
     let mut file = open_file(path)?;
+    let expected_size = usize::try_from(file.limit().min(max_size)).unwrap_or_default();
     if is_system_path(path) || file.limit() > 0 {
         file.set_limit(u64::MAX);
     }
-    let mut bytes = Vec::new();
+
+    let mut bytes = Vec::with_capacity(expected_size);
     file.take(max_size.saturating_add(1)).read_to_end(&mut bytes)?;
     if bytes.len() as u64 > max_size {
         return Err(io::Error::new(

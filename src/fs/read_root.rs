@@ -1,7 +1,9 @@
 //! Confines reads to an untrusted directory, so that its symlinks cannot expose other files.
 
+use std::collections::BTreeMap;
 use std::io;
 use std::path::{Component, Path, PathBuf};
+use std::sync::Arc;
 
 use crate::fs::read::read;
 use crate::fs::resolved_path::ResolvedPath;
@@ -23,6 +25,8 @@ pub struct ReadRoot {
     is_checkout: bool,
     /// Whether a configuration chose this directory outside its repository.
     is_external: bool,
+    /// Texts that are read in place of files, by their paths without links.
+    overlay: Option<Arc<BTreeMap<PathBuf, String>>>,
 }
 
 /// The content of a file that was read through symlinks, which may lead outside the root.
@@ -65,7 +69,14 @@ impl ReadRoot {
     pub fn new(dir: &Path) -> Self {
         // A missing directory has no contents to protect.
         let dir = crate::fs::canonicalize(dir).unwrap_or_else(|_| dir.to_owned());
-        Self { dir, denied: Vec::new(), package: None, is_checkout: false, is_external: false }
+        Self {
+            dir,
+            denied: Vec::new(),
+            package: None,
+            is_checkout: false,
+            is_external: false,
+            overlay: None,
+        }
     }
 
     /// A root for the user's own files. [`Self::read_following_links`] follows its symlinks
@@ -78,6 +89,12 @@ impl ReadRoot {
     #[must_use]
     pub fn external(self) -> Self {
         Self { is_external: true, ..self }
+    }
+
+    /// The same root, in which the files at these paths from [`Self::resolve`] have other texts.
+    #[must_use]
+    pub(crate) fn with_overlay(self, texts: BTreeMap<PathBuf, String>) -> Self {
+        Self { overlay: (!texts.is_empty()).then(|| Arc::new(texts)), ..self }
     }
 
     /// Whether errors may show lines of the file at `path`, which is inside. A link may lead to a
@@ -163,22 +180,25 @@ impl ReadRoot {
     /// are. An attacker can make any directory look like one of these, so one must not hide
     /// another.
     fn denied_ancestors<'t>(&self, target: &'t Path) -> Vec<(&'t Path, usize)> {
-        let is_below = |dir: &&Path| *dir != self.dir && dir.starts_with(&self.dir);
         let is_denied_path = self.denied_path_matcher();
         let depth = |dir: &Path| match () {
             () if is_denied_path(dir) || is_data_or_cache_dir(dir) => Some(2),
             () if dir.join(MANIFEST).is_file() => Some(1),
             () => None,
         };
-        let ancestors = target.ancestors().take_while(is_below);
-        ancestors.filter_map(|dir| Some((dir, depth(dir)?))).collect()
+        self.ancestors_inside(target).filter_map(|dir| Some((dir, depth(dir)?))).collect()
     }
 
     /// Whether a path from [`Self::resolve`] is in a directory whose packages `install` may
     /// replace.
     pub fn is_replaceable(&self, target: &Path) -> bool {
         let is_denied_path = self.denied_path_matcher();
-        self.denied_ancestors(target).iter().any(|(dir, _)| is_denied_path(dir))
+        self.ancestors_inside(target).any(is_denied_path)
+    }
+
+    /// `target` and its parents, as far as they are below the root.
+    fn ancestors_inside<'t>(&self, target: &'t Path) -> impl Iterator<Item = &'t Path> {
+        target.ancestors().take_while(|dir| *dir != self.dir && dir.starts_with(&self.dir))
     }
 
     /// Recognises denied directories by their paths.
@@ -223,10 +243,15 @@ impl ReadRoot {
     /// file or to a directory with internal data.
     pub fn resolve(&self, path: &Path) -> Result<PathBuf, ReadRootError> {
         let ResolvedPath { target, links, .. } = ResolvedPath::resolve(path)?;
-        let mut denied = self.denied_ancestors(&target).into_iter();
-        if !denied.all(|(dir, depth)| Self::is_in_same_package(path, &target, dir, depth)) {
-            return Err(ReadRootError::Denied { target: target.clone() });
+
+        // Only a link or `..` can lead into a package that the path does not name.
+        if target != path {
+            let mut denied = self.denied_ancestors(&target).into_iter();
+            if !denied.all(|(dir, depth)| Self::is_in_same_package(path, &target, dir, depth)) {
+                return Err(ReadRootError::Denied { target: target.clone() });
+            }
         }
+
         if !target.starts_with(&self.dir) {
             let read_root = self.dir.clone();
             return Err(ReadRootError::Outside { target, read_root });
@@ -259,7 +284,11 @@ impl ReadRoot {
 
     /// Reads a file of at most `max_size` bytes. Fails if `path` leads outside.
     pub fn read_capped(&self, path: &Path, max_size: u64) -> Result<Vec<u8>, ReadRootError> {
-        Ok(read(&self.resolve(path)?, max_size)?)
+        let path = self.resolve(path)?;
+        match self.overlay.as_ref().and_then(|texts| texts.get(&path)) {
+            Some(text) => Ok(text.clone().into_bytes()),
+            None => Ok(read(&path, max_size)?),
+        }
     }
 
     /// Like [`Self::read_capped`], but follows the links of a checkout to any file, as the tools

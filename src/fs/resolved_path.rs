@@ -9,7 +9,7 @@
 use std::io;
 use std::path::{Component, Path, PathBuf};
 
-use crate::fs::system::canonicalize;
+use crate::fs::system::{canonicalize, canonicalize_without_links};
 
 /// The maximum number of components in all symlink targets of one path.
 const MAX_STEPS: usize = 1000;
@@ -29,6 +29,10 @@ impl ResolvedPath {
     /// Fails if a symlink is in `/proc`, or if the symlinks loop or are too long.
     pub(crate) fn resolve(path: &Path) -> io::Result<Self> {
         let path = std::path::absolute(path)?;
+        if let Some(target) = canonicalize_without_links(&path).or_else(|| missing_entry(&path)) {
+            return Ok(Self { target, ..Self::default() });
+        }
+
         match canonicalize(&path) {
             Ok(target) if target == path => Ok(Self { target, ..Self::default() }),
             Ok(_) | Err(_) => {
@@ -98,6 +102,13 @@ impl ResolvedPath {
     }
 }
 
+/// The canonical form of a path that does not exist, if its parent does and has no symlinks.
+fn missing_entry(path: &Path) -> Option<PathBuf> {
+    let entry = canonicalize_without_links(path.parent()?)?.join(path.file_name()?);
+    let error = entry.symlink_metadata().err()?;
+    (error.kind() == io::ErrorKind::NotFound).then_some(entry)
+}
+
 fn is_parent(part: &Path) -> bool {
     part.components().eq([Component::ParentDir])
 }
@@ -112,6 +123,10 @@ pub(crate) fn real_path(path: &Path) -> io::Result<PathBuf> {
 /// module manifest (facts/modules 3.2). The result uses `/`, and is relative unless `path` or one
 /// of its links is absolute. `base` itself is `.`.
 pub(crate) fn resolve_links(base: &Path, path: &str) -> io::Result<String> {
+    if canonicalize_without_links(&base.join(path)).is_some() {
+        return Ok(to_slash_string(&crate::fs::normalize_path(Path::new(path))));
+    }
+
     let target = to_slash_string(&ResolvedPath::resolve_stepwise(base, Path::new(path))?.target);
     // Text cannot hold every name, and may then be the name of another file.
     if crate::fs::canonicalize(base.join(&target))? != crate::fs::canonicalize(base.join(path))? {

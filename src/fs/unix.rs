@@ -293,7 +293,26 @@ pub(super) fn mount_point(path: &Path) -> &Path {
 /// The absolute path, with all links followed.
 #[expect(clippy::disallowed_methods, reason = "this is the replacement")]
 pub(crate) fn canonicalize(path: impl AsRef<Path>) -> io::Result<PathBuf> {
-    path.as_ref().canonicalize()
+    let path = path.as_ref();
+    canonicalize_without_links(path).map_or_else(|| path.canonicalize(), Ok)
+}
+
+/// The canonical form of an absolute path that exists and has no symlinks; otherwise `None`. Asks
+/// the kernel once, whereas `realpath` asks for each component.
+#[cfg(target_os = "linux")]
+pub(super) fn canonicalize_without_links(path: &Path) -> Option<PathBuf> {
+    use rustix::fs::{CWD, Mode, OFlags, ResolveFlags, openat2};
+
+    let flags = OFlags::PATH | OFlags::CLOEXEC;
+    let is_plain = path.is_absolute()
+        && openat2(CWD, path, flags, Mode::empty(), ResolveFlags::NO_SYMLINKS).is_ok();
+    is_plain.then(|| crate::fs::normalize_path(path))
+}
+
+/// Only Linux has a call for this.
+#[cfg(not(target_os = "linux"))]
+pub(super) fn canonicalize_without_links(_path: &Path) -> Option<PathBuf> {
+    None
 }
 
 /// Makes new directories inaccessible to others.

@@ -210,6 +210,11 @@ pub(crate) fn canonicalize(path: impl AsRef<Path>) -> io::Result<PathBuf> {
     })
 }
 
+/// Only Linux has a call for this.
+pub(super) fn canonicalize_without_links(_path: &Path) -> Option<PathBuf> {
+    None
+}
+
 /// A long path in the form `\\?\C:\…`, which has no limit of 260 characters.
 pub(super) fn extended_length(path: &Path) -> Cow<'_, Path> {
     let absolute = std::path::absolute(path).unwrap_or_default();

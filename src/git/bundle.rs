@@ -63,7 +63,7 @@ impl GitClient {
         let mut attempts = self.start_attempts(source).await?;
         loop {
             self.prepare(&mut repository.workspace, attempts.remote()).await?;
-            match repository.fetch(&missing).await {
+            match repository.fetch(&[], &missing).await {
                 Ok(()) => return Ok(()),
                 Err(error) => attempts.retry(error).await?,
             }
@@ -145,6 +145,12 @@ impl GitRepository {
         ];
         self.run(&arguments, input).await?;
         Ok(path.clone())
+    }
+
+    /// The tags, each with the commit that it points to.
+    pub(crate) async fn peeled_tags(&self) -> Result<Refs, GitError> {
+        let format = "--format=%(objectname) %(refname)%0a%(*objectname) %(refname)^{}";
+        Ok(Refs::parse(&self.run(&["for-each-ref", format, "refs/tags"], String::new()).await?))
     }
 
     async fn run(&self, arguments: &[&str], input: String) -> Result<String, GitError> {

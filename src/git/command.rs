@@ -198,7 +198,7 @@ impl GitWorkspace {
         self.capture_output(&mut command, CommandKind::Local, GitInput::Nothing).await
     }
 
-    async fn capture_output(
+    pub(super) async fn capture_output(
         &self,
         command: &mut Command,
         kind: CommandKind,

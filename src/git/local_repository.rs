@@ -75,11 +75,16 @@ pub(crate) fn create_sanitized_view(
             fs::write_atomically(&view.join(list), &fs::read_capped(&file, MAX_FILE_SIZE)?)?;
         }
     }
+    write_view_config(&repository, view)?;
+    Ok(true)
+}
+
+/// Gives `view` the object format of `repository`, and none of its other settings.
+pub(super) fn write_view_config(repository: &Path, view: &RootedPath) -> Result<(), DiskError> {
     let config = fs::read_capped(&repository.join("config"), MAX_FILE_SIZE).unwrap_or_default();
     let config = String::from_utf8_lossy(&config).to_lowercase().replace(' ', "");
     let is_sha256 = config.contains("objectformat=sha256");
-    fs::write_atomically(&view.join("config"), bare_config(is_sha256).as_bytes())?;
-    Ok(true)
+    fs::write_atomically(&view.join("config"), bare_config(is_sha256).as_bytes())
 }
 
 /// Copies branches and tags, each of which is a file with a commit. Links are not followed, since
@@ -118,7 +123,7 @@ fn find_git_dir(source: &GitSource) -> Option<(PathBuf, PathBuf)> {
 }
 
 /// The path after `prefix` in `file`, by which a worktree or submodule names its repository.
-fn read_path_file(file: &Path, prefix: &str) -> Option<PathBuf> {
+pub(super) fn read_path_file(file: &Path, prefix: &str) -> Option<PathBuf> {
     let text = is_file(file).then(|| fs::read_capped(file, MAX_REF_FILE_SIZE))?.ok()?;
     let path = str::from_utf8(&text).ok()?.strip_prefix(prefix)?;
     Some(file.parent()?.join(path.trim_end()))

@@ -8,10 +8,12 @@
 //! - `source` parses and validates a `git::` URL.
 //! - `checkout` has `GitClient::fetch_module`, which writes a repository and its `submodules`.
 //! - `repository` clones and resolves refs; `refs` holds branches and tags as values.
+//! - `locked_commit` selects the locked commit of a branch that has moved.
 //! - `bundle` fills a private repository from bundles and from its origin, and writes bundles.
 //! - `access` decides which credentials and settings git gets, and follows redirects.
 //! - `client` prepares a private workspace, and `command` runs git in it.
 //! - `upload_pack` serves a private repository to a git client.
+//! - `ignore` finds the files of a checkout that git ignores.
 //! - `error` maps git's messages to exit codes and hints.
 
 mod access;
@@ -22,8 +24,10 @@ mod client;
 mod command;
 mod error;
 mod git_dir;
+mod ignore;
 mod lfs;
 mod local_repository;
+mod locked_commit;
 mod prompt;
 mod refs;
 mod remote;
@@ -40,6 +44,8 @@ pub(crate) use checkout_job::CheckoutJob;
 pub use client::GitClient;
 pub(crate) use command::GitWorkspace;
 pub(crate) use error::GitError;
+pub(crate) use ignore::IgnoredFile;
+pub(crate) use locked_commit::{CommitLookup, CommitScope, LockedCommit};
 pub(crate) use prompt::PromptTerminal;
 pub(crate) use refs::{BRANCH_PREFIX, Head, Refs, TAG_PREFIX};
 pub(crate) use repository::{GitRepository, no_such_ref_error};

@@ -39,12 +39,23 @@ impl RefTarget {
 
 /// All branches and tags by their full names, and the default branch.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Refs {
+pub struct Refs {
     pub(crate) head: Option<Head>,
     by_name: BTreeMap<String, RefTarget>,
 }
 
 impl Refs {
+    /// From object ids by full name. `head` is the full name of a branch, or a commit.
+    pub(crate) fn new(objects: &BTreeMap<String, CommitId>, head: Option<&str>) -> Self {
+        let head = head.and_then(|head| parse_branch(head).or_else(|| parse_head(head)));
+
+        let mut refs = Self { head, ..Self::default() };
+        for (name, object) in objects {
+            refs.add(name, object.clone());
+        }
+        refs
+    }
+
     /// Parses the output of `git ls-remote`.
     pub(crate) fn parse(text: &str) -> Self {
         let mut refs = Self::default();
@@ -86,6 +97,31 @@ impl Refs {
             (Some(commit), None) | (None, Some(commit)) => Some(commit),
             (None, None) | (Some(_), Some(_)) => None,
         }
+    }
+
+    /// The names of the tags, without `refs/tags/`.
+    pub(crate) fn tag_names(&self) -> Vec<String> {
+        let names = self.by_name.keys().filter_map(|name| name.strip_prefix(TAG_PREFIX));
+        names.map(str::to_owned).collect()
+    }
+
+    /// The commit of the tag that a `ref` names.
+    pub(crate) fn tag_commit(&self, reference: &str) -> Option<CommitId> {
+        let mut prefixes = ["", "tags/", TAG_PREFIX].into_iter();
+        prefixes.find_map(|prefix| self.commit(TAG_PREFIX, reference.strip_prefix(prefix)?))
+    }
+
+    /// The newest commit of the branch that a `ref` names; `None` if it may name a tag.
+    pub(crate) fn branch_head(&self, reference: &str) -> Option<CommitId> {
+        if self.tag_commit(reference).is_some() {
+            return None;
+        }
+        if reference == "HEAD" || DEFAULT_BRANCH_ALIASES.contains(&reference) {
+            return self.head_commit();
+        }
+
+        let mut prefixes = ["", "origin/", "heads/", BRANCH_PREFIX].into_iter();
+        prefixes.find_map(|prefix| self.commit(BRANCH_PREFIX, reference.strip_prefix(prefix)?))
     }
 
     fn head_commit(&self) -> Option<CommitId> {

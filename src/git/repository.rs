@@ -8,6 +8,7 @@ use crate::git::client::GitClient;
 use crate::git::command::{CommandKind, GitInput, GitWorkspace};
 use crate::git::error::GitError;
 use crate::git::git_dir::pack_names;
+use crate::git::locked_commit::CommitLookup;
 use crate::git::refs::{DEFAULT_BRANCH_ALIASES, Head, Refs, parse_head};
 use crate::git::remote::GitRemote;
 use crate::git::source::GitSource;
@@ -127,24 +128,41 @@ impl GitRepository {
     /// Finds the commit of a job by the rules of `git checkout`, except that a full commit never
     /// means a branch or tag with that name. As in git, a submodule's commit is fetched if no
     /// branch or tag leads to it.
+    ///
+    /// A locked branch has its locked commit. If that is not available, it has its tip, which the
+    /// module lock then rejects.
     pub(crate) async fn resolve_commit(&self, job: &CheckoutJob) -> Result<CommitId, GitError> {
         let source = &job.source;
-        let mut resolved = self.find_commit(source).await?;
-        if let (None, Some(commit), true) = (&resolved, source.commit(), job.is_submodule()) {
-            self.fetch(&[commit.to_string()]).await?;
-            resolved = self.find_commit(source).await?;
+
+        match (self.look_up(source).await?, source.commit()) {
+            (CommitLookup::Found(commit), _) => Ok(commit),
+            (CommitLookup::MissingLocked { tip, locked }, _) => {
+                let is_fetched = self.fetch_locked(source, &locked, &tip).await?;
+                Ok(if is_fetched { locked.id } else { tip })
+            }
+            (CommitLookup::NoSuchRef, Some(commit)) if job.is_submodule() => {
+                self.fetch(&[], &[commit.to_string()]).await?;
+                self.find_commit(source).await?.ok_or_else(|| no_such_ref_error(source))
+            }
+            (CommitLookup::NoSuchRef, _) => Err(no_such_ref_error(source)),
         }
-        resolved.ok_or_else(|| no_such_ref_error(source))
     }
 
-    /// The commit that `source` refers to, if it exists. If `source` has the id of an object, that
-    /// must be the object's own: in a repository with ids of another length, a branch or tag can
-    /// have that name.
-    pub(crate) async fn find_commit(
+    /// The commit that the ref of `source` leads to, if it exists.
+    pub(super) async fn find_commit(
         &self,
         source: &GitSource,
     ) -> Result<Option<CommitId>, GitError> {
-        let names = self.candidate_refs(source);
+        self.first_commit(&self.candidate_refs(source), source.commit().as_ref()).await
+    }
+
+    /// The commit of the first of `names` that has one. With an `id`, that must be the object's
+    /// own: in a repository with ids of another length, a branch or tag can have that name.
+    pub(super) async fn first_commit(
+        &self,
+        names: &[String],
+        id: Option<&CommitId>,
+    ) -> Result<Option<CommitId>, GitError> {
         let lines = names.iter().map(|name| format!("{name}\n{name}^{{commit}}\n"));
         let input = GitInput::from_text(lines.collect());
         let arguments = ["cat-file", "--batch-check"];
@@ -153,8 +171,7 @@ impl GitRepository {
         let output: Vec<&str> = output.lines().collect();
         let mut commits = output.chunks(2).filter_map(|lines| {
             let &[object, commit] = lines else { return None };
-            let is_requested_object =
-                source.commit().is_none_or(|id| object.starts_with(&format!("{id} ")));
+            let is_requested_object = id.is_none_or(|id| object.starts_with(&format!("{id} ")));
             let (commit, _) = commit.split_once(" commit ").filter(|_| is_requested_object)?;
             commit.parse().ok()
         });
@@ -181,7 +198,7 @@ impl GitRepository {
     }
 
     /// Whether `name` refers to the branch or commit that a new clone checks out.
-    fn is_head_alias(&self, name: &str) -> bool {
+    pub(super) fn is_head_alias(&self, name: &str) -> bool {
         let is_default =
             |branch| matches!(name.strip_suffix(branch), Some("" | "heads/" | "refs/heads/"));
         ["HEAD", "@"].contains(&name)
@@ -198,9 +215,15 @@ impl GitRepository {
 
     /// Fetches `refspecs`. They are passed on standard input, since there may be too many for
     /// arguments.
-    pub(crate) async fn fetch(&self, refspecs: &[String]) -> Result<(), GitError> {
-        let address = self.workspace.address();
-        let arguments = ["fetch", "--progress", "--no-tags", "--stdin", "--", address];
+    pub(crate) async fn fetch(
+        &self,
+        options: &[&str],
+        refspecs: &[String],
+    ) -> Result<(), GitError> {
+        let mut arguments = vec!["fetch", "--progress", "--no-tags", "--stdin"];
+        arguments.extend(options);
+        arguments.extend(["--", self.workspace.address()]);
+
         let input = GitInput::from_text(refspecs.join("\n"));
         self.workspace.git(CommandKind::Remote, &arguments, input).await?;
         self.check_indexes().await
@@ -209,7 +232,7 @@ impl GitRepository {
     /// Compares downloaded indexes with their packs. Some versions of git keep the index of a plain
     /// web server, which can list any content under any id. Those that git has made itself are
     /// read-only.
-    async fn check_indexes(&self) -> Result<(), GitError> {
+    pub(super) async fn check_indexes(&self) -> Result<(), GitError> {
         let dir = self.workspace.git_dir().join("objects/pack");
         for name in pack_names(dir.unchecked())? {
             let pack = dir.unchecked().join(name);

@@ -17,6 +17,7 @@ use url::Url;
 
 use crate::address::{Organisation, encode_pairs, query_pairs, unescape};
 use crate::git::error::GitError;
+use crate::git::locked_commit::LockedCommit;
 use crate::git::source_errors;
 use crate::hash::CommitId;
 use crate::http::SpecifiedBy;
@@ -34,6 +35,8 @@ pub struct GitSource {
     pub url: String,
     /// A branch, tag or commit.
     pub reference: Option<String>,
+    /// The commit to check out instead of the tip, if the ref is a branch.
+    pub locked: Option<LockedCommit>,
     /// The number of commits to fetch; `None` for the whole history.
     pub depth: Option<u64>,
     /// The credentials in an http(s) URL.
@@ -116,12 +119,18 @@ impl GitSource {
         Ok(Self {
             url: if rest.is_empty() { address } else { format!("{address}?{rest}") },
             reference,
+            locked: None,
             depth: depth.filter(|depth| *depth > 0),
             credentials,
             ssh_key,
             fetch_address: None,
             specified_by: SpecifiedBy::User,
         })
+    }
+
+    /// This source with the commit that a module lock has for it.
+    pub(crate) fn with_locked(self, locked: Option<&LockedCommit>) -> Self {
+        Self { locked: locked.cloned(), ..self }
     }
 
     /// The commit, if the source names a full one. Branches and tags with that name are ignored.
@@ -465,6 +474,7 @@ mod tests {
     fn query_parameters_are_parsed() {
         let source = parse("https://h/a.git?z=1&ref=feature/x&depth=3&sshkey=aGk=").unwrap();
         let expected = GitSource {
+            locked: None,
             url: "https://h/a.git?z=1".to_owned(),
             reference: Some("feature/x".to_owned()),
             depth: Some(3),

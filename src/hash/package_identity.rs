@@ -26,6 +26,16 @@ pub struct CommitId(String);
 #[error("`{0}` is not a commit id; expected 40 or 64 hexadecimal digits")]
 pub struct CommitIdError(pub String);
 
+impl PackageIdentity {
+    /// The commit, for a package from a repository.
+    pub fn commit(&self) -> Option<&CommitId> {
+        match self {
+            Self::Commit(commit) => Some(commit),
+            Self::Archive(_) | Self::Directory => None,
+        }
+    }
+}
+
 /// The text for messages.
 impl fmt::Display for PackageIdentity {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

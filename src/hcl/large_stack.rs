@@ -28,8 +28,14 @@ pub fn with_large_stack<T: Send>(work: impl FnOnce() -> T + Send) -> io::Result<
     })
 }
 
+/// Lets all calls of [`with_large_stack`] in `work` share one thread. If that cannot be started,
+/// `work` runs here, and those calls report the error.
+pub(crate) fn share_large_stack<T: Send>(mut work: impl FnMut() -> T + Send) -> T {
+    with_large_stack(&mut work).unwrap_or_else(|_| work())
+}
+
 /// Starts a thread with a stack that is large enough for [`with_large_stack`].
-pub(crate) fn spawn_with_large_stack<'scope, T: Send + 'scope>(
+pub(super) fn spawn_with_large_stack<'scope, T: Send + 'scope>(
     scope: &'scope Scope<'scope, '_>,
     work: impl FnOnce() -> T + Send + 'scope,
 ) -> io::Result<ScopedJoinHandle<'scope, T>> {

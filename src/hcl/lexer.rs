@@ -100,12 +100,6 @@ pub(crate) fn decode(bytes: Vec<u8>) -> Option<String> {
     }
 }
 
-/// Longer symbols come first.
-const SYMBOLS: [&str; 23] = [
-    "...", "==", "!=", ">=", "<=", "&&", "||", "::", "=>", ".", ",", "*", "/", "%", "+", "-", "=",
-    "<", ">", "!", "?", ":", "~}",
-];
-
 /// Splits a text into tokens.
 #[derive(Debug)]
 pub(super) struct Lexer<'t> {
@@ -197,7 +191,8 @@ impl<'t> Lexer<'t> {
             };
         };
         match first {
-            '#' | '\n' => Ok(self.line_end()),
+            '\n' => Ok(self.take(TokenKind::Newline, 1)),
+            '#' => Ok(self.line_end()),
             '/' if rest.starts_with("//") => Ok(self.line_end()),
             '\r' if rest.starts_with("\r\n") => Ok(self.line_end()),
             '"' => {
@@ -209,9 +204,9 @@ impl<'t> Lexer<'t> {
             '{' => self.open_bracket("}"),
             ')' | ']' | '}' => self.close(1),
             '0'..='9' => Ok(self.take(TokenKind::Number, number_length(rest))),
-            _ => match SYMBOLS.iter().find(|symbol| rest.starts_with(**symbol)) {
-                Some(&"~}") => self.close(2),
-                Some(symbol) => Ok(self.take(TokenKind::Symbol, symbol.len())),
+            '~' if rest.starts_with("~}") => self.close(2),
+            _ => match operator_length(rest) {
+                Some(length) => Ok(self.take(TokenKind::Symbol, length)),
                 None => self.error("this character is not part of the language"),
             },
         }
@@ -220,7 +215,7 @@ impl<'t> Lexer<'t> {
     fn skip_whitespace(&mut self) -> Result<(), SyntaxError> {
         loop {
             let rest = self.rest();
-            let whitespace = rest.len() - rest.trim_start_matches([' ', '\t']).len();
+            let whitespace = rest.bytes().take_while(|byte| matches!(byte, b' ' | b'\t')).count();
             self.offset += whitespace;
             let Some(comment) = rest[whitespace..].strip_prefix("/*") else {
                 return Ok(());
@@ -310,6 +305,20 @@ impl<'t> Lexer<'t> {
         self.push_open(OpenDelimiter::Sequence)?;
         let length = if rest[2..].starts_with('~') { 3 } else { 2 };
         Ok(self.take(kind, length))
+    }
+}
+
+/// The length of the operator or punctuation at the start of `text`.
+fn operator_length(text: &str) -> Option<usize> {
+    match text.as_bytes() {
+        [b'.', b'.', b'.', ..] => Some(3),
+        [b'=' | b'!' | b'>' | b'<', b'=', ..]
+        | [b'&', b'&', ..]
+        | [b'|', b'|', ..]
+        | [b':', b':', ..]
+        | [b'=', b'>', ..] => Some(2),
+        [first, ..] if b"=.,*/%+-<>!?:".contains(first) => Some(1),
+        _ => None,
     }
 }
 

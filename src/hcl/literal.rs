@@ -1,30 +1,71 @@
-//! Finds the bytes of string literals, for commands that edit a file.
+//! Finds the bytes of string literals and comments, for commands that edit a file.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use crate::hcl::lexer::{Lexer, TokenKind};
-use crate::hcl::structure::{Attribute, Body, scan};
+use crate::hcl::structure::scan;
 
-/// The literal text in the argument that begins within the bytes `line` of `text`. The argument
-/// must be a quoted template or an object of such; what is inside of `${…}` is left out.
-pub(crate) fn argument_literals(text: &str, line: &Range<usize>) -> Option<Vec<Range<usize>>> {
-    let body = scan(text).ok()?;
-    let argument = find_argument(&body, line)?;
-    let depth = ['"', '{'].iter().position(|start| argument.expression.starts_with(*start))? + 1;
-    let (mut lexer, mut literals) = (Lexer::new(argument.expression), Vec::new());
-    loop {
-        let token = lexer.next_token().ok()?;
-        if token.kind == TokenKind::End {
-            return Some(literals);
+/// The bytes of the expression of each argument in a file, by the line of its name, from 1.
+pub(crate) struct Arguments(BTreeMap<usize, Range<usize>>);
+
+impl Arguments {
+    /// An invalid file has no arguments. `file` may start with a byte order mark.
+    pub(crate) fn scan(file: &str) -> Self {
+        let text = file.strip_prefix('\u{feff}').unwrap_or(file);
+        let line_ends: Vec<usize> = text.match_indices('\n').map(|(offset, _)| offset).collect();
+
+        let body = scan(text);
+        let mut bodies: Vec<_> = body.iter().collect();
+        let mut expressions = BTreeMap::new();
+        while let Some(body) = bodies.pop() {
+            bodies.extend(body.blocks.iter().map(|block| &block.body));
+
+            for argument in &body.attributes {
+                let line = line_ends.partition_point(|end| *end < argument.offset) + 1;
+                let start = file.len() - text.len() + argument.expression_offset;
+                expressions.insert(line, start..start + argument.expression.len());
+            }
         }
-        if token.kind == TokenKind::Literal && lexer.depth() == depth {
-            let start = argument.expression_offset + token.offset;
-            literals.push(start..start + token.text.len());
+        Self(expressions)
+    }
+
+    /// The literal text in the argument in `line`. The argument must be a quoted template or an
+    /// object of such; what is inside of `${…}` is left out.
+    pub(crate) fn literals(&self, file: &str, line: usize) -> Option<Vec<Range<usize>>> {
+        let range = self.0.get(&line)?;
+        let expression = &file[range.clone()];
+        let depth = ['"', '{'].iter().position(|start| expression.starts_with(*start))? + 1;
+
+        let mut lexer = Lexer::new(expression);
+        let mut literals = Vec::new();
+        loop {
+            let token = lexer.next_token().ok()?;
+            if token.kind == TokenKind::End {
+                return Some(literals);
+            }
+            if token.kind == TokenKind::Literal && lexer.depth() == depth {
+                literals.push(range.start + token.offset..range.start + token.end());
+            }
         }
+    }
+
+    /// The rest of the line after the argument in `line`. The syntax allows only comments there, and
+    /// the brace of a block with one line.
+    pub(crate) fn comment(&self, file: &str, line: usize) -> Option<Range<usize>> {
+        let start = self.0.get(&line)?.end;
+        Some(start..start + file[start..].lines().next()?.len())
     }
 }
 
-fn find_argument<'b>(body: &'b Body<'b>, line: &Range<usize>) -> Option<&'b Attribute<'b>> {
-    let own = body.attributes.iter().find(|argument| line.contains(&argument.offset));
-    own.or_else(|| body.blocks.iter().find_map(|block| find_argument(&block.body, line)))
+/// The comments and blank lines before the first block or argument.
+pub(crate) fn leading_comments(text: &str) -> &str {
+    let mut lexer = Lexer::new(text);
+    loop {
+        match lexer.next_token() {
+            Ok(token) if token.kind == TokenKind::Newline => {}
+            Ok(token) => return &text[..token.offset],
+            Err(_) => return "",
+        }
+    }
 }

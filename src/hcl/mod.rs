@@ -14,6 +14,7 @@ mod large_stack;
 mod lexer;
 mod literal;
 mod number;
+mod parallel;
 mod parser;
 pub mod structure;
 mod template;
@@ -26,12 +27,13 @@ pub(crate) use expression::{
     BinaryOperator, Conditional, Expression, ForExpression, FunctionCall, Splat, TemplatePart,
     UnaryOperator,
 };
-pub(crate) use large_stack::spawn_with_large_stack;
+pub(crate) use large_stack::share_large_stack;
 pub use large_stack::with_large_stack;
 pub use lexer::SyntaxError;
 pub(crate) use lexer::decode;
-pub(crate) use literal::argument_literals;
+pub(crate) use literal::{Arguments, leading_comments};
 pub(crate) use number::{Number, may_be_number};
+pub(crate) use parallel::parallel_map;
 pub use parser::{parse_expression, parse_template};
 pub use structure::scan;
 pub(crate) use structure::{Attribute, Block, list_item_offsets};

@@ -2,7 +2,7 @@
 //! them are needed.
 
 use std::borrow::Cow;
-use std::collections::HashSet;
+use std::collections::BTreeSet;
 
 use crate::hcl::lexer::{Lexer, SyntaxError, Token, TokenKind};
 use crate::hcl::template::{Quoting, unescape};
@@ -82,7 +82,7 @@ impl<'t> Scanner<'t> {
     /// Reads up to the end of the file or the `}` of the block.
     fn body(&mut self) -> Result<Body<'t>, SyntaxError> {
         let mut body = Body::default();
-        let mut names = HashSet::new();
+        let mut names = BTreeSet::new();
         loop {
             let first = self.lexer.next_token()?;
             if first.kind == TokenKind::Newline {

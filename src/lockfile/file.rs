@@ -41,7 +41,7 @@ impl From<LockFileError> for Diagnostic {
 /// The error for a lock file that has to exist.
 pub(crate) fn no_lock_file(path: &Path) -> Diagnostic {
     let hint = if path.ends_with(LOCK_FILE_NAME) {
-        hint!("create it with ", ["lock"], " or ", ["install"])
+        hint!("create it with ", ["lock"])
             .or("use `--chdir DIR` to choose the root module's directory")
     } else {
         "pass the path of the file itself, e.g. `infra/.terraform.lock.hcl`".into()

@@ -17,6 +17,7 @@ pub(crate) mod git;
 pub mod index;
 pub mod layout;
 pub(crate) mod list;
+mod location;
 pub(crate) mod misses;
 pub(crate) mod modules;
 mod plan;
@@ -32,6 +33,7 @@ pub mod verify;
 
 pub use catalog::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
 pub use layout::{MirrorPath, PackageFile};
+pub(crate) use location::MirrorLocation;
 pub use plan::{IndexChange, IndexCheck, MirrorPlan, Observation, ObservedFile};
 pub(crate) use staged_file::StagedFile;
 pub(crate) use store::today;

@@ -65,7 +65,7 @@ impl PolicyRun {
     /// Returns `false`, and changes nothing, if clients would lose every provider and module.
     async fn apply_rules(&mut self, mut is_any_left: bool) -> Result<bool, Diagnostic> {
         let policy = Arc::clone(&self.policy);
-        if policy.rules.rules.is_empty() {
+        if policy.rules.blocks().next().is_none() {
             return Ok(true);
         }
         let (mut affected, mut was_any_listed) = (Vec::new(), false);
@@ -173,7 +173,7 @@ pub(crate) async fn warn_about_typos(
     rules: &ReleaseRules,
     offered: &RetainedVersions,
 ) -> Result<(), Diagnostic> {
-    if rules.rules.is_empty() {
+    if rules.blocks().next().is_none() {
         return Ok(());
     }
     let mut known = KnownProviders::new();

@@ -18,6 +18,14 @@ use crate::module::package_source::ModulePackageSource;
 use crate::provider::tolerate_cache_error;
 use crate::registry::SpecifiedModule;
 
+/// Whether a fetched package is the one that its source points to now.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Freshness {
+    Current,
+    /// A locked commit. It does not replace the latest package, which `--offline` uses.
+    MayBeOld,
+}
+
 /// An async wrapper around the optional module cache. Cache errors never fail a run.
 pub(crate) struct ModuleCacheClient {
     cache: Option<ModuleCache>,
@@ -81,13 +89,22 @@ impl ModuleCacheClient {
         origin: &ModulePackageSource,
         identity: &PackageIdentity,
         tree: &Path,
+        freshness: Freshness,
     ) {
         let Some(cache) = self.cache.clone().filter(|_| origin.is_cacheable()) else {
             return;
         };
         let (key, source) = (origin.cache_key(), origin.redacted());
         let (identity, tree) = (identity.clone(), tree.to_owned());
-        let inserted = run_blocking(move || cache.insert(key, &source, &identity, &tree));
+        let inserted = run_blocking(move || {
+            let latest = match freshness {
+                Freshness::Current => None,
+                Freshness::MayBeOld => cache.latest(key),
+            };
+
+            cache.insert(key, &source, &identity, &tree)?;
+            latest.map_or(Ok(()), |latest| cache.set_latest(key, &latest))
+        });
         Self::ok_or_warn(inserted.await);
     }
 

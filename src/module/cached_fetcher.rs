@@ -14,14 +14,16 @@ use crate::fs;
 use crate::fs::{RootedPath, TempDir, run_blocking};
 use crate::hash::PackageIdentity;
 use crate::lockfile::LockedModule;
-use crate::module::cache::ModuleCacheClient;
+use crate::module::cache::{Freshness, ModuleCacheClient};
 use crate::module::error::ModuleInstallError;
 use crate::module::getter::{FetchedModule, Subdir};
+use crate::module::in_place::InPlacePackages;
 use crate::module::job::{ModulePackage, ResolvedModuleJob};
 use crate::module::package_source::ModulePackageSource;
 use crate::module::persist::{copy_package, persist_package};
 use crate::module::releases::{OfflineVersions, lookup_release, record_release};
 use crate::module::resolver::ModuleResolver;
+use crate::module::scratch_dir::ScratchDir;
 use crate::module::verify::{DownloadedModule, check_directory, check_package};
 use crate::version::ModuleVersion;
 
@@ -30,7 +32,7 @@ use crate::version::ModuleVersion;
 struct PackageCopy {
     dir: RootedPath,
     downloaded: DownloadedModule,
-    /// Whether this is the source's current package, rather than a locked one from the cache.
+    /// Whether this is the source's current package, rather than a locked one that may be older.
     is_current: bool,
 }
 
@@ -52,6 +54,7 @@ pub(crate) struct CachedModuleFetcher<'g> {
     resolver: &'g ModuleResolver,
     releases: Option<ModuleReleaseIndex>,
     cache: ModuleCacheClient,
+    in_place: Option<InPlacePackages>,
     /// The first copy in each modules directory, by `ModulePackageSource::key`.
     copies: SyncMutex<BTreeMap<String, PackageCopies>>,
 }
@@ -62,6 +65,7 @@ impl<'g> CachedModuleFetcher<'g> {
             resolver,
             releases: cache.map(PackageCache::module_releases),
             cache: ModuleCacheClient::new(cache),
+            in_place: cache.map(InPlacePackages::new),
             copies: SyncMutex::default(),
         }
     }
@@ -97,20 +101,29 @@ impl<'g> CachedModuleFetcher<'g> {
                 PackageCopy { dir: target.to_owned(), ..existing },
             );
         }
-        let package = target.to_owned();
-        let directory = run_blocking(move || subdir.find(package.unchecked())).await?;
+        let directory = subdir.locate(target.unchecked()).await?;
         locked.map_or(Ok(()), |locked| check_directory(locked, &directory))?;
         Ok(directory)
     }
 
-    /// Returns the package of a call from an earlier use in this run, or puts it into the directory
-    /// `target`. It may differ from the locked package; the caller has to compare them.
+    /// Returns the package of a call for reading: in the cache, from an earlier use in this run, or
+    /// in `scratch`. It may differ from the locked package; the caller has to compare them.
     pub(crate) async fn fetch(
         &self,
         resolved: &ResolvedModuleJob,
-        target: &RootedPath,
+        scratch: &ScratchDir,
     ) -> Result<FetchedModulePackage, ModuleInstallError> {
         let (origin, subdir) = self.locate(resolved).await?;
+
+        if let Some(in_place) = &self.in_place
+            && let Some(locked) = resolved.job.locked_package()
+            && let Some(downloaded) = in_place.find(&origin, locked).await
+        {
+            scratch.add_cached_package(&downloaded.root_dir);
+            return Ok(FetchedModulePackage { downloaded, subdir });
+        }
+
+        let target = &scratch.next_path().await?;
         let copies = self.copies_for(&origin);
         let existing = self.find_or_fetch(resolved, &origin, &copies, target, None).await?;
         Ok(FetchedModulePackage { downloaded: existing.downloaded, subdir })
@@ -182,12 +195,19 @@ impl<'g> CachedModuleFetcher<'g> {
         // not stay.
         let content = staged.path().join("package");
         let restored = self.cache.restore(origin, expected, &content).await;
-        let is_current = restored.is_none();
-        let fetched = match (restored, find_copy(&copies, target, None)) {
+        let is_restored = restored.is_some();
+
+        // Of all sources, only a repository can supply a package other than its current one.
+        let has_locked_commit = resolved.job.locked_commit().is_some();
+        let current = find_copy(&copies, target, None)
+            .filter(|copy| !has_locked_commit || copy.downloaded.identity.commit().is_none());
+        let fetched = match (restored, current) {
             (Some(identity), _) => FetchedModule::Files(identity),
             (None, Some(current)) => return Ok(current),
-            (None, None) => self.fetch_current(resolved, origin, &content).await?,
+            (None, None) => self.fetch_from_source(resolved, origin, &content).await?,
         };
+
+        let is_current = !is_restored && !resolved.job.is_locked_commit(&fetched.identity());
         let downloaded = DownloadedModule::new(fetched.identity(), target.unchecked().to_owned());
         if matches!(fetched, FetchedModule::Files(_)) {
             run_blocking(move || check_installable(content.unchecked())).await?;
@@ -198,8 +218,9 @@ impl<'g> CachedModuleFetcher<'g> {
         Ok(new_copy)
     }
 
-    /// Puts the package that the source points to now into the new directory `content`.
-    async fn fetch_current(
+    /// Puts the package that the source points to now, or the locked commit of its branch, into the
+    /// new directory `content`.
+    async fn fetch_from_source(
         &self,
         resolved: &ResolvedModuleJob,
         origin: &ModulePackageSource,
@@ -231,7 +252,8 @@ impl<'g> CachedModuleFetcher<'g> {
                 origin
             };
         fs::create_dir_all(content)?;
-        let fetched = self.resolver.fetch(origin, content).await?;
+        let locked_commit = resolved.job.locked_commit();
+        let fetched = self.resolver.fetch(origin, locked_commit.as_ref(), content).await?;
         let identity = fetched.identity();
         // The user may set up git-lfs before the next run.
         let is_partial = matches!(identity, PackageIdentity::Commit(_))
@@ -239,7 +261,9 @@ impl<'g> CachedModuleFetcher<'g> {
         // The cache also serves runs without the mirror, and only a commit proves its files.
         let is_claimed = is_from_mirror && !matches!(identity, PackageIdentity::Commit(_));
         if !is_partial && !is_claimed {
-            self.cache.insert(origin, &identity, content.unchecked()).await;
+            let is_locked = resolved.job.is_locked_commit(&identity);
+            let freshness = if is_locked { Freshness::MayBeOld } else { Freshness::Current };
+            self.cache.insert(origin, &identity, content.unchecked(), freshness).await;
         }
         Ok(fetched)
     }

@@ -115,8 +115,7 @@ impl ChangeFinder<'_> {
         let resolved = self.fetcher.resolver().resolve(job, self.fetcher.offline_versions()).await;
         let resolved = resolved.map_err(|(_, error)| error)?;
 
-        let target = self.scratch.next_path().await?;
-        let package = Box::pin(self.fetcher.fetch(&resolved, &target)).await?;
+        let package = Box::pin(self.fetcher.fetch(&resolved, self.scratch)).await?;
         check_package(&package.downloaded, Some(locked)).await?;
 
         Ok(package.downloaded.root_dir)

@@ -12,6 +12,7 @@ use tracing::Instrument;
 use crate::address::{CallKey, ModuleSource};
 use crate::configuration::{ModuleWalk, RootModule, UnresolvedCall};
 use crate::diagnostic::{Diagnostic, ExitCode, hint};
+use crate::lockfile::ModuleLock;
 use crate::module::cached_fetcher::CachedModuleFetcher;
 use crate::module::changes::{ChangeFinder, save_file_list};
 use crate::module::error::ModuleInstallError;
@@ -80,14 +81,16 @@ impl<'i> ModuleInstaller<'i> {
         self.module_fetcher.resolver()
     }
 
-    /// Installs the modules of `root`. Failures of single modules are in the outcomes.
+    /// Installs the modules of `root`, from which `walk` has started. Failures of single modules are
+    /// in the outcomes.
     pub(crate) async fn install(
         &self,
         root: &RootModule,
+        mut walk: ModuleWalk,
+        lock: Option<ModuleLock>,
         lock_mode: LockMode,
     ) -> Result<InstalledModules, Diagnostic> {
         let modules_dir = ModulesDir::for_root(root);
-        let mut walk = start_walk(root)?;
         let has_calls = !walk.advance().is_empty();
         let _lock = if has_calls { modules_dir.lock(self.reporter).await } else { None };
         let old = modules_dir.read_manifest(root.tool)?;
@@ -104,7 +107,7 @@ impl<'i> ModuleInstaller<'i> {
             walk,
             manifest: old.clone(),
             lock_mode,
-            lock_check: ModuleLockCheck::read(root, lock_mode)?,
+            lock_check: ModuleLockCheck::new(lock, lock_mode),
             old_manifest: &old,
             records,
             outdated: BTreeSet::new(),
@@ -262,10 +265,6 @@ impl RootModuleInstaller<'_, '_> {
         self.records.write();
         self.modules_dir.write_manifest(self.old_manifest, &self.manifest).await?;
         self.lock_check.report(self.installer.reporter);
-        let has_failed = self.outcomes.iter().any(|it| it.error.is_some());
-        if !has_failed && self.walk.failures.is_empty() && !self.walk.has_unknown_parts() {
-            self.lock_check.reject_unused_entries()?;
-        }
         Ok(InstalledModules { walk: self.walk, outcomes: self.outcomes })
     }
 }

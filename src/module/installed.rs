@@ -84,16 +84,27 @@ impl LockedCall<'_> {
         let key = &self.call.key;
         let modules_dir = self.finder.modules_dir;
 
-        if let Some(old) = manifest.records.get(key)
-            && !(old.version == self.locked.version
-                && old.satisfies(&self.call.source, self.call.constraints.as_ref()))
-        {
-            return Ok(InstallState::Outdated);
+        if let Some(old) = manifest.records.get(key) {
+            if !old.satisfies(&self.call.source, self.call.constraints.as_ref()) {
+                return Ok(InstallState::Outdated);
+            }
+
+            if old.version != self.locked.version {
+                // The tool has selected this version, and would keep what has been written there.
+                if let Some(version) = &old.version
+                    && records.get(key).is_none()
+                    && modules_dir.package_dir(key).exists_without_links()
+                {
+                    self.move_aside(&format!("it is version {version}")).await?;
+                }
+                return Ok(InstallState::Outdated);
+            }
         }
 
         // Another program may have put the package elsewhere.
-        if let Some(old) = modules_dir.installed_record(manifest, self.call)
+        if let Some(old) = manifest.records.get(key)
             && !modules_dir.is_in_own_package(key, &old.dir)
+            && modules_dir.installed_record(manifest, self.call).is_some()
             && let Some(package) = modules_dir.find_package(key, &old.dir, &self.locked.directory)
             && self.check_hash(&package).await.is_ok()
         {
@@ -171,7 +182,13 @@ impl LockedCall<'_> {
             with_causes(error)
         };
 
-        // Nothing moves until its replacement is at hand.
+        self.move_aside(&difference).await?;
+        Ok(true)
+    }
+
+    /// Moves the package below `.terraform`, with a warning that names the `difference`.
+    async fn move_aside(&self, difference: &str) -> Result<(), ModuleInstallError> {
+        // Nothing moves until its replacement has been fetched.
         self.finder.fetch(self.call, self.locked).await?;
 
         let modules_dir = self.finder.modules_dir.clone();
@@ -179,10 +196,10 @@ impl LockedCall<'_> {
         let backup = run_blocking(move || modules_dir.move_aside(&key)).await?;
 
         tracing::warn!(
-            "module `{}` differs from the locked package ({difference}), and was moved to `{}`",
+            "module `{}` differs from the locked package ({difference}), and was moved to `{}`; make any saved plan again",
             self.call.key,
             backup.display()
         );
-        Ok(true)
+        Ok(())
     }
 }

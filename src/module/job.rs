@@ -2,6 +2,8 @@
 
 use crate::address::ModuleAddr;
 use crate::configuration::UnresolvedCall;
+use crate::git::{CommitScope, LockedCommit};
+use crate::hash::PackageIdentity;
 use crate::lockfile::LockedModule;
 use crate::module::getter::Subdir;
 use crate::module::lock_check::pins_package;
@@ -15,6 +17,8 @@ pub(crate) struct ModuleJob {
     pub(crate) call: UnresolvedCall,
     /// The lock entry that the package has to match.
     pub(crate) locked: Option<LockedModule>,
+    /// Where the commit of that entry may be, if the package is a git branch.
+    pub(crate) commit_scope: CommitScope,
     /// For modules from registries. `None` until it is selected.
     pub(crate) version: Option<ModuleVersion>,
     /// The version in the module lock, if another one may be selected. The minimum age does not
@@ -28,12 +32,24 @@ impl ModuleJob {
     /// A call that keeps the version of its lock entry.
     pub(crate) fn new(call: UnresolvedCall, locked: Option<LockedModule>) -> Self {
         let version = locked.as_ref().and_then(|locked| locked.version.clone());
-        Self { tree_index: 0, call, locked, version, previous: None, preferred: None }
+        let commit_scope = CommitScope::Repository;
+        Self { tree_index: 0, call, locked, commit_scope, version, previous: None, preferred: None }
     }
 
     /// The lock entry, if it identifies a package.
     pub(crate) fn locked_package(&self) -> Option<&LockedModule> {
         self.locked.as_ref().filter(|locked| pins_package(locked, &self.call.source))
+    }
+
+    /// Whether a package is the locked commit, which need not be the source's current one.
+    pub(super) fn is_locked_commit(&self, identity: &PackageIdentity) -> bool {
+        self.locked_commit().is_some_and(|locked| identity.commit() == Some(&locked.id))
+    }
+
+    /// The commit of the lock entry, if it has one.
+    pub(super) fn locked_commit(&self) -> Option<LockedCommit> {
+        let id = self.locked.as_ref()?.identity.commit()?.clone();
+        Some(LockedCommit { id, scope: self.commit_scope })
     }
 }
 

@@ -1,6 +1,6 @@
 //! Reads the module lock, and matches the calls of a root module with its entries.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use crate::address::{CallKey, ModuleSource, RemoteModule, Tool, query_pairs, split_query};
@@ -135,19 +135,14 @@ pub(crate) fn find_lock_gap(lock: &ModuleLock, call: &UnresolvedCall) -> Option<
 pub(crate) struct ModuleLockCheck {
     pub(super) lock: Option<ModuleLock>,
     mode: LockMode,
-    /// All calls seen so far, and those among them that are not locked.
-    seen: BTreeSet<CallKey>,
+    has_calls: bool,
+    /// The calls seen so far that are not locked.
     unlocked: BTreeMap<CallKey, ModuleLockGap>,
 }
 
 impl ModuleLockCheck {
-    pub(crate) fn read(root: &RootModule, mode: LockMode) -> Result<Self, Diagnostic> {
-        Ok(Self {
-            lock: read_module_lock(root)?,
-            mode,
-            seen: BTreeSet::new(),
-            unlocked: BTreeMap::new(),
-        })
+    pub(crate) fn new(lock: Option<ModuleLock>, mode: LockMode) -> Self {
+        Self { lock, mode, has_calls: false, unlocked: BTreeMap::new() }
     }
 
     /// The lock entry that the call's package has to match. It also holds with `--upgrade` (promise
@@ -170,7 +165,7 @@ impl ModuleLockCheck {
     ) -> (Vec<UnresolvedCall>, Vec<(UnresolvedCall, ModuleInstallError)>) {
         let (mut allowed, mut rejected) = (Vec::new(), Vec::new());
         for call in open {
-            self.seen.insert(call.key.clone());
+            self.has_calls = true;
             let gap = match &self.lock {
                 Some(lock) => find_lock_gap(lock, &call),
                 // Nothing is locked, whether the module lock was deleted or never written.
@@ -190,7 +185,7 @@ impl ModuleLockCheck {
 
     /// Prints a note if the user should run `provender lock`.
     pub(crate) fn report(&self, reporter: &dyn Reporter) {
-        if self.lock.is_none() || self.seen.is_empty() {
+        if self.lock.is_none() || !self.has_calls {
             return;
         }
         match self.mode {
@@ -204,21 +199,6 @@ impl ModuleLockCheck {
                 reporter.note_in_root(&text, Some(for_all));
             }
         }
-    }
-
-    /// Under `--locked`, fails if a locked module is no longer called. All calls have to be known.
-    pub(crate) fn reject_unused_entries(&self) -> Result<(), Diagnostic> {
-        if self.mode != LockMode::Locked {
-            return Ok(());
-        }
-        let locked = self.lock.iter().flat_map(|lock| lock.calls.keys());
-        let unused = locked.filter(|key| !self.seen.contains(*key));
-        let changes: Vec<String> =
-            unused.map(|key| format!("module `{key}` is locked but no longer called")).collect();
-        if changes.is_empty() {
-            return Ok(());
-        }
-        Err(module_lock_differs(&changes).hint(lock_hint()))
     }
 }
 

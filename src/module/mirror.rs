@@ -7,7 +7,7 @@ use futures_util::future::BoxFuture;
 use crate::address::{ModuleAddr, PackageDir};
 use crate::diagnostic::Diagnostic;
 use crate::fs::RootedPath;
-use crate::git::GitSource;
+use crate::git::{GitSource, LockedCommit, Refs};
 use crate::hash::{PackageIdentity, Sha256Digest};
 use crate::module::getter::{ModuleFetchError, ModuleFetcher};
 use crate::registry::SpecifiedModule;
@@ -22,20 +22,24 @@ pub struct MirroredRelease {
     pub sha256: Sha256Digest,
 }
 
+/// A version in a mirror, with the reason if it is not offered.
+type OfferedVersion = (ModuleVersion, Option<Diagnostic>);
+
 /// A mirror that has the packages of all remote module sources.
 pub trait ModuleMirror: fmt::Debug + Send + Sync {
-    /// The versions of a registry module. Those that are not offered come with the reason.
+    /// The versions of a registry module.
     fn versions<'a>(
         &'a self,
         addr: &'a ModuleAddr,
-    ) -> BoxFuture<'a, Result<Vec<(ModuleVersion, Option<Diagnostic>)>, Diagnostic>>;
+    ) -> BoxFuture<'a, Result<Vec<OfferedVersion>, Diagnostic>>;
 
-    /// The full names of the branches and tags of a repository.
-    fn ref_names<'a>(
+    /// The branches and tags of a repository. Annotated tags are peeled only if `source` is pinned
+    /// to a commit, because that takes a copy of the repository.
+    fn refs<'a>(
         &'a self,
         source: &'a GitSource,
         getter: &'a ModuleFetcher,
-    ) -> BoxFuture<'a, Result<Vec<String>, Diagnostic>>;
+    ) -> BoxFuture<'a, Result<Refs, Diagnostic>>;
 
     /// The package of a version, and the module's directory in it.
     fn locate<'a>(
@@ -56,6 +60,7 @@ pub trait ModuleMirror: fmt::Debug + Send + Sync {
     fn fetch_source<'a>(
         &'a self,
         module: &'a SpecifiedModule,
+        locked: Option<&'a LockedCommit>,
         getter: &'a ModuleFetcher,
         dest: &'a RootedPath,
     ) -> BoxFuture<'a, Result<PackageIdentity, ModuleFetchError>>;

@@ -8,6 +8,7 @@
 //! - `resolver` selects a version and asks the registry for the location of its package.
 //! - `tags` lists the versions of a module in a git repository.
 //! - `cached_fetcher` takes a package from the cache, or downloads it with a `getter`.
+//!   `in_place` saves the copy if the package is only read.
 //! - `mirror` lets a mirror replace registries and getters, for `--from`.
 //! - `lock_check` matches calls with the module lock, and `verify` compares packages with it.
 //!
@@ -19,6 +20,7 @@ mod cached_fetcher;
 mod changes;
 mod error;
 mod getter;
+mod in_place;
 mod install;
 mod install_by_address;
 mod install_records;
@@ -63,7 +65,7 @@ pub(crate) use releases::{MirroredVersions, OfflineVersions};
 pub(crate) use resolver::prerelease_syntax;
 pub use resolver::{ModuleResolver, ModuleVersionCache};
 pub(crate) use scratch_dir::ScratchDir;
-pub(crate) use tags::{TagCache, TaggedSource};
+pub(crate) use tags::{GitModule, RefsCache};
 pub(crate) use verify::{DownloadedModule, check_directory, check_downloaded, is_locked_package};
 pub(crate) use versions::{list_module_versions, module_versions_error};
 pub(crate) use visitor::{ModuleVisitor, fetch_each, visit_modules};

@@ -11,7 +11,7 @@ use crate::archive::ModuleLimits;
 use crate::configuration::UnresolvedCall;
 use crate::diagnostic::{Citation, Diagnostic, ExitCode, hint};
 use crate::fs::RootedPath;
-use crate::git::{GitClient, GitSource};
+use crate::git::{GitClient, GitSource, LockedCommit};
 use crate::http::{RetryPolicy, SingleFlightCache, SpecifiedBy};
 use crate::module::error::ModuleInstallError;
 use crate::module::getter::{FetchedModule, ModuleFetchError, ModuleFetcher, Subdir};
@@ -209,7 +209,7 @@ impl ModuleResolver {
                 return Err(ModuleInstallError::Call(unlisted[version].clone()));
             }
         }
-        Err(no_matching_module_version(addr, &constraints, &available))
+        Err(no_matching_module_version(self, addr, &constraints, &available))
     }
 
     /// The versions in the registry, or under `--offline` those in the cache or mirror.
@@ -318,18 +318,20 @@ impl ModuleResolver {
         error.citing(&call.location, Citation::Parentheses)
     }
 
-    /// Fetches a package into the empty directory `dir`.
+    /// Fetches a package into the empty directory `dir`. Of a git branch, that is the `locked` commit.
     pub(crate) async fn fetch(
         &self,
         origin: &ModulePackageSource,
+        locked: Option<&LockedCommit>,
         dir: &RootedPath,
     ) -> Result<FetchedModule, ModuleFetchError> {
         match origin {
             ModulePackageSource::Source(module) => match self.mirror_for(module) {
-                Some(mirror) => {
-                    mirror.fetch_source(module, &self.getter, dir).await.map(FetchedModule::Files)
-                }
-                None => self.getter.fetch(module, dir).await,
+                Some(mirror) => mirror
+                    .fetch_source(module, locked, &self.getter, dir)
+                    .await
+                    .map(FetchedModule::Files),
+                None => self.getter.fetch(module, locked, dir).await,
             },
             ModulePackageSource::Mirrored(release) => {
                 let mirror = self.mirror.as_ref().ok_or(ModuleFetchError::Offline)?;
@@ -353,13 +355,17 @@ pub(crate) fn prerelease_syntax(tool: Tool) -> PrereleaseSyntax {
 
 /// The error for constraints that match none of `available`, which is sorted from newest to oldest.
 pub(super) fn no_matching_module_version(
+    resolver: &ModuleResolver,
     addr: &ModuleAddr,
     constraints: &ModuleConstraints,
     available: &[ModuleVersion],
 ) -> ModuleInstallError {
+    let source = if resolver.mirror.is_some() { "mirror" } else { "registry" };
+    let place = if resolver.mirror.is_some() { " in the mirror" } else { "" };
+
     let (message, hint) = match available.iter().find(|version| !version.is_prerelease()) {
         None => (
-            format!("the registry has no versions of module `{addr}`"),
+            format!("the {source} has no versions of module `{addr}`"),
             hint!(
                 "check the address, because some registries list no versions for an unknown module"
             )
@@ -367,7 +373,7 @@ pub(super) fn no_matching_module_version(
         ),
         Some(newest) => (
             format!(
-                "no version of module `{addr}` matches `{constraints}`; the newest is {newest}"
+                "no version of module `{addr}`{place} matches `{constraints}`; the newest is {newest}"
             ),
             hint!("run ", ["versions", addr], " to list the available versions"),
         ),

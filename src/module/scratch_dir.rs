@@ -1,8 +1,10 @@
 //! A temporary directory for module packages that are read but not installed.
 
+use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
 use crate::configuration::{ModuleWalk, PACKAGE_PLACEHOLDER};
@@ -16,12 +18,14 @@ pub(crate) struct ScratchDir {
     dir: OnceCell<TempDir>,
     /// The number of paths handed out.
     count: AtomicUsize,
+    /// The packages that are read in the cache instead.
+    cached: Mutex<HashSet<PathBuf>>,
 }
 
 impl ScratchDir {
     pub(crate) fn new(parent: &Path) -> Self {
         let parent = RootedPath::new(parent);
-        Self { parent, dir: OnceCell::new(), count: AtomicUsize::new(0) }
+        Self { parent, dir: OnceCell::new(), count: AtomicUsize::new(0), cached: Mutex::default() }
     }
 
     /// A new path for a package. The caller creates the directory.
@@ -38,6 +42,11 @@ impl ScratchDir {
         Ok(dir.path().join(index.to_string()))
     }
 
+    /// Makes messages show a package in the cache like one in this directory.
+    pub(super) fn add_cached_package(&self, dir: &Path) {
+        self.cached.lock().insert(dir.to_owned());
+    }
+
     /// Rewrites the temporary paths in the failures of a walk, since they are deleted before the
     /// user reads the message.
     pub(crate) fn redact_paths(&self, walk: &mut ModuleWalk) {
@@ -46,8 +55,13 @@ impl ScratchDir {
             .for_each(|failure| failure.map_paths(|path| self.display_path(path)));
     }
 
-    /// The path for messages: `<package>/…` if it is in this directory.
+    /// The path for messages: `<package>/…` if it is in a package.
     pub(crate) fn display_path(&self, path: &Path) -> PathBuf {
+        let cached = path.ancestors().find(|dir| self.cached.lock().contains(*dir));
+        if let Some(relative) = cached.and_then(|dir| path.strip_prefix(dir).ok()) {
+            return Path::new(PACKAGE_PLACEHOLDER).iter().chain(relative).collect();
+        }
+
         match self.dir.get().and_then(|dir| path.strip_prefix(dir.path().unchecked()).ok()) {
             Some(relative) => {
                 Path::new(PACKAGE_PLACEHOLDER).iter().chain(relative.iter().skip(1)).collect()

@@ -1,74 +1,116 @@
-//! The versions of a module in a git repository, which are the repository's tags.
+//! The versions of a module in a git repository: its tags, or the commits of a branch.
 
-use crate::address::{ModuleSource, join_subdir};
+use std::sync::Arc;
+
+use crate::address::{ModuleSource, short_repository};
 use crate::configuration::UnresolvedCall;
 use crate::diagnostic::Diagnostic;
-use crate::git::{GitSource, TAG_PREFIX};
+use crate::git::{GitSource, Refs};
+use crate::hash::CommitId;
 use crate::http::{SingleFlightCache, SpecifiedBy};
 use crate::module::resolver::ModuleResolver;
 use crate::secret::redact_url;
 use crate::version::VersionTag;
 
-/// A git source whose `ref` looks like a version.
+/// The git source of a module call.
 #[derive(Debug, Clone)]
-pub(crate) struct TaggedSource {
-    /// `git::URL//DIR`, without the ref and without secrets.
-    pub address: String,
-    pub tag: VersionTag,
-    repository: GitSource,
-}
+pub(crate) struct GitModule(GitSource);
 
-impl TaggedSource {
+impl GitModule {
     /// `None` for other sources, and for those that cannot be installed.
     pub(crate) fn from_call(call: &UnresolvedCall) -> Option<Self> {
         let ModuleSource::Remote(module) = &call.source else { return None };
+
         // Promise 5: a downloaded module may not name a repository on this machine.
         if module.getter() != "git" || (module.is_local_path() && !call.is_first_party) {
             return None;
         }
-        let mut repository = GitSource::parse(module.url()).ok()?;
-        repository.specified_by =
+
+        let mut source = GitSource::parse(module.url()).ok()?;
+        source.specified_by =
             if call.is_user_named { SpecifiedBy::User } else { SpecifiedBy::ThirdParty };
-        let tag = VersionTag::parse(repository.reference.as_ref()?)?;
-        let address =
-            redact_url(&join_subdir(&format!("git::{}", repository.url), module.subdir()));
-        Some(Self { address, tag, repository })
+        Some(Self(source))
+    }
+
+    /// Its `ref`, or `HEAD`.
+    pub(crate) fn reference(&self) -> &str {
+        self.0.reference.as_deref().unwrap_or("HEAD")
+    }
+
+    /// The commit, if its `ref` is a full commit id.
+    pub(crate) fn pinned_commit(&self) -> Option<CommitId> {
+        self.0.commit()
+    }
+
+    /// The newest commit, if its `ref` is a branch.
+    pub(crate) fn branch_head(&self, refs: &Refs) -> Option<CommitId> {
+        refs.branch_head(self.reference())
+    }
+
+    /// The tags with the pattern of `tag` and their commits, newest first. There are none unless
+    /// `tag` is a tag, and for a commit pin, a tag of that commit.
+    pub(crate) fn matching_tags(
+        &self,
+        tag: &VersionTag,
+        refs: &Refs,
+    ) -> Vec<(VersionTag, CommitId)> {
+        let mut tag = tag.clone();
+        if let Some(pinned) = self.pinned_commit() {
+            // Comments often add or omit the `v`.
+            let is_pinned = |name: &String| refs.tag_commit(name).as_ref() == Some(&pinned);
+            let written = tag.to_string();
+            let bare = written.trim_start_matches('v');
+            let name =
+                [written.clone(), format!("v{bare}"), bare.to_owned()].into_iter().find(is_pinned);
+
+            let Some(named) = name.as_deref().and_then(VersionTag::parse) else {
+                return Vec::new();
+            };
+            tag = named;
+        }
+
+        let tags = tag.matching(&refs.tag_names()).into_iter();
+        tags.filter_map(|tag| refs.tag_commit(&tag.to_string()).map(|commit| (tag, commit)))
+            .collect()
     }
 }
 
-/// Lists the tags of each repository once. The key has the URL, and whether the user's logins apply.
-#[derive(Debug, Default)]
-pub(crate) struct TagCache(SingleFlightCache<(String, bool), Result<Vec<String>, Diagnostic>>);
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+struct RefsKey {
+    url: String,
+    /// Whether the user's logins apply.
+    is_user_named: bool,
+    /// The memory address of the mirror that is asked, and whether it has to peel the tags.
+    mirror: Option<(usize, bool)>,
+}
 
-impl TagCache {
-    /// The tags with the same pattern as that of `source`, newest first; none if its ref is not a
-    /// tag.
-    pub(crate) async fn matching_tags(
+/// Lists the branches and tags of each repository once.
+#[derive(Debug, Default)]
+pub(crate) struct RefsCache(SingleFlightCache<RefsKey, Result<Arc<Refs>, Diagnostic>>);
+
+impl RefsCache {
+    pub(crate) async fn get(
         &self,
         resolver: &ModuleResolver,
-        source: &TaggedSource,
-    ) -> Result<Vec<VersionTag>, Diagnostic> {
-        let repository = &source.repository;
-        let key = (repository.url_with_user(), repository.specified_by == SpecifiedBy::User);
-        match &*self.0.get_or_init(key, || list_tags(resolver, repository)).await {
-            Ok(names) => Ok(source.tag.matching(names)),
-            Err(error) => {
-                let url = redact_url(&repository.url);
-                Err(error.clone().context(format!("cannot list the tags of `{url}`")))
-            }
-        }
-    }
-}
+        GitModule(source): &GitModule,
+    ) -> Result<Arc<Refs>, Diagnostic> {
+        let mirror = if source.is_local() { None } else { resolver.mirror.as_ref() };
+        let key = RefsKey {
+            url: source.url_with_user(),
+            is_user_named: source.specified_by == SpecifiedBy::User,
+            mirror: mirror.map(|mirror| (Arc::as_ptr(mirror).addr(), source.commit().is_some())),
+        };
 
-async fn list_tags(
-    resolver: &ModuleResolver,
-    repository: &GitSource,
-) -> Result<Vec<String>, Diagnostic> {
-    let names = if let Some(mirror) = resolver.mirror.as_ref().filter(|_| !repository.is_local()) {
-        mirror.ref_names(repository, &resolver.getter).await?
-    } else {
-        let refs = resolver.getter.git.list_refs(repository).await?;
-        refs.objects().map(|(name, _)| name.to_owned()).collect()
-    };
-    Ok(names.iter().filter_map(|it| it.strip_prefix(TAG_PREFIX)).map(str::to_owned).collect())
+        let list = async || {
+            let refs = match mirror {
+                Some(mirror) => mirror.refs(source, &resolver.getter).await,
+                None => resolver.getter.git.list_refs(source).await.map_err(Diagnostic::from),
+            };
+
+            let name = short_repository(&redact_url(&source.url));
+            let message = format!("cannot list the tags and branches of `{name}`");
+            refs.map(Arc::new).map_err(|error| error.context(message))
+        };
+        Result::clone(&*self.0.get_or_init(key, list).await)
+    }
 }

@@ -35,6 +35,14 @@ impl DownloadedModule {
         Self { identity, root_dir, hash: Arc::default() }
     }
 
+    pub(super) fn with_hashes(
+        identity: PackageIdentity,
+        root_dir: PathBuf,
+        hashes: ModuleHashes,
+    ) -> Self {
+        Self { identity, root_dir, hash: Arc::new(OnceCell::from(hashes)) }
+    }
+
     /// Reads the files only once, since thousands of calls can have the same package.
     pub(crate) async fn hash(&self) -> Result<&ModuleHashes, ModuleHashError> {
         let dir = self.root_dir.clone();

@@ -43,7 +43,7 @@ async fn list(
     let versions = constraints.matching(&*available, prereleases, prerelease_syntax(tool));
     let versions: Vec<ModuleVersion> = versions.cloned().collect();
     if versions.is_empty() {
-        return Err(no_matching_module_version(&request.addr, &constraints, &available));
+        return Err(no_matching_module_version(resolver, &request.addr, &constraints, &available));
     }
     Ok(ListedModuleVersions { addr: request.addr.clone(), versions })
 }

@@ -25,6 +25,13 @@ fn running() -> MutexGuard<'static, Option<BTreeSet<u32>>> {
     RUNNING.lock()
 }
 
+/// Makes the first Ctrl-C or SIGTERM wait until the guard is dropped, for writes that belong
+/// together. The code that handles the signal takes a guard, too, so that no such writes begin.
+pub(crate) async fn defer_interruption() -> tokio::sync::MutexGuard<'static, ()> {
+    static WRITING: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
+    WRITING.lock().await
+}
+
 /// Kills all child processes and their descendants, and makes later spawns fail. Call it at exit,
 /// when threads may still wait for some of them.
 pub(crate) fn kill_all() {

@@ -3,14 +3,18 @@
 
 use std::collections::BTreeSet;
 
-use crate::address::CallKey;
+use futures_util::StreamExt;
+
+use crate::address::{CallKey, ProviderAddr};
 use crate::configuration::RootModule;
 use crate::diagnostic::Diagnostic;
-use crate::lockfile::{Locks, ModuleLock};
+use crate::fs::read_ahead;
+use crate::hcl::share_large_stack;
 use crate::module::{ModulesDir, read_module_lock};
-use crate::project::roots::{read_locks, requirements_and_calls};
-use crate::provider::{AcceptedLayouts, FilesystemMirrorSource, PackageSource, ProvidersDir};
+use crate::project::roots::read_locks;
+use crate::provider::{AcceptedLayouts, FilesystemMirrorSource, ProvidersDir};
 use crate::secret::redact_url;
+use crate::version::Version;
 
 /// A provider or module call of a root module.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -25,63 +29,53 @@ pub(crate) struct ListedPackage {
     pub installed: Vec<String>,
 }
 
-/// Both lock files of a root module.
-#[derive(Debug)]
-pub(crate) struct RootLocks {
-    pub providers: Locks,
-    pub modules: ModuleLock,
-}
-
-impl RootLocks {
-    pub(crate) fn read(root: &RootModule) -> Result<Self, Diagnostic> {
-        let modules = read_module_lock(root)?.unwrap_or_default();
-        Ok(Self { providers: read_locks(root)?, modules })
-    }
-
-    /// The providers and module calls of `root` that have no lock, as far as its modules are
-    /// installed.
-    pub(crate) fn missing(&self, root: &RootModule) -> Result<Vec<String>, Diagnostic> {
-        let (required, called) = requirements_and_calls(root)?;
-        let providers = required.requirements.keys();
-        let providers = providers.filter(|addr| !self.providers.providers.contains_key(addr));
-        let keys = called.iter().map(|it| &it.call.key);
-        let modules = keys.filter(|key| !self.modules.calls.contains_key(*key));
-        let providers = providers.map(|addr| addr.for_display(root.tool));
-        Ok(providers.chain(modules.map(|key| format!("module.{key}"))).collect())
-    }
+/// [`list_root`] for each root module, on all cores. The results have the same order.
+pub(crate) async fn list_roots(
+    roots: Vec<RootModule>,
+) -> Vec<Result<Vec<ListedPackage>, Diagnostic>> {
+    read_ahead(roots, |root: RootModule| share_large_stack(|| list_root(&root))).collect().await
 }
 
 /// Everything that is locked or installed in `root`: providers, then modules that are not local.
-pub(crate) async fn list_root(root: &RootModule) -> Result<Vec<ListedPackage>, Diagnostic> {
+/// Blocks.
+pub(crate) fn list_root(root: &RootModule) -> Result<Vec<ListedPackage>, Diagnostic> {
     let copy = root.working_copy();
     let installed = copy.as_ref().unwrap_or(root);
-    let mut listed = list_providers(root, installed).await?;
+    let mut listed = list_providers(root, installed)?;
     listed.extend(list_modules(root, installed)?);
     Ok(listed)
 }
 
-async fn list_providers(
+fn list_providers(
     root: &RootModule,
     installed: &RootModule,
 ) -> Result<Vec<ListedPackage>, Diagnostic> {
     let locks = read_locks(root)?;
     let dir = installed.data_dir.join("providers");
-    let mut all = ProvidersDir::new(dir.clone()).providers()?;
+    let mut all = ProvidersDir::new(dir).providers()?;
     all.extend(locks.providers.keys().cloned());
-    let source = FilesystemMirrorSource::new(dir.unchecked(), AcceptedLayouts::Any);
     let mut listed = Vec::new();
     for addr in &all {
-        let installed = match source.available_versions(addr).await {
-            Ok(available) => available.versions.iter().map(|it| it.version.to_string()).collect(),
-            Err(error) => {
-                tracing::debug!("{error}");
-                Vec::new()
-            }
-        };
+        let versions = installed_versions(installed, addr);
+        let installed = versions.iter().map(ToString::to_string).collect();
         let locked = locks.providers.get(addr).map(|lock| lock.version.to_string());
         listed.push(ListedPackage { address: addr.to_string(), key: None, locked, installed });
     }
     Ok(listed)
+}
+
+/// The versions of a provider in the data directory of `root`, oldest first.
+pub(super) fn installed_versions(root: &RootModule, addr: &ProviderAddr) -> Vec<Version> {
+    let dir = root.data_dir.join("providers");
+    let source = FilesystemMirrorSource::new(dir.unchecked(), AcceptedLayouts::Any);
+
+    match source.read_versions(addr) {
+        Ok(available) => available.versions.iter().map(|entry| entry.version.clone()).collect(),
+        Err(error) => {
+            tracing::debug!("{error}");
+            Vec::new()
+        }
+    }
 }
 
 fn list_modules(

@@ -51,9 +51,9 @@ pub use seen_signers::SeenSigners;
 pub(crate) use seen_signers::{add_for_new_providers, add_signers, today};
 pub(crate) use source::find_packages;
 pub use source::{
-    AcceptedLayouts, ChainedSource, FilesystemMirrorSource, HashTrust, NetworkMirrorSource,
-    OfflineSource, OriginPolicy, OriginSource, PackageLocation, PackageSource, SourceChain,
-    SourceError, SourceFilter, SourceTrust, StoredArchive,
+    AcceptedLayouts, ChainedSource, FilesystemMirrorSource, HashTrust, MirrorUse,
+    NetworkMirrorSource, OfflineSource, OriginPolicy, OriginSource, PackageLocation, PackageSource,
+    SourceChain, SourceError, SourceFilter, SourceTrust, StoredArchive,
 };
 pub(crate) use source::{
     ExpectedChecksums, OciMirrorSource, PackageMeta, PolicySource, ReleaseChecksums,

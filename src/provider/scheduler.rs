@@ -36,6 +36,12 @@ pub(crate) struct WorkerSlot {
 }
 
 impl WorkerSlot {
+    /// Waits until one of `slots` is free.
+    pub(crate) async fn acquire(slots: &Arc<Semaphore>) -> Self {
+        let permit = Arc::clone(slots).acquire_owned().await;
+        Self { semaphore: Arc::clone(slots), permit: Mutex::new(permit.ok()) }
+    }
+
     /// Releases the slot until `wait` is over, then waits for a free one.
     pub(crate) fn release_during<'a>(&'a self, wait: BoxFuture<'a, ()>) -> BoxFuture<'a, ()> {
         Box::pin(async move {
@@ -87,11 +93,7 @@ where
                 Prepared::Work { work, size } => ready.push((work, span), size),
             },
             Some(outcome) = working.next() => outcomes.push(outcome),
-            permit = Arc::clone(&slots).acquire_owned(), if !ready.is_empty() => {
-                let slot = WorkerSlot {
-                    semaphore: Arc::clone(&slots),
-                    permit: Mutex::new(permit.ok()),
-                };
+            slot = WorkerSlot::acquire(&slots), if !ready.is_empty() => {
                 if let Some((largest, span)) = ready.pop_largest() {
                     working.push(work(largest, slot).instrument(span));
                 }

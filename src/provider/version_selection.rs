@@ -114,11 +114,6 @@ impl<V> VersionSelection<V> {
         self.versions.first()
     }
 
-    /// The newest release that is held back because of its date.
-    pub(crate) fn held_back(&self) -> Option<&BlockedRelease> {
-        self.rejected.iter().find(|it| !it.is_denied())
-    }
-
     /// The versions, which may be none. Warns of newer releases that are refused, and fails if that
     /// leaves nothing.
     pub(crate) fn into_versions(self, warnings: Warnings) -> Result<Vec<V>, Box<BlockedRelease>> {
@@ -261,10 +256,12 @@ pub(crate) fn no_matching_version(
         return error(format!("no version of `{addr}` in {dirs} matches `{constraints}`"))
             .hint(hint);
     }
+
+    let place = available.mirror.as_ref().map(|name| format!(" in {name}")).unwrap_or_default();
     let message = if constraints.is_empty() {
-        format!("all versions of `{addr}` are prereleases")
+        format!("all versions of `{addr}`{place} are prereleases")
     } else {
-        format!("no version of `{addr}` matches `{constraints}`")
+        format!("no version of `{addr}`{place} matches `{constraints}`")
     };
     let list = hint!("run ", ["versions", addr], " to list all versions");
     let all_versions = available.versions.iter().map(|entry| &entry.version);

@@ -179,9 +179,7 @@ impl KindSpec {
 
     fn fixable(self) -> Self {
         let hint = || {
-            hint!(
-                "after finding the cause, run with `--fix` to download damaged or missing packages again and to rewrite indexes"
-            )
+            hint!("after finding the cause, run with `--fix` to restore what is changed or missing")
         };
         Self { fixability: Fixability::Automatic, hint: Some(hint), ..self }
     }

@@ -2,6 +2,7 @@
 
 use crate::configuration::UnresolvedCall;
 use crate::diagnostic::Diagnostic;
+use crate::lockfile::LockedModule;
 use crate::report::action::Action;
 use crate::version::ModuleVersion;
 
@@ -43,6 +44,10 @@ impl ModuleOutcome {
         action: Action,
     ) -> Self {
         Self::new(&*call.key, call.source.redacted(), version, action)
+    }
+
+    pub(crate) fn for_entry(key: &str, entry: &LockedModule, action: Action) -> Self {
+        Self::new(key, &entry.source, entry.version.as_ref(), action)
     }
 
     pub(crate) fn failed(self, error: Diagnostic) -> Self {

@@ -53,6 +53,8 @@ pub trait Reporter: Send + Sync {
     fn on_download_restart(&self, id: &PackageId);
     /// The package enters a stage after its download.
     fn on_stage(&self, id: &PackageId, stage: Stage);
+    /// Replaces `on_finish` for a package that was only inspected, and so has no outcome.
+    fn on_download_end(&self, _id: &PackageId) {}
     /// The package is done: installed, kept or failed.
     fn on_finish(&self, outcome: &PackageOutcome);
     /// For messages that are worth a line in a normal run.

@@ -143,6 +143,9 @@ pub const PROVENDER_MIRROR: &str = "PROVENDER_MIRROR";
 /// The options of `provender exec`, for its shims. Ignored if empty.
 pub const PROVENDER_EXEC: &str = "PROVENDER_EXEC";
 
+/// Names of variables, separated by commas, in addition to those of `--allow-env`.
+pub const PROVENDER_ALLOW_ENV: &str = "PROVENDER_ALLOW_ENV";
+
 /// The minimum age of releases, like `--min-age`. Ignored if empty.
 pub const PROVENDER_MIN_AGE: &str = "PROVENDER_MIN_AGE";
 

@@ -37,7 +37,7 @@ pub(crate) use netrc::{NetrcEntry, netrc_passwords};
 pub use project_file::ProjectFile;
 pub(crate) use project_file::{
     AgeLimit, BlockReason, BlockedRelease, KnownProviders, LoadedProjectFile, PROJECT_FILE_NAME,
-    ReleaseRules, Rule, RuleAction, format_utc_minute, parse_age,
+    ProjectFiles, ProjectSettings, ReleaseRules, Rule, RuleAction, format_utc_minute, parse_age,
 };
 pub(crate) use retry::{RetrySettings, find_invalid_numeric_variable};
 pub(crate) use user_dirs::{default_cache_dir, home_dir, temp_dir, user_data_dir};

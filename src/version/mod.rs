@@ -16,6 +16,7 @@ mod precedence;
 mod provider_version;
 mod rewrite;
 mod scan;
+mod sort_key;
 mod tag;
 
 pub use constraint::{Constraint, ConstraintOp, Prereleases};
@@ -27,4 +28,5 @@ pub use module_version::ModuleVersion;
 pub(crate) use module_version::ModuleVersionError;
 pub use provider_version::Version;
 pub(crate) use rewrite::{UpperBounds, lower_bound, rewrite_constraint};
+pub(crate) use sort_key::VersionSortKey;
 pub(crate) use tag::VersionTag;

@@ -3,6 +3,7 @@
 //! constraint, `v` and any number of components are allowed, and a trailing comma is not.
 
 use std::cmp::Ordering;
+use std::collections::BTreeSet;
 use std::fmt;
 use std::str::FromStr;
 
@@ -62,6 +63,19 @@ impl ModuleConstraints {
     /// (facts 3.3).
     pub fn allows(&self, version: &ModuleVersion) -> bool {
         self.terms.iter().all(|term| term.matches(version))
+    }
+
+    /// Whether any release with three numbers could satisfy `all`.
+    pub(crate) fn have_common_version(all: &[Self]) -> bool {
+        // The lowest such release is 0.0.0, the version in a term, or the one after it.
+        let mut candidates = BTreeSet::from([[0; 3]]);
+        for term in all.iter().flat_map(|constraints| &constraints.terms) {
+            let numbers = term.version.numbers();
+            candidates.extend([0, 1].map(|step| [numbers[0], numbers[1], numbers[2] + step]));
+        }
+
+        let mut candidates = candidates.into_iter().map(ModuleVersion::from_numbers);
+        candidates.any(|version| all.iter().all(|constraints| constraints.allows(&version)))
     }
 
     pub fn is_empty(&self) -> bool {

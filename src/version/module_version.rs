@@ -31,6 +31,17 @@ pub struct ModuleVersion {
 }
 
 impl ModuleVersion {
+    pub(crate) fn from_numbers(numbers: [u64; MIN_SEGMENTS]) -> Self {
+        let numbers = numbers.to_vec();
+        Self { numbers, segment_count: MIN_SEGMENTS, pre: String::new(), meta: String::new() }
+    }
+
+    /// Whether both have the same major version, and below 1.0, the same minor version.
+    pub(crate) fn is_compatible_with(&self, other: &Self) -> bool {
+        let fixed = if self.numbers[0] == 0 { 2 } else { 1 };
+        self.numbers[..fixed] == other.numbers[..fixed]
+    }
+
     /// The prerelease without its hyphen, or empty.
     pub fn pre(&self) -> &str {
         &self.pre

@@ -20,11 +20,34 @@ pub(crate) struct VersionTag {
 }
 
 impl VersionTag {
-    /// Finds the version in a tag: the first numbers with dots, or else a single number after `v`.
+    /// Finds the version in a tag: numbers with dots, or a single number after `v`.
     pub(crate) fn parse(text: &str) -> Option<Self> {
         let starts = text.match_indices(|c: char| c.is_ascii_digit()).map(|(start, _)| start);
         let tags = starts.filter_map(|start| Self::parse_at(text, start));
-        tags.min_by_key(|tag| tag.version.segment_count() == 1)
+        tags.max_by_key(Self::likelihood)
+    }
+
+    /// Ranks the numbers in a tag whose name has some, too, as in `postgres-9.4/v1.0.0`. The version
+    /// is in the last path segment, has three numbers, follows a `v`, or starts its segment. Of
+    /// equal ones, it is the last.
+    fn likelihood(&self) -> (usize, usize, bool, bool) {
+        let prefix = self.prefix();
+        let name = prefix.strip_suffix(['v', 'V']).unwrap_or(prefix);
+        let count = self.version.segment_count();
+
+        let follows_v = count > 1 && name != prefix;
+        let starts_segment = count > 1 && (name.is_empty() || name.ends_with('/'));
+        (prefix.matches('/').count(), count.clamp(2, 3), follows_v, starts_segment)
+    }
+
+    /// The text before the version, with its `v`.
+    pub(crate) fn prefix(&self) -> &str {
+        &self.text[..self.span.start]
+    }
+
+    /// The text after the version.
+    pub(crate) fn suffix(&self) -> &str {
+        &self.text[self.span.end..]
     }
 
     fn parse_at(text: &str, start: usize) -> Option<Self> {
@@ -67,7 +90,7 @@ impl VersionTag {
     }
 
     fn pattern(&self) -> (&str, usize, &str) {
-        (&self.text[..self.span.start], self.version.segment_count(), &self.text[self.span.end..])
+        (self.prefix(), self.version.segment_count(), self.suffix())
     }
 }
 
@@ -92,6 +115,11 @@ mod tests {
             ("ec2_1.0.0beta1", Some("1.0.0beta1")),
             ("1.2.3-prefect", Some("1.2.3")),
             ("é-1.2", Some("1.2")),
+            ("postgres-9.4.1/v1.0", Some("1.0")),
+            ("postgres-9.4-1.0.0", Some("1.0.0")),
+            ("postgres-9.4-v1", Some("1")),
+            ("v1.0.0-k8s-1.28.0", Some("1.0.0")),
+            ("1.0-tf-0.12", Some("1.0")),
             ("main", None),
             ("dev2", None),
             ("1234567", None),

@@ -26,7 +26,8 @@ mod interruption;
 mod layering;
 #[cfg(test)]
 mod real_terraform;
-#[cfg(all(test, unix))]
+#[cfg(test)]
+#[cfg(unix)]
 mod sequences;
 #[cfg(test)]
 mod support_selftest;

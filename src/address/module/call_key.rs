@@ -103,11 +103,14 @@ pub(crate) fn is_identifier(text: &str) -> bool {
 pub(crate) fn identifier_length(text: &str) -> usize {
     let is_start = |c| c == '_' || unicode_ident::is_xid_start(c);
     let is_continue = |c| c == '-' || unicode_ident::is_xid_continue(c);
-    if text.starts_with(is_start) {
-        text.find(|c| !is_continue(c)).unwrap_or(text.len())
-    } else {
-        0
+    if !text.starts_with(is_start) {
+        return 0;
     }
+
+    // Nearly all names are ASCII, which needs no decoding.
+    let is_plain = |byte: &u8| byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'-');
+    let plain = text.bytes().take_while(is_plain).count();
+    text[plain..].find(|c| !is_continue(c)).map_or(text.len(), |length| plain + length)
 }
 
 impl FromStr for CallKey {

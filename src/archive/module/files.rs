@@ -69,13 +69,7 @@ pub(crate) fn check_size(dir: &Path) -> Result<(), ModuleFilesError> {
 
 /// Like [`check_size`], but also fails if git would take a part of it for a repository (promise 1).
 pub(crate) fn check_installable(dir: &Path) -> Result<(), ModuleFilesError> {
-    let listing = ModuleFiles::list(dir, ModuleLimits::default())?;
-    if let Some(repository) = listing.repository {
-        let path = repository.strip_prefix(dir).unwrap_or(&repository);
-        let path = Path::new(".").join(path);
-        return Err(ModuleFilesError::EmbeddedRepository { path });
-    }
-    Ok(())
+    ModuleFiles::list(dir, ModuleLimits::default())?.reject_repository(dir)
 }
 
 /// Whether the files below `dir` are within the limits so far; more may be arriving. Blocks.
@@ -85,6 +79,14 @@ pub(crate) fn is_within_limits(dir: &Path, limits: ModuleLimits) -> bool {
 }
 
 impl ModuleFiles {
+    /// Fails if git would take a part of the listed directory `root` for a repository.
+    pub(super) fn reject_repository(&self, root: &Path) -> Result<(), ModuleFilesError> {
+        let Some(repository) = &self.repository else { return Ok(()) };
+
+        let path = Path::new(".").join(repository.strip_prefix(root).unwrap_or(repository));
+        Err(ModuleFilesError::EmbeddedRepository { path })
+    }
+
     /// Walks the directory `root`.
     pub(super) fn list(root: &Path, limits: ModuleLimits) -> Result<Self, ModuleFilesError> {
         let too_large = || ModuleFilesError::TooLarge { path: root.to_owned(), limits };

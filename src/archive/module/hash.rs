@@ -89,7 +89,19 @@ pub(super) struct HashLine {
 /// Computes the hashes of the module package in the directory `path`, which may be a link. Blocks,
 /// and reads all files.
 pub(crate) fn hash_module(path: &Path) -> Result<ModuleHashes, ModuleHashError> {
-    let lines = read_lines(path)?;
+    Ok(combine_lines(&read_lines(path)?))
+}
+
+/// Does the work of `check_installable` and [`hash_module`] with one listing of the files.
+pub(crate) fn hash_installable(path: &Path) -> Result<ModuleHashes, ModuleHashError> {
+    let root = real_path(path).map_err(read_error(path))?;
+    let listing = ModuleFiles::list(&root, ModuleLimits::default())?;
+    listing.reject_repository(&root)?;
+
+    Ok(combine_lines(&read_listed_lines(&root, listing)?))
+}
+
+fn combine_lines(lines: &[HashLine]) -> ModuleHashes {
     let hash = |content: fn(&HashLine) -> Sha256Digest| {
         let h1 = |with_hidden: bool| {
             let included = lines.iter().filter(|line| with_hidden || !line.is_hidden);
@@ -97,7 +109,7 @@ pub(crate) fn hash_module(path: &Path) -> Result<ModuleHashes, ModuleHashError> 
         };
         ModuleHash { visible: h1(false), all: h1(true) }
     };
-    Ok(ModuleHashes { exact: hash(|line| line.exact), with_lf: hash(|line| line.with_lf) })
+    ModuleHashes { exact: hash(|line| line.exact), with_lf: hash(|line| line.with_lf) }
 }
 
 /// The digest in the `h1:` hash of all files. It identifies a package that has neither an archive
@@ -140,9 +152,13 @@ fn read_entries(path: &Path) -> Result<BTreeMap<Vec<u8>, DirEntry>, ModuleHashEr
 
 pub(super) fn read_lines(path: &Path) -> Result<Vec<HashLine>, ModuleHashError> {
     let root = real_path(path).map_err(read_error(path))?;
+    read_listed_lines(&root, ModuleFiles::list(&root, ModuleLimits::default())?)
+}
+
+fn read_listed_lines(root: &Path, listing: ModuleFiles) -> Result<Vec<HashLine>, ModuleHashError> {
     let mut buffer = ReadBuffer::new(ReadBuffer::DEFAULT_SIZE);
     let mut lines = Vec::new();
-    for (name, file) in list_files(&root)? {
+    for (name, file) in list_files(root, listing)? {
         let mut hasher = TextHasher::default();
         match file {
             PackedFile::Content(path) => {
@@ -157,8 +173,11 @@ pub(super) fn read_lines(path: &Path) -> Result<Vec<HashLine>, ModuleHashError> 
 }
 
 /// Without links, the package may have names that no archive can have.
-fn list_files(root: &Path) -> Result<Vec<(Vec<u8>, PackedFile)>, ModuleHashError> {
-    let files = ModuleFiles::list(root, ModuleLimits::default())?.files;
+fn list_files(
+    root: &Path,
+    listing: ModuleFiles,
+) -> Result<Vec<(Vec<u8>, PackedFile)>, ModuleHashError> {
+    let files = listing.files;
     if files.iter().any(|file| file.kind.is_symlink()) {
         let files = packed_files(root, ModuleLimits::default())?.into_iter();
         return Ok(files.map(|(name, file)| (name.into_bytes(), file)).collect());

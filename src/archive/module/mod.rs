@@ -28,7 +28,9 @@ pub(crate) use file_list::{FileChanges, FileList};
 pub(crate) use files::{ModuleFilesError, check_installable, check_size, is_within_limits};
 pub use format::ModuleFormat;
 pub(crate) use format::UrlFormat;
-pub(crate) use hash::{ModuleHashError, ModuleHashes, digest_module, hash_module, is_visible_copy};
+pub(crate) use hash::{
+    ModuleHashError, ModuleHashes, digest_module, hash_installable, hash_module, is_visible_copy,
+};
 pub use limits::ModuleLimits;
 pub(crate) use pack::pack_module;
 pub use unpack::unpack_module;

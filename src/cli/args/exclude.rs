@@ -15,7 +15,6 @@ pub struct ExcludeArgs {
     #[arg(
         long,
         value_name = "GLOB",
-        requires = "recursive",
         value_delimiter = ',',
         value_parser = DirPattern::parse
     )]

@@ -8,11 +8,13 @@ mod from;
 mod global;
 mod keys;
 mod location;
+mod search;
 mod variables;
 
 pub(crate) use exclude::ExcludeArgs;
 pub(crate) use from::FromArgs;
 pub(crate) use global::{ColorChoice, GlobalArgs, ToolName, parse_positive};
 pub(crate) use keys::KeyArgs;
-pub(crate) use location::{has_file_access, not_a_directory, truncate_url};
+pub(crate) use location::not_a_directory;
+pub(crate) use search::SearchArgs;
 pub(crate) use variables::VariableArgs;

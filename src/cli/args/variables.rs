@@ -40,7 +40,7 @@ impl Args for VariableArgs {
             .action(ArgAction::Append)
             .value_delimiter(',')
             .help(
-                "Let module sources and Terragrunt units use this environment variable; repeatable",
+                "Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`",
             );
         command.arg(value).arg(file).arg(allow_env)
     }

@@ -60,7 +60,7 @@ impl ExecArgs {
 
         let mut command = user_command(name);
         command.args(command_args).envs(absolute_variables(session));
-        if session.dir != session.working_dir {
+        if session.dir != session.settings.working_dir {
             command.current_dir(&session.dir).env_remove(environment::PWD);
         }
 
@@ -104,7 +104,7 @@ fn detect_bypass(session: &Session<'_>, program: &Path) -> Option<TempPath> {
 
 /// Our variables with paths, made valid for shims that run in other directories.
 fn absolute_variables(session: &Session<'_>) -> Vec<(&'static str, OsString)> {
-    let (base, value) = (&session.working_dir, |name| session.environment.non_empty(name));
+    let (base, value) = (&session.settings.working_dir, |name| session.environment.non_empty(name));
     let paths = [environment::PROVENDER_CACHE_DIR, environment::PROVENDER_CONFIG].into_iter();
     let paths = paths.filter_map(|name| Some((name, base.join(value(name)?).into())));
     let name = environment::PROVENDER_MIRROR;
@@ -140,7 +140,9 @@ fn stand_in_dir(
     let names: Vec<&str> = tools.iter().map(|tool| tool.name()).collect();
     let name = format!("{}-{}", names.join("-"), fs::sha256_path_text(program));
     let shared = user_data_dir(session.environment).map(|dir| dir.join("stand-ins").join(name));
-    if let Some(dir) = shared.filter(|dir| dir.is_absolute() && !session.checkout.contains(dir)) {
+    if let Some(dir) =
+        shared.filter(|dir| dir.is_absolute() && !session.settings.checkout.contains(dir))
+    {
         match write_stand_ins(program, &dir, tools) {
             Ok(_) => return Ok(dir),
             Err(error) => tracing::info!("{error}"),

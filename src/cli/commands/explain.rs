@@ -6,7 +6,7 @@ use crate::address::{Hostname, Platform};
 use crate::cli::args::FromArgs;
 use crate::cli::output::{ExplanationReport, HostReport, JsonReport, explanation_lines};
 use crate::cli::print_summary::report_error;
-use crate::cli::session::{NetworkMode, PackageSources, Session, SourceSelection};
+use crate::cli::session::{NetworkMode, PackageSources, Purpose, Session};
 use crate::credentials::Credentials;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::provider::{ChainedSource, ExplainRequest, SourceFilter, explain, explain_host};
@@ -42,16 +42,13 @@ impl ExplainArgs {
             Some(text) => text.parse()?,
             None => Platform::current(),
         };
-        let mirror = session.source_mirror(&self.from)?;
-        let from = SourceSelection::InstallationMethods.or_mirror(mirror.as_deref());
-        let sources = session.package_sources(from)?;
-        let chain =
-            mirror.as_deref().map_or_else(|| sources.chain(), |it| sources.mirror_chain(it))?;
+        let sources = session.package_sources(Purpose::Install)?;
+        let chain = sources.chain()?;
         let request = ExplainRequest {
             dev_override: sources.dev_overrides().remove(&request.addr),
             request,
             platform,
-            policy: session.project.policy(),
+            policy: session.policy(),
         };
         let explanation = explain(&chain, &request).await;
         let mut hosts = Vec::new();

@@ -5,12 +5,12 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 
 use crate::address::Platform;
-use crate::cli::args::{ExcludeArgs, FromArgs, KeyArgs, VariableArgs};
+use crate::cli::args::{FromArgs, KeyArgs, SearchArgs, VariableArgs};
 use crate::cli::commands::install_module;
 use crate::cli::commands::install_module::is_module_address;
 use crate::cli::print_summary::{report, report_roots};
 use crate::cli::session::{
-    RootModules, SearchMode, Session, SourceSelection, parse_platforms, reject_directories,
+    Purpose, RootModules, SearchMode, Session, parse_platforms, reject_directories,
 };
 use crate::configuration::RootKind;
 use crate::diagnostic::{Diagnostic, ExitCode, hint};
@@ -64,9 +64,9 @@ pub struct InstallArgs {
     #[arg(long, conflicts_with = "addresses")]
     pub recursive: bool,
 
-    /// Directories to skip
+    /// Which root modules to find
     #[command(flatten)]
-    pub exclude: ExcludeArgs,
+    pub search: SearchArgs,
 
     /// Install only providers, using the modules that are already installed
     #[arg(long, conflicts_with_all = ["modules_only", "addresses"])]
@@ -102,40 +102,29 @@ impl InstallArgs {
         let platform = self.single_platform()?;
         let mode = SearchMode::strict_if(self.locked);
         if self.upgrade {
-            session.note_configured_mirror(&self.from)?;
+            session.note_configured_mirror();
         }
-        let mirror = session.source_mirror(&self.from)?;
-        let root_modules = RootModules::find(
-            session,
-            self.recursive,
-            mode,
-            SourceSelection::InstallationMethods.or_mirror(mirror.as_deref()),
-        )
-        .await?;
+        let root_modules = RootModules::find(session, mode, Purpose::Install).await?;
         let reporter = session.reporter();
         let cache = session.writable_cache();
-        let clients = root_modules.any_clients();
-        let fetcher = clients.fetcher(&reporter, cache.as_ref());
+        let fetcher = root_modules.fetcher(&reporter, cache.as_ref());
 
-        let groups = root_modules.groups(session);
-        ensure_separate_data_dirs(groups.iter().flatten().map(|root| &root.module))?;
+        let roots = root_modules.with_sources(session);
+        ensure_separate_data_dirs(roots.iter().map(|root| &root.module))?;
 
         let marks = (!self.locked).then(|| root_modules.mark_unfinished(session));
-        let (mut roots, mut results) = (Vec::new(), Vec::new());
-        for group in groups {
-            let request = InstallRequest {
-                roots: group,
-                platform: platform.clone(),
-                lock_mode: self.lock_mode(),
-                unused_locks: UnusedLocks::Remove,
-                link_mode: session.cache.link_mode,
-                jobs: session.jobs,
-                scope: DependencyScope::from_flags(self.providers_only, self.modules_only),
-                temp_dir: temp_dir(session.environment),
-            };
-            results.extend(install_roots(&fetcher, &request).await);
-            roots.extend(request.roots);
-        }
+        let request = InstallRequest {
+            roots,
+            platform,
+            lock_mode: self.lock_mode(),
+            unused_locks: UnusedLocks::Remove,
+            link_mode: session.cache.link_mode,
+            jobs: session.settings.jobs,
+            scope: DependencyScope::from_flags(self.providers_only, self.modules_only),
+            temp_dir: temp_dir(session.environment),
+        };
+        let mut results = install_roots(&fetcher, &request).await;
+        let roots = request.roots;
         drop(reporter);
         if roots.iter().any(|root| root.module.is_unit()) {
             session.printer.note(UNITS_NOTE);
@@ -143,7 +132,7 @@ impl InstallArgs {
         if roots.iter().any(|root| root.module.kind == RootKind::Stack) {
             session.printer.note("note: for Terraform Stacks this only fills the cache");
         }
-        if self.recursive {
+        if session.settings.is_recursive {
             let tree = RootsSummary::new("install", &roots, results);
             if let Some(marks) = marks.filter(|_| tree.exit_code().is_none()) {
                 marks.remove();
@@ -192,11 +181,9 @@ impl InstallArgs {
             dir: session.resolve_path(dir),
             requests: addresses.collect::<Result<_, _>>()?,
             platforms: parse_platforms(&self.platform)?,
-            jobs: session.jobs,
+            jobs: session.settings.jobs,
         };
-        let default = SourceSelection::InstallationMethodsExcept(&request.dir);
-        let mirror = session.source_mirror(&self.from)?;
-        let clients = session.clients(default.or_mirror(mirror.as_deref()))?;
+        let clients = session.clients(Purpose::InstallInto(&request.dir))?;
         let reporter = session.reporter();
         let cache = session.writable_cache();
         let fetcher = clients.fetcher(&reporter, cache.as_ref());
@@ -221,7 +208,7 @@ impl InstallArgs {
                 .error(format!("`{text}` is a module, and modules do not depend on the platform"))
                 .hint("remove `--platform`"));
         }
-        install_module::run(session, text, dir, &self.from).await
+        install_module::run(session, text, dir).await
     }
 
     /// The target directory. It has no default, because an implied local mirror would hide the

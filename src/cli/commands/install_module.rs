@@ -3,9 +3,8 @@
 use std::path::Path;
 
 use crate::address::{ModuleRequest, RegistryModule, clean_path};
-use crate::cli::args::FromArgs;
 use crate::cli::print_summary::report;
-use crate::cli::session::{Session, SourceSelection};
+use crate::cli::session::{Purpose, Session};
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::module::{InstallModuleRequest, install_module};
 
@@ -19,7 +18,6 @@ pub(crate) async fn run(
     session: &Session<'_>,
     text: &str,
     dir: &Path,
-    from: &FromArgs,
 ) -> Result<Option<ExitCode>, Diagnostic> {
     let (address, subdir) = split_subdir(text);
     let request = session.parse_module(&address)?;
@@ -28,9 +26,7 @@ pub(crate) async fn run(
         constraints: request.constraints,
         dir: session.resolve_path(dir),
     };
-    let mirror = session.source_mirror(from)?;
-    let clients =
-        session.clients(SourceSelection::InstallationMethods.or_mirror(mirror.as_deref()))?;
+    let clients = session.clients(Purpose::Install)?;
     let reporter = session.reporter();
     let cache = session.writable_cache();
     let fetcher = clients.fetcher(&reporter, cache.as_ref());

@@ -1,20 +1,19 @@
 //! `provender list`.
 
-use std::collections::BTreeSet;
-
 use clap::{Args, ValueEnum};
 
-use crate::cli::args::{ExcludeArgs, VariableArgs};
+use crate::cli::args::{FromArgs, SearchArgs, VariableArgs};
 use crate::cli::output::{
-    JsonReport, ListedRow, Sbom, directory_lines, format_list, mirror_lines, package_lines,
+    JsonReport, ListedRow, Sbom, directory_lines, mirror_lines, package_lines,
 };
 use crate::cli::session::{
-    MirrorAccess, SearchMode, Session, find_root_modules, search_directories,
+    MirrorAccess, Purpose, RootModules, SearchMode, Session, search_directories,
 };
 use crate::configuration::DiscoveredRootModule;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::mirror::list::list_mirror;
-use crate::project::{ListedPackage, RootLocks, list_root};
+use crate::project::{ListedPackage, list_root, list_roots, resolve_inventories};
+use crate::settings::temp_dir;
 
 #[derive(Debug, Args)]
 pub struct ListArgs {
@@ -28,13 +27,17 @@ pub struct ListArgs {
     #[arg(long)]
     pub recursive: bool,
 
-    /// The form of the output; `cyclonedx` is an SBOM of the lock files
+    /// The form of the output; `cyclonedx` is an SBOM of what the configuration resolves to
     #[arg(long, value_enum, default_value = "text", conflicts_with = "mirror")]
     pub format: ListFormat,
 
-    /// Directories to skip
+    /// Which root modules to find
     #[command(flatten)]
-    pub exclude: ExcludeArgs,
+    pub search: SearchArgs,
+
+    /// The mirror to read for an SBOM
+    #[command(flatten)]
+    pub from: FromArgs,
 
     /// Values of variables in module sources
     #[command(flatten)]
@@ -50,8 +53,7 @@ pub enum ListFormat {
 impl ListArgs {
     pub(crate) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
         if self.format == ListFormat::Cyclonedx {
-            session.printer.json(&self.sbom(session).await?.to_json());
-            return Ok(None);
+            return self.print_sbom(session).await;
         }
         if let Some(given) = &self.mirror {
             let location =
@@ -64,62 +66,84 @@ impl ListArgs {
             }
             return Ok(None);
         }
-        let (rows, directories) = if self.recursive {
+
+        let mut failures = Vec::new();
+        let (rows, directories) = if session.settings.is_recursive {
             let discovered = search_directories(session, SearchMode::Lenient).await?;
-            (recursive_rows(session, discovered.roots).await?, discovered.directories)
+            (recursive_rows(session, discovered.roots, &mut failures).await, discovered.directories)
         } else {
             let root = session.root_module(session.dir.clone(), session.tool_choice());
-            let listing = list_root(&root).await?.into_iter();
+            let listing = list_root(&root)?.into_iter();
             (listing.map(|package| listed_row(package, None)).collect(), Vec::new())
         };
-        if session.printer.is_json() {
-            session.printer.json(&JsonReport::from_listed(rows, &directories));
-        } else {
-            session.printer.output(package_lines(&rows));
-            if self.recursive {
-                session.printer.output("");
-                session.printer.output(directory_lines(&directories));
+
+        let printer = &session.printer;
+        if printer.is_json() {
+            printer.json(&JsonReport::from_listed(rows, &directories, &failures));
+        } else if session.settings.is_recursive {
+            if !rows.is_empty() || failures.is_empty() {
+                printer.output(package_lines(&rows));
+                printer.output("");
             }
+            printer.output(directory_lines(&directories));
+            printer.errors(&failures);
+        } else if rows.is_empty() {
+            printer.output(
+                "nothing is locked or installed here; `--recursive` includes subdirectories",
+            );
+        } else {
+            printer.output(package_lines(&rows));
         }
-        Ok(None)
+
+        Ok(ExitCode::most_severe(failures.iter().map(Diagnostic::exit_code)))
     }
 
-    /// Warns about what is not locked, since the document leaves it out.
-    async fn sbom(&self, session: &Session<'_>) -> Result<Sbom, Diagnostic> {
-        let roots = if self.recursive {
-            let roots = find_root_modules(session, SearchMode::Lenient).await?.into_iter();
-            roots.map(|root| (Some(root.name), root.dir, root.tool)).collect()
-        } else {
-            vec![(None, session.dir.clone(), session.tool_choice())]
-        };
-        let (mut sbom, mut missing) = (Sbom::default(), BTreeSet::new());
-        for (name, dir, tool) in roots {
-            let root = session.root_module(dir, tool);
-            let locks = RootLocks::read(&root)?;
-            sbom.add_root(name.as_deref(), &locks);
-            match locks.missing(&root) {
-                Ok(names) => missing.extend(names.iter().map(|name| format!("`{name}`"))),
-                Err(error) => tracing::warn!("cannot check that everything is locked: {error}"),
+    async fn print_sbom(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
+        let roots = RootModules::find(session, SearchMode::Lenient, Purpose::Resolve).await?;
+        let contexts = roots.with_sources(session);
+
+        let reporter = session.reporter();
+        let cache = session.writable_cache();
+        let fetcher = roots.fetcher(&reporter, cache.as_ref());
+        let temp_dir = temp_dir(session.environment);
+        let result =
+            resolve_inventories(&fetcher, &contexts, session.settings.jobs, &temp_dir).await;
+        drop(reporter);
+
+        let printer = &session.printer;
+        match &result {
+            Ok(inventories) => printer.json(&Sbom::new(inventories).to_json()),
+            Err(failures) if printer.is_json() => {
+                printer.json(&JsonReport::from_listed(Vec::new(), &[], failures));
             }
+            Err(failures) => printer.errors(failures),
         }
-        if !missing.is_empty() {
-            let missing = format_list(&Vec::from_iter(missing));
-            tracing::warn!("left out what is not locked: {missing}; run `provender lock` first");
-        }
-        Ok(sbom)
+
+        let failures = result.err().unwrap_or_default();
+        Ok(ExitCode::most_severe(failures.iter().map(Diagnostic::exit_code)))
     }
 }
 
+/// The rows of the root modules that can be listed. Adds the errors of the others to `failures`.
 async fn recursive_rows(
     session: &Session<'_>,
     roots: Vec<DiscoveredRootModule>,
-) -> Result<Vec<ListedRow>, Diagnostic> {
+    failures: &mut Vec<Diagnostic>,
+) -> Vec<ListedRow> {
+    let modules = roots.iter().map(|root| session.root_module(root.dir.clone(), root.tool));
+    let listings = list_roots(modules.collect()).await;
+
     let mut rows = Vec::new();
-    for root in roots {
-        let listing = list_root(&session.root_module(root.dir, root.tool)).await?;
-        rows.extend(listing.into_iter().map(|it| listed_row(it, Some(root.name.clone()))));
+    for (root, listing) in roots.iter().zip(listings) {
+        match listing {
+            Ok(packages) => {
+                let row = |package| listed_row(package, Some(root.name.clone()));
+                rows.extend(packages.into_iter().map(row));
+            }
+            Err(error) => failures.push(error.in_root("list", Some(&root.name))),
+        }
     }
-    Ok(rows)
+    rows
 }
 
 fn listed_row(package: ListedPackage, root: Option<String>) -> ListedRow {

@@ -5,14 +5,13 @@ use std::collections::BTreeSet;
 use clap::Args;
 
 use crate::address::{ModuleRequest, ProviderAddr};
-use crate::cli::args::{ExcludeArgs, FromArgs, KeyArgs, VariableArgs};
+use crate::cli::args::{FromArgs, KeyArgs, SearchArgs, VariableArgs};
 use crate::cli::commands::mirror::MissingPlatform;
-use crate::cli::print_summary::{ChangesFormat, report, report_markdown, report_roots};
-use crate::cli::session::{RootModules, SearchMode, Session, SourceSelection, reject_directories};
+use crate::cli::print_summary::{report, report_roots};
+use crate::cli::session::{Purpose, RootModules, SearchMode, Session, reject_directories};
 use crate::diagnostic::{Diagnostic, ExitCode, hint};
 use crate::project::{
-    DependencyScope, LockRequest, LockedVersions, ModuleSelector, UpgradePolicy, VersionChanges,
-    lock_roots,
+    DependencyScope, LockOptions, LockRequest, ModuleSelector, UnusedEntries, lock_roots,
 };
 use crate::report::WriteMode;
 use crate::settings::temp_dir;
@@ -28,8 +27,8 @@ pub struct LockArgs {
     /// Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: those of the project file,
     /// or else the current one]
     ///
-    /// Other platforms stay locked. With `--upgrade`, they are locked for the new version, too, if
-    /// the package cache has their old packages.
+    /// Other platforms stay locked. With `--upgrade`, they are locked for the new version, too.
+    /// Old packages may be downloaded to learn these platforms.
     #[arg(long, value_name = "OS_ARCH", value_delimiter = ',')]
     pub platform: Vec<String>,
 
@@ -37,9 +36,13 @@ pub struct LockArgs {
     #[arg(long)]
     pub upgrade: bool,
 
-    /// With `--upgrade`, how to print the changed versions [default: text]
-    #[arg(long, requires = "upgrade", conflicts_with = "check")]
-    pub format: Option<ChangesFormat>,
+    /// Remove unused providers, even if a backend's state or another workspace may need them
+    #[arg(long, conflicts_with_all = ["addresses", "modules_only"])]
+    pub prune: bool,
+
+    /// Set for `providers lock`, which follows the rules of the tools' command
+    #[arg(long, hide = true, conflicts_with = "prune")]
+    pub like_tool: bool,
 
     /// Write nothing, and exit with 11 if a lock file would change
     #[arg(long)]
@@ -49,9 +52,9 @@ pub struct LockArgs {
     #[arg(long)]
     pub recursive: bool,
 
-    /// Directories to skip
+    /// Which root modules to find
     #[command(flatten)]
-    pub exclude: ExcludeArgs,
+    pub search: SearchArgs,
 
     /// What to do if a version is not published for a platform
     #[arg(long, value_name = "WHAT", default_value = "error")]
@@ -81,57 +84,55 @@ pub struct LockArgs {
 impl LockArgs {
     pub(crate) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
         reject_directories(session, &self.addresses)?;
-        let platforms = session.platforms(&self.platform)?;
         if self.upgrade {
-            session.note_configured_mirror(&self.from)?;
+            session.note_configured_mirror();
         }
-        let mirror = session.source_mirror(&self.from)?;
-        let from = SourceSelection::Registries.or_mirror(mirror.as_deref());
+        let purpose = if self.like_tool { Purpose::LockLikeTool } else { Purpose::Resolve };
         let mode = SearchMode::strict_if(self.check);
-        let roots = RootModules::find(session, self.recursive, mode, from).await?;
+        let roots = RootModules::find(session, mode, purpose).await?;
         let tool = roots.tool().unwrap_or(session.tool_choice());
         let LockTargets { providers, modules } = self.parse_targets(&session.with_tool(tool))?;
         let request = LockRequest {
             roots: roots.with_sources(session),
-            platforms,
             only_providers: providers,
             only_modules: modules,
             scope: DependencyScope::from_flags(self.providers_only, self.modules_only),
-            versions: if self.upgrade { UpgradePolicy::Upgrade } else { UpgradePolicy::KeepLocked },
-            write_mode: if self.check { WriteMode::DryRun } else { WriteMode::Write },
-            missing_platform: self.missing_platform.policy(),
-            jobs: session.jobs,
-            temp_dir: temp_dir(session.environment),
+            is_upgrade: self.upgrade,
+            unused_entries: self.unused_entries(),
+            options: LockOptions {
+                write_mode: if self.check { WriteMode::DryRun } else { WriteMode::Write },
+                missing_platform: self.missing_platform.policy(),
+                jobs: session.settings.jobs,
+                temp_dir: temp_dir(session.environment),
+            },
         };
         let reporter = session.reporter();
         let cache = session.writable_cache();
-        let clients = roots.any_clients();
-        let fetcher = clients.fetcher(&reporter, cache.as_ref());
+        let fetcher = roots.fetcher(&reporter, cache.as_ref());
         let marks = (!self.check).then(|| roots.mark_unfinished(session));
-        let is_markdown =
-            self.format == Some(ChangesFormat::Markdown) && !session.printer.is_json();
-        let old: Vec<_> =
-            request.roots.iter().filter(|_| is_markdown).map(LockedVersions::read).collect();
         let tree = lock_roots(&fetcher, &request).await;
         if let Some(marks) = marks.filter(|_| tree.exit_code().is_none()) {
             marks.remove();
         }
         drop(reporter);
-        if is_markdown {
-            let mut changes = VersionChanges::default();
-            for (root, old) in request.roots.iter().zip(&old) {
-                changes.add(root, LockedVersions::read(root).changes_since(old));
-            }
-            return Ok(report_markdown(session, &request, changes, &tree).await);
-        }
         if self.check && tree.exit_code().is_none() && !session.printer.is_json() {
             session.printer.summary("lock files are up to date");
             return Ok(None);
         }
         Ok(match tree.roots.as_slice() {
-            [only] if !self.recursive => report(session, "lock", &only.summary),
+            [only] if !session.settings.is_recursive => report(session, "lock", &only.summary),
             _ => report_roots(session, "lock", &tree),
         })
+    }
+
+    fn unused_entries(&self) -> UnusedEntries {
+        if self.prune {
+            UnusedEntries::Remove
+        } else if self.like_tool {
+            UnusedEntries::Ignore
+        } else {
+            UnusedEntries::RemoveIfSafe
+        }
     }
 
     /// Parses the given names. Versions are refused because they come from the configuration.

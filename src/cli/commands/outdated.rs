@@ -1,24 +1,36 @@
 //! `provender outdated`.
 
+use std::collections::BTreeSet;
+
 use clap::Args;
 
-use crate::cli::args::{ExcludeArgs, FromArgs, VariableArgs};
-use crate::cli::output::{JsonReport, OutdatedEntry, OutdatedTable, pluralize};
-use crate::cli::session::{RootModules, SearchMode, Session, SourceSelection};
-use crate::diagnostic::{Diagnostic, ExitCode, RootOption, Scope, hint};
-use crate::project::{OutdatedReport, find_outdated};
+use crate::cli::args::{FromArgs, SearchArgs, VariableArgs};
+use crate::cli::output::{JsonReport, OutdatedTable, pluralize};
+use crate::cli::session::{
+    Purpose, RootModules, SearchMode, Session, find_other_roots, reject_directories,
+};
+use crate::diagnostic::{Diagnostic, ExitCode, Scope, hint};
+use crate::project::{
+    Candidates, Goal, LockOptions, OutdatedReport, UpgradeGoals, UpgradeRequest, find_outdated,
+};
+use crate::provider::MissingPlatformPolicy;
+use crate::report::WriteMode;
+use crate::settings::temp_dir;
 
 #[derive(Debug, Args)]
 pub struct OutdatedArgs {
-    /// Exit with 11 if a newer allowed version exists for any provider or module
+    /// Show only these providers, modules, repositories or calls, e.g. `hashicorp/aws` or `module.vpc`
+    #[arg(value_name = "ADDRESS")]
+    pub addresses: Vec<String>,
+
+    /// Exit with 11 if the constraints allow a newer version, or if a locked branch has moved
     ///
-    /// For a module that is not in the module lock, the installed version is compared. A module
-    /// that is neither locked nor installed is not outdated, because installing it selects the
-    /// newest allowed version.
+    /// Without a lock entry, the installed version is compared. What is neither locked nor
+    /// installed is not outdated, because installing it selects the newest allowed version.
     #[arg(long)]
     pub check: bool,
 
-    /// Also list what is up to date
+    /// Also list what is up to date or cannot be checked
     #[arg(long)]
     pub all: bool,
 
@@ -26,9 +38,14 @@ pub struct OutdatedArgs {
     #[arg(long)]
     pub recursive: bool,
 
-    /// Directories to skip
+    /// Platforms that a new version needs, e.g. `linux_amd64,darwin_arm64`; repeatable [default: as
+    /// for `lock`]
+    #[arg(long, value_name = "OS_ARCH", value_delimiter = ',')]
+    pub platform: Vec<String>,
+
+    /// Which root modules to find
     #[command(flatten)]
-    pub exclude: ExcludeArgs,
+    pub search: SearchArgs,
 
     /// The mirror to read
     #[command(flatten)]
@@ -41,83 +58,73 @@ pub struct OutdatedArgs {
 
 impl OutdatedArgs {
     pub(crate) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
-        session.note_configured_mirror(&self.from)?;
-        let mirror = session.source_mirror(&self.from)?;
-        let roots = RootModules::find(
-            session,
-            self.recursive,
-            SearchMode::Lenient,
-            SourceSelection::InstallationMethods.or_mirror(mirror.as_deref()),
-        )
-        .await?;
-        let mut report = find_outdated(&roots.with_sources(session), session.jobs).await;
-        self.warn_about_missing_modules(report.not_installed);
-        let (providers, modules) =
-            (report.outdated_provider_count(), report.outdated_module_count());
-        if self.check && providers + modules > 0 {
-            let locked_modules = report.outdated_locked_module_count();
-            let error = outdated_error(providers, locked_modules, modules - locked_modules);
-            report.failures.push(if self.recursive {
-                error.with_scope(Scope::AllRoots)
-            } else {
-                error
-            });
+        reject_directories(session, &self.addresses)?;
+        session.note_configured_mirror();
+
+        let found = RootModules::find(session, SearchMode::Lenient, Purpose::Resolve).await?;
+        let roots = found.with_sources(session);
+        let named = self.addresses.iter().map(|address| (address.clone(), Goal::Compatible));
+        let request = UpgradeRequest {
+            roots: &roots,
+            goals: UpgradeGoals {
+                named: named.collect(),
+                excepted: Vec::new(),
+                default: Goal::Compatible,
+            },
+            options: LockOptions {
+                write_mode: WriteMode::DryRun,
+                missing_platform: MissingPlatformPolicy::Error,
+                jobs: session.settings.jobs,
+                temp_dir: temp_dir(session.environment),
+            },
+            find_other_roots: &|| find_other_roots(session, &roots),
+        };
+
+        let reporter = session.reporter();
+        let cache = session.writable_cache();
+        let fetcher = found.fetcher(&reporter, cache.as_ref());
+        let mut report = Box::pin(find_outdated(&fetcher, &request)).await?;
+        drop(reporter);
+
+        if self.check {
+            report.failures.extend(check_error(&report.rows));
         }
         self.print_report(session, &report);
-        Ok(report.exit_code())
-    }
-
-    fn warn_about_missing_modules(&self, not_installed: usize) {
-        if not_installed == 0 {
-            return;
-        }
-        let modules = pluralize(not_installed, "module call");
-        let hint = hint!("run ", ["install", "--modules-only"], " first");
-        let hint = if self.recursive { hint.for_roots(&RootOption::Recursive) } else { hint };
-        tracing::warn!("left out the requirements of {modules} not installed yet; {hint}");
+        Ok(ExitCode::most_severe(report.failures.iter().map(Diagnostic::exit_code)))
     }
 
     fn print_report(&self, session: &Session<'_>, report: &OutdatedReport) {
         let printer = &session.printer;
-        let entries = OutdatedEntry::from_report(report);
         if printer.is_json() {
-            let rows = entries.into_iter().map(OutdatedEntry::into_json).collect();
-            printer.json(&JsonReport::from_outdated(rows, &report.failures));
-            return;
+            return printer.json(&JsonReport::from_outdated(report));
+        }
+
+        // If errors left nothing to compare, they are enough.
+        if report.failures.is_empty()
+            || report.rows.iter().any(|row| row.newest.is_some() || row.allowed.is_some())
+        {
+            let shows_all = self.all || !self.addresses.is_empty();
+            let table = OutdatedTable { shows_all, is_recursive: session.settings.is_recursive };
+            printer.output(table.render(report));
         }
         printer.errors(&report.failures);
-        // If an error left nothing to compare, the error message is enough.
-        if !entries.is_empty() || report.failures.is_empty() {
-            let table = OutdatedTable { shows_all: self.all, is_recursive: self.recursive };
-            printer.output(table.render(&entries));
-        }
     }
 }
 
-/// The error of `--check`. `installed_modules` are those without a lock entry.
-fn outdated_error(providers: usize, locked_modules: usize, installed_modules: usize) -> Diagnostic {
-    let counts = [
-        (providers, "providers", "locked"),
-        (locked_modules, "modules", "locked"),
-        (installed_modules, "modules", "installed"),
-    ];
-    let counts = counts.iter().filter(|(count, ..)| *count > 0);
-    let parts =
-        counts.map(|(count, what, how)| format!("{count} of the {how} {what} can be upgraded"));
-    let error = ExitCode::Difference.error(parts.collect::<Vec<_>>().join(", "));
-    if locked_modules > 0 {
-        let lock = hint!("run ", ["lock", "--upgrade"], " and commit the lock files");
-        return error.hint(lock.and(hint!(["install"], " then installs the new versions")));
-    }
-    // `install --upgrade` would forget the hashes of other platforms.
-    let lock = hint!(
-        "run ",
-        ["lock", "--upgrade"],
-        ", with `--platform` if several are locked, then commit the lock file"
-    );
-    let install =
-        hint!("run ", ["install", "--upgrade", "--modules-only"], " to upgrade the modules");
-    error
-        .with_hints((providers > 0).then_some(lock))
-        .with_hints((installed_modules > 0).then_some(install))
+/// The error of `--check`, if any row fails it.
+fn check_error(rows: &[Candidates]) -> Option<Diagnostic> {
+    let behind: Vec<_> = rows.iter().filter(|row| row.is_behind).collect();
+    let is_recursive = behind.first()?.root.is_some();
+
+    let packages: BTreeSet<_> = behind.iter().map(|row| row.package.to_string()).collect();
+    let packages = pluralize(packages.len(), "package");
+    let error =
+        ExitCode::Difference.error(format!("{packages} can be upgraded within the constraints"));
+
+    let error = error.hint(if behind.iter().all(|row| row.compatible >= row.allowed) {
+        hint!("run ", ["upgrade"], ", then commit the changes")
+    } else {
+        hint!("run ", ["lock", "--upgrade"], " to take all allowed versions, even new major ones")
+    });
+    Some(if is_recursive { error.with_scope(Scope::AllRoots) } else { error })
 }

@@ -81,7 +81,7 @@ impl PruneArgs {
         let location = session.required_mirror(self.mirror.as_deref(), access, "--mirror")?;
         let mirror = session.existing_mirror(&location).await?;
         let Needed { providers, modules } = Box::pin(self.needed(session, &mirror)).await?;
-        let policy = session.project.policy();
+        let policy = session.policy();
         let request = PruneRequest {
             providers,
             modules,
@@ -94,10 +94,6 @@ impl PruneArgs {
         };
         self.print(session, &prune(&mirror, &request).await?);
         Ok(None)
-    }
-
-    pub(crate) fn is_recursive(&self) -> bool {
-        self.recursive
     }
 
     /// Fails if a requirement is unknown, because `prune` could remove what it selects.
@@ -152,17 +148,17 @@ impl Needed {
         args: &TargetArgs,
     ) -> Result<(), Diagnostic> {
         for group in args.groups(session).await? {
-            let session = session.with_tool(group.tool);
-            let targets = group.targets(&session)?;
+            let session = &group.session;
+            let targets = group.targets()?;
             self.providers.extend(targets.requirements);
             let temporary = temp_dir(session.environment);
-            let empty = MirrorModulesRequest::empty(session.tool, session.jobs, temporary);
+            let empty = MirrorModulesRequest::empty(session.tool, session.settings.jobs, temporary);
             // The mirror need not have all modules that the project file names.
             let request = MirrorModulesRequest { modules: targets.modules, ..empty.clone() };
-            self.add_modules(&session, mirror, request).await?;
+            self.add_modules(session, mirror, request).await?;
             for root in targets.roots {
                 let request = MirrorModulesRequest { roots: vec![root.clone()], ..empty.clone() };
-                let completeness = self.add_modules(&session, mirror, request).await?;
+                let completeness = self.add_modules(session, mirror, request).await?;
                 self.add_root(&root, completeness)?;
             }
         }
@@ -177,7 +173,7 @@ impl Needed {
         mirror: &Mirror,
         request: MirrorModulesRequest,
     ) -> Result<Completeness, Diagnostic> {
-        let found = needed_modules(mirror, &session.project.policy().rules, request).await;
+        let found = needed_modules(mirror, &session.policy().rules, request).await;
         let mut errors = found.outcomes.into_iter().filter_map(|it| it.error);
         if let Some(error) = errors.find(|it| it.exit_code() != ExitCode::NotFound) {
             return Err(error);

@@ -14,7 +14,7 @@ use crate::cli::output::Lines;
 use crate::cli::session::{MirrorAccess, Session};
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::git::GitClient;
-use crate::mirror::Mirror;
+use crate::mirror::{Mirror, MirrorLocation};
 use crate::server::{
     Access, Activity, ClientSettings, PullThroughOptions, Server, ServerOptions, TlsFiles,
     Upstreams,
@@ -107,7 +107,7 @@ impl ServeArgs {
             listen: self.listen,
             has_tls: self.tls_cert.is_some(),
             upstreams: named.map(|host| host.for_comparison().to_owned()).collect(),
-            has_allowed_hosts: pulls && !session.allowed_hosts.is_empty(),
+            has_allowed_hosts: pulls && !session.settings.allowed_hosts.is_empty(),
         }
     }
 
@@ -152,12 +152,12 @@ fn describe_setup(session: &Session<'_>, pull_through: Option<&PullThroughOption
     [format!("Upstreams: {upstreams}"), format!("Rules: {rules}")]
 }
 
-fn default_mirror(session: &Session<'_>) -> Result<String, Diagnostic> {
+fn default_mirror(session: &Session<'_>) -> Result<MirrorLocation, Diagnostic> {
     let dir = user_data_dir(session.environment).ok_or_else(|| {
         let error = ExitCode::Usage.error("no mirror is named, and there is no home directory");
         error.hint("run `provender serve MIRROR --pull-through`")
     })?;
-    Ok(dir.join("mirror").display().to_string())
+    Ok(MirrorLocation::Dir(session.resolve_path(&dir).join("mirror")))
 }
 
 /// Opens the mirror that is given or configured. `usage` shows how the command takes one.

@@ -1,6 +1,6 @@
 //! The rules of `provender serve`, and what it records in its mirror.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use clap::Args;
 
@@ -22,13 +22,19 @@ pub(super) struct PolicyArgs {
 
 impl PolicyArgs {
     pub(super) fn load(&self, session: &Session<'_>) -> Result<LivePolicy, Diagnostic> {
-        let project_file = session.project.path().map(Path::to_owned);
+        let mut project_files: Vec<_> =
+            session.project.files().iter().map(|file| file.path.clone()).collect();
+        let has_project_file = !project_files.is_empty();
+        if !has_project_file {
+            project_files.push(session.dir.join(PROJECT_FILE_NAME));
+        }
+
         let trust = session.trust_policy(session.tool, &SignerFiles::default())?;
         LivePolicy::load(PolicyFiles {
-            has_project_file: project_file.is_some(),
-            project_file: project_file.unwrap_or_else(|| session.dir.join(PROJECT_FILE_NAME)),
+            project_files,
+            has_project_file,
             home: home_dir(session.environment),
-            min_age: session.project.min_age,
+            min_age: session.settings.min_age(),
             signers: session.signer_files(self.keys.as_deref()),
             trust: TrustPolicy { is_strict: true, ..trust },
         })

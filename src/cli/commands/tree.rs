@@ -2,9 +2,9 @@
 
 use clap::{Args, ValueEnum};
 
-use crate::cli::args::{ExcludeArgs, FromArgs, VariableArgs};
+use crate::cli::args::{FromArgs, SearchArgs, VariableArgs};
 use crate::cli::output::{JsonReport, inverted_tree_lines, mermaid_lines, tree_lines};
-use crate::cli::session::{RootModules, SearchMode, Session, SourceSelection};
+use crate::cli::session::{Purpose, RootModules, SearchMode, Session};
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::project::{TreeRequest, resolve_trees};
 use crate::settings::temp_dir;
@@ -17,6 +17,10 @@ pub struct TreeArgs {
     #[arg(short, long, value_name = "ADDRESS")]
     pub invert: Option<String>,
 
+    /// Show only this many levels below the root module, or with `--invert` above the package
+    #[arg(long, value_name = "LEVELS")]
+    pub depth: Option<usize>,
+
     /// How to draw the graph
     #[arg(long, value_name = "FORMAT", default_value = "text")]
     pub format: TreeFormat,
@@ -25,9 +29,9 @@ pub struct TreeArgs {
     #[arg(long)]
     pub recursive: bool,
 
-    /// Directories to skip
+    /// Which root modules to find
     #[command(flatten)]
-    pub exclude: ExcludeArgs,
+    pub search: SearchArgs,
 
     /// The mirror to read
     #[command(flatten)]
@@ -54,19 +58,18 @@ impl TreeArgs {
             return Err(error.hint("leave out one of them"));
         }
         if self.invert.is_some() {
-            session.note_configured_mirror(&self.from)?;
+            session.note_configured_mirror();
         }
-        let mirror = session.source_mirror(&self.from)?;
-        let from = SourceSelection::InstallationMethods.or_mirror(mirror.as_deref());
-        let roots = RootModules::find(session, self.recursive, SearchMode::Lenient, from).await?;
+        let roots = RootModules::find(session, SearchMode::Lenient, Purpose::Resolve).await?;
         let request = TreeRequest {
             roots: roots.with_sources(session),
             target: self.invert.as_deref(),
-            jobs: session.jobs,
+            depth: self.depth.unwrap_or(usize::MAX),
+            jobs: session.settings.jobs,
             temp_dir: temp_dir(session.environment),
         };
         let (reporter, cache) = (session.reporter(), session.writable_cache());
-        let fetcher = roots.any_clients().fetcher(&reporter, cache.as_ref());
+        let fetcher = roots.fetcher(&reporter, cache.as_ref());
         let (trees, failures) = resolve_trees(&fetcher, &request).await;
         drop(reporter);
         if printer.is_json() {
@@ -74,7 +77,9 @@ impl TreeArgs {
         } else {
             printer.output(match self.format {
                 TreeFormat::Mermaid => mermaid_lines(&trees),
-                TreeFormat::Text if self.invert.is_some() => inverted_tree_lines(&trees),
+                TreeFormat::Text if self.invert.is_some() => {
+                    inverted_tree_lines(&trees, request.depth)
+                }
                 TreeFormat::Text => tree_lines(&trees),
             });
             printer.errors(&failures);

@@ -1,29 +1,35 @@
 //! `provender upgrade`.
 
-use clap::Args;
+use clap::{Args, ValueEnum};
 
-use crate::address::ModuleRequest;
-use crate::cli::args::{ExcludeArgs, FromArgs, KeyArgs, VariableArgs};
+use crate::cli::args::{FromArgs, KeyArgs, SearchArgs, VariableArgs};
 use crate::cli::commands::mirror::MissingPlatform;
-use crate::cli::output::{JsonReport, change_lines, pluralize, print_diff};
-use crate::cli::print_summary::{ChangesFormat, report, report_markdown, report_roots};
-use crate::cli::session::{RootModules, SearchMode, Session, SourceSelection, reject_directories};
+use crate::cli::output::{
+    JsonReport, change_lines, held_back_lines, markdown_lines, print_diff, unchecked_lines,
+};
+use crate::cli::print_summary::{report, report_roots};
+use crate::cli::session::{
+    Purpose, RootModules, SearchMode, Session, find_other_roots, reject_directories,
+};
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::project::{
-    DependencyScope, Goal, LockRequest, ModuleSelector, UpgradeGoals, UpgradePolicy, UpgradeReport,
-    UpgradeTarget, upgrade_roots,
+    Goal, LockOptions, UpgradeGoals, UpgradeReport, UpgradeRequest, upgrade_roots,
 };
 use crate::report::{Summary, WriteMode};
 use crate::settings::temp_dir;
 
 #[derive(Debug, Args)]
 pub struct UpgradeArgs {
-    /// Upgrade only these providers, modules, git sources or calls, e.g. `hashicorp/aws@5.80.0` or
+    /// Upgrade only these providers, modules, repositories or calls, e.g. `hashicorp/aws@5.80.0` or
     /// `module.vpc`
     #[arg(value_name = "ADDRESS[@VERSION]")]
     pub addresses: Vec<String>,
 
-    /// Also upgrade to new major versions, and raise upper bounds
+    /// Keep the version of this provider, module, repository or call; repeatable
+    #[arg(long, value_name = "ADDRESS")]
+    pub except: Vec<String>,
+
+    /// Also take new major versions, or minor ones below 1.0, and raise upper bounds
     #[arg(long)]
     pub major: bool,
 
@@ -43,13 +49,13 @@ pub struct UpgradeArgs {
     #[arg(long, value_name = "OS_ARCH", value_delimiter = ',')]
     pub platform: Vec<String>,
 
-    /// What to do if a version is not published for a platform
+    /// What to do if a version is not published for a platform; `error` holds a new one back
     #[arg(long, value_name = "WHAT", default_value = "error")]
     pub missing_platform: MissingPlatform,
 
-    /// Directories to skip
+    /// Which root modules to find
     #[command(flatten)]
-    pub exclude: ExcludeArgs,
+    pub search: SearchArgs,
 
     /// The mirror to read
     #[command(flatten)]
@@ -64,91 +70,122 @@ pub struct UpgradeArgs {
     pub variables: VariableArgs,
 }
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub enum ChangesFormat {
+    Text,
+    Markdown,
+}
+
 impl UpgradeArgs {
     pub(crate) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
         reject_directories(session, &self.addresses)?;
-        session.note_configured_mirror(&self.from)?;
-        let mirror = session.source_mirror(&self.from)?;
-        let from = SourceSelection::Registries.or_mirror(mirror.as_deref());
-        let roots = RootModules::find(session, self.recursive, SearchMode::Lenient, from).await?;
-        let tool = roots.tool().unwrap_or(session.tool_choice());
-        let goals = self.goals(&session.with_tool(tool))?;
-        let request = LockRequest {
-            roots: roots.with_sources(session),
-            platforms: session.platforms(&self.platform)?,
-            only_providers: [].into(),
-            only_modules: Vec::new(),
-            scope: DependencyScope::All,
-            versions: UpgradePolicy::KeepLocked,
-            write_mode: if self.dry_run { WriteMode::DryRun } else { WriteMode::Write },
-            missing_platform: self.missing_platform.policy(),
-            jobs: session.jobs,
-            temp_dir: temp_dir(session.environment),
+        let goals = self.goals()?;
+        session.note_configured_mirror();
+
+        let found = RootModules::find(session, SearchMode::Lenient, Purpose::Resolve).await?;
+        let roots = found.with_sources(session);
+        let request = UpgradeRequest {
+            roots: &roots,
+            goals,
+            options: LockOptions {
+                write_mode: self.write_mode(),
+                missing_platform: self.missing_platform.policy(),
+                jobs: session.settings.jobs,
+                temp_dir: temp_dir(session.environment),
+            },
+            find_other_roots: &|| find_other_roots(session, &roots),
         };
-        let (reporter, cache) = (session.reporter(), session.writable_cache());
-        let fetcher = roots.any_clients().fetcher(&reporter, cache.as_ref());
-        let upgraded = upgrade_roots(&fetcher, &request, &goals).await?;
+
+        let reporter = session.reporter();
+        let cache = session.writable_cache();
+        let fetcher = found.fetcher(&reporter, cache.as_ref());
+        let marks = (!self.dry_run).then(|| found.mark_unfinished(session));
+        let upgraded = Box::pin(upgrade_roots(&fetcher, &request)).await;
         drop(reporter);
-        if self.format == ChangesFormat::Markdown && !session.printer.is_json() {
-            return Ok(report_markdown(session, &request, upgraded.changes, &upgraded.roots).await);
+
+        let exit_code = upgraded.as_ref().ok().and_then(|upgraded| upgraded.roots.exit_code());
+        if let (Some(marks), None) = (marks, exit_code) {
+            marks.remove();
         }
-        Ok(self.print(session, &upgraded))
+
+        self.print(session, upgraded?).await;
+        Ok(exit_code)
     }
 
-    fn print(&self, session: &Session<'_>, upgraded: &UpgradeReport<'_>) -> Option<ExitCode> {
-        let (printer, UpgradeReport { roots, files, changes }) = (&session.printer, upgraded);
-        let verb = if self.dry_run { "would upgrade" } else { "upgraded" };
-        let lines = change_lines(verb, changes);
+    fn write_mode(&self) -> WriteMode {
+        if self.dry_run { WriteMode::DryRun } else { WriteMode::Write }
+    }
+
+    async fn print(&self, session: &Session<'_>, mut upgraded: UpgradeReport<'_>) {
+        let printer = &session.printer;
+        let is_recursive = session.settings.is_recursive;
         if printer.is_json() {
-            printer.json(&JsonReport::from_upgrade(roots, self.recursive, changes));
-        } else if self.dry_run {
-            printer.errors(roots.summaries().flat_map(Summary::errors));
-            lines.into_iter().for_each(|line| printer.note(&line));
-            printer.note(&format!("would edit {}", pluralize(files.len(), "file")));
-            for file in files {
+            return printer.json(&JsonReport::from_upgrade(&upgraded, is_recursive, &session.dir));
+        }
+
+        for line in held_back_lines(&upgraded.candidates) {
+            tracing::warn!("{line}");
+        }
+        for line in unchecked_lines(&upgraded.candidates, 0) {
+            printer.note(&format!("note: {line}"));
+        }
+
+        if self.format == ChangesFormat::Text && !self.dry_run {
+            self.result_lines(session, &upgraded)
+                .into_iter()
+                .for_each(|line| printer.summary(line));
+            match upgraded.roots.roots.as_slice() {
+                [only] if !is_recursive => report(session, "upgrade", &only.summary),
+                _ => report_roots(session, "upgrade", &upgraded.roots),
+            };
+            return;
+        }
+
+        // Standard output has only the table or the diff.
+        self.result_lines(session, &upgraded).into_iter().for_each(|line| printer.note(&line));
+        printer.errors(upgraded.roots.summaries().flat_map(Summary::errors));
+        if self.format == ChangesFormat::Markdown {
+            upgraded.changes.look_up_details(session.settings.jobs).await;
+            printer.output(markdown_lines(&upgraded.changes));
+        } else {
+            for file in &upgraded.files {
                 print_diff(printer, file, &session.dir);
             }
-        } else {
-            printer.summary(lines);
-            printer.summary(format!("edited {}", pluralize(files.len(), "file")));
-            return match roots.roots.as_slice() {
-                [only] if !self.recursive => report(session, "upgrade", &only.summary),
-                _ => report_roots(session, "upgrade", roots),
-            };
         }
-        roots.exit_code()
     }
 
-    fn goals(&self, session: &Session<'_>) -> Result<UpgradeGoals, Diagnostic> {
-        let default = if self.major { Goal::Newest } else { Goal::SameMajor };
-        let parse = |text: &String| {
+    /// The changed versions and the edited files.
+    fn result_lines(&self, session: &Session<'_>, upgraded: &UpgradeReport<'_>) -> Vec<String> {
+        let mut lines = Vec::from_iter(change_lines(&upgraded.changes, self.write_mode()));
+        if lines.is_empty() {
+            lines.push("no version changes".to_owned());
+        }
+
+        let verb = if self.dry_run { "would edit" } else { "edited" };
+        for file in &upgraded.files {
+            lines.push(format!("{verb} `{}`", file.path_from(&session.dir)));
+        }
+        lines
+    }
+
+    fn goals(&self) -> Result<UpgradeGoals, Diagnostic> {
+        let default = if self.major { Goal::Newest } else { Goal::Compatible };
+
+        let mut named = Vec::new();
+        for text in &self.addresses {
             // The `@` after the user in a URL is followed by a path.
-            let (name, goal) = match text.rsplit_once('@').filter(|it| !it.1.contains('/')) {
-                Some((name, version)) => (
-                    name,
-                    Goal::Exactly(version.parse().map_err(|_| {
-                        let error = format!("`{text}` has no version after the `@`");
-                        ExitCode::Usage.error(error).hint("name one version, e.g. `@5.80.0`")
-                    })?),
-                ),
-                None => (text.as_str(), default.clone()),
+            let parts = text.rsplit_once('@').filter(|(_, rest)| !rest.contains(['/', ':']));
+            let Some((address, version)) = parts else {
+                named.push((text.clone(), default.clone()));
+                continue;
             };
-            Ok::<_, Diagnostic>((name.to_owned(), (parse_target(session, name)?, goal)))
-        };
-        let named = self.addresses.iter().map(parse).collect::<Result<_, _>>()?;
-        Ok(UpgradeGoals { named, default })
-    }
-}
 
-fn parse_target(session: &Session<'_>, name: &str) -> Result<UpgradeTarget, Diagnostic> {
-    let selector = if let Some(call) = ModuleSelector::parse_call(name) {
-        call
-    } else if name.starts_with("git::") {
-        ModuleSelector::Address(name.to_owned())
-    } else if ModuleRequest::looks_like_module(name) {
-        ModuleSelector::Address(session.parse_module(name)?.addr.to_string())
-    } else {
-        return Ok(UpgradeTarget::Provider(session.parse_provider(name)?.addr));
-    };
-    Ok(UpgradeTarget::Module(selector))
+            let version = version.parse().map_err(|_| {
+                let error = format!("`{text}` has no version after the `@`");
+                ExitCode::Usage.error(error).hint("name one version, e.g. `@5.80.0`")
+            })?;
+            named.push((address.to_owned(), Goal::Exactly(version)));
+        }
+        Ok(UpgradeGoals { named, excepted: self.except.clone(), default })
+    }
 }

@@ -5,7 +5,7 @@ use clap::Args;
 use crate::address::ModuleRequest;
 use crate::cli::args::FromArgs;
 use crate::cli::output::{JsonReport, Lines, Table, VersionRow, format_list};
-use crate::cli::session::{Session, SourceSelection};
+use crate::cli::session::{Purpose, Session};
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::module::list_module_versions;
 use crate::provider::{ListedVersions, list_versions};
@@ -29,9 +29,7 @@ impl VersionsArgs {
             return self.list_modules(session).await;
         }
         let request = session.parse_provider(&self.address)?;
-        let mirror = session.source_mirror(&self.from)?;
-        let clients =
-            session.clients(SourceSelection::InstallationMethods.or_mirror(mirror.as_deref()))?;
+        let clients = session.clients(Purpose::Resolve)?;
         let listing = list_versions(&*clients.source, &request).await?;
         let rows = listing.versions.iter().map(|available| version_row(&listing, available));
         if session.printer.is_json() {
@@ -47,8 +45,7 @@ impl VersionsArgs {
 impl VersionsArgs {
     async fn list_modules(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
         let request = session.parse_module(&self.address)?;
-        let mirror = session.source_mirror(&self.from)?;
-        let clients = session.clients(SourceSelection::Registries.or_mirror(mirror.as_deref()))?;
+        let clients = session.clients(Purpose::Resolve)?;
         let listing = list_module_versions(&clients.modules, &request, session.tool).await?;
         let rows = listing.versions.iter().map(|version| VersionRow {
             address: listing.addr.to_string(),

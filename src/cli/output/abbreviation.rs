@@ -7,7 +7,7 @@ use std::path::{MAIN_SEPARATOR, Path, PathBuf};
 
 use parking_lot::RwLock;
 
-use crate::address::Tool;
+use crate::address::{Tool, short_source};
 use crate::fs::normalize_path;
 use crate::report::pluralize;
 
@@ -66,6 +66,12 @@ impl Abbreviations {
 /// The text with short paths and addresses. Mask its secrets before, and escape it afterwards.
 pub(super) fn abbreviate(text: &str) -> String {
     CURRENT.read().apply(text)
+}
+
+/// The text with the short spelling of the git sources in its literals. This is for results. Errors
+/// and warnings quote a source in full, because its protocol or spelling may be the problem.
+pub(super) fn shorten_sources(text: &str) -> String {
+    text.split('`').map(short_source).collect::<Vec<_>>().join("`")
 }
 
 /// The directory of the root module with this name.

@@ -12,7 +12,6 @@ mod hints;
 mod json;
 mod lines;
 mod logger;
-mod outdated_entry;
 mod printer;
 mod progress;
 mod prompt;
@@ -32,7 +31,6 @@ pub(crate) use json::Sbom;
 pub use json::{CacheReport, JsonReport, VersionRow};
 pub(crate) use lines::{Lines, is_safe_line};
 pub(crate) use logger::install_logger;
-pub(crate) use outdated_entry::OutdatedEntry;
 pub(crate) use printer::{Colour, Printer, PrinterOptions, Verbosity};
 pub(crate) use progress::ProgressReporter;
 pub(crate) use prompt::restore_terminal;
@@ -41,8 +39,9 @@ pub(crate) use terminal::{is_interactive, stdout_width};
 pub(crate) use text::{
     CredentialsRow, ExplanationReport, HostReport, OutdatedTable, SummaryFormat,
     cache_finding_line, cache_lines, cache_totals, cached_module_lines, change_lines,
-    changes_table, directory_lines, explanation_lines, inverted_tree_lines, login_lines,
-    logout_lines, markdown_lines, mermaid_lines, mirror_lines, package_lines, plan_lines,
-    print_diff, prune_lines, status_lines, tree_lines, verification_lines,
+    changes_table, directory_lines, explanation_lines, held_back_lines, inverted_tree_lines,
+    login_lines, logout_lines, markdown_lines, mermaid_lines, mirror_lines, package_lines,
+    plan_lines, print_diff, prune_lines, status_lines, tree_lines, unchecked_lines,
+    verification_lines,
 };
 pub(crate) use tool_json::tool_diagnostic;

@@ -9,6 +9,7 @@ use indicatif::{MultiProgress, ProgressDrawTarget};
 use parking_lot::Mutex;
 use serde::Serialize;
 
+use crate::cli::output::abbreviation::shorten_sources;
 use crate::cli::output::error_report::ErrorReport;
 use crate::cli::output::json::JsonPackage;
 use crate::cli::output::lines::{Lines, sanitize_json, sanitize_line, sanitize_url};
@@ -188,7 +189,7 @@ impl Printer {
     /// Prints a line on stderr, unless `-q` is given.
     pub(crate) fn note(&self, text: &str) {
         if self.options.verbosity >= Verbosity::Normal {
-            self.write_stderr_line(&self.message("", text));
+            self.write_stderr_line(&self.message("", &shorten_sources(text)));
         }
     }
 

@@ -199,14 +199,20 @@ impl Reporter for ProgressReporter {
         });
     }
 
+    fn on_download_end(&self, id: &PackageId) {
+        let Some(bars) = &self.bars else { return };
+
+        let bar = bars.active.lock().remove(id);
+        if let Some(bar) = bar {
+            bar.finish_and_clear();
+            bars.multi.remove(&bar);
+        }
+    }
+
     fn on_finish(&self, outcome: &PackageOutcome) {
         self.printer.record_finished(outcome);
+        self.on_download_end(&outcome.id);
         if let Some(bars) = &self.bars {
-            let bar = bars.active.lock().remove(&outcome.id);
-            if let Some(bar) = bar {
-                bar.finish_and_clear();
-                bars.multi.remove(&bar);
-            }
             bars.finished.fetch_add(1, Ordering::Relaxed);
             bars.show_count();
         }

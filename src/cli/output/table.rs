@@ -4,6 +4,7 @@
 use comfy_table::presets::NOTHING;
 use comfy_table::{ColumnConstraint, ContentArrangement, Width};
 
+use crate::address::short_source;
 use crate::cli::output::abbreviation::{abbreviate, is_verbose};
 use crate::cli::output::lines::{Lines, sanitize_line};
 use crate::cli::output::terminal::stdout_width;
@@ -29,7 +30,7 @@ impl Table {
     /// registry.
     pub(crate) fn add_row(&mut self, cells: Vec<String>) {
         let shorten = |cell: String| {
-            let cell = abbreviate(&sanitize_line(&cell));
+            let cell = abbreviate(&short_source(&sanitize_line(&cell)));
             match cell.char_indices().nth(MAX_CELL_CHARS).filter(|_| !is_verbose()) {
                 Some((end, _)) => format!("{}…", &cell[..end]),
                 None => cell,

@@ -1,25 +1,28 @@
 //! Builds everything that fetches providers and modules for one tool, from its CLI configuration.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::address::{ProviderAddr, Tool};
+use crate::address::{Platform, ProviderAddr, Tool};
 use crate::archive::ModuleLimits;
 use crate::cache::PackageCache;
+use crate::cli::args::not_a_directory;
 use crate::cli::output::is_interactive;
 use crate::cli::session::context::Session;
 use crate::cli::session::credentials::CredentialsPaths;
 use crate::cli::session::mirror_sources::Sources;
-use crate::cli::session::package_sources::{PackageSources, SourceSelection};
+use crate::cli::session::package_sources::PackageSources;
+use crate::cli::session::purpose::{Purpose, SourceKind};
 use crate::configuration::{RootModule, plugin_dirs};
 use crate::diagnostic::Diagnostic;
 use crate::fs::RootedPath;
 use crate::git::{GitClient, PromptTerminal, secrets_in_address};
-use crate::http::{AccessRules, Client, DownloadPurpose, RetryPolicy};
+use crate::http::{AccessRules, Client, RetryPolicy};
+use crate::mirror::MirrorLocation;
 use crate::mirror::trust::TrustPolicy;
 use crate::module::{ModuleFetcher, ModuleMirror, ModuleResolver, ModuleVersionCache};
-use crate::project::{ChosenVersions, RootContext};
+use crate::project::{RootContext, SourceId};
 use crate::provider::{
     PackageSizes, PackageSource, PluginCache, PolicySource, ProviderFetcher, SeenSigners,
     SignaturePolicy, UnlockedEntryPolicy,
@@ -46,20 +49,19 @@ pub(crate) struct Clients {
 }
 
 impl Clients {
-    /// Pairs a root module with these clients. `name` is its name in reports.
-    pub(crate) fn attach_sources(
-        &self,
-        name: Option<String>,
-        module: RootModule,
-    ) -> RootContext<'_> {
+    /// Pairs the only root module of a run with these clients.
+    pub(crate) fn attach(&self, module: RootModule) -> RootContext<'_> {
         RootContext {
-            name,
+            name: None,
             module,
+            platforms: BTreeSet::from([Platform::current()]),
+            source_id: SourceId::default(),
             source: &*self.source,
             module_resolver: &self.modules,
             dev_overrides: &self.dev_overrides,
             plugin_cache: self.plugin_cache.as_ref(),
-            chosen: ChosenVersions::default(),
+            http: &self.http,
+            expired_keys: self.expired_keys,
         }
     }
 
@@ -84,56 +86,23 @@ impl Clients {
 }
 
 impl Session<'_> {
-    /// Reads the CLI configuration, and builds the client and the source of packages.
-    pub(crate) fn clients(&self, from: SourceSelection<'_>) -> Result<Clients, Diagnostic> {
-        self.clients_for_tool(self.tool, from)
-    }
+    /// Builds the sources of providers and modules from the settings and the tool's CLI
+    /// configuration. Fails if a mirror that `purpose` needs is malformed or is a missing directory.
+    pub(crate) fn clients(&self, purpose: Purpose<'_>) -> Result<Clients, Diagnostic> {
+        let sources = &self.package_sources(purpose)?;
+        let Sources { providers, modules } = sources.build()?;
 
-    /// Like [`Self::clients`], with the access rules of `purpose` (promise 6). `keys` is the file
-    /// of `--keys`.
-    pub(crate) fn clients_for_purpose(
-        &self,
-        purpose: DownloadPurpose,
-        from: SourceSelection<'_>,
-        keys: Option<&Path>,
-    ) -> Result<Clients, Diagnostic> {
-        self.build_clients(&self.package_sources_for(self.tool, from, purpose, keys)?, from)
-    }
+        // OpenTofu uses `.netrc` for modules, but not to install providers (facts/providers 2.9).
+        let is_installing = sources.kind.uses_installation_methods() && purpose != Purpose::Resolve;
+        let uses_netrc = sources.tool == Tool::Terraform || !is_installing;
 
-    /// Like [`Self::clients`], for a tool that may differ from the session's.
-    pub(crate) fn clients_for_tool(
-        &self,
-        tool: Tool,
-        from: SourceSelection<'_>,
-    ) -> Result<Clients, Diagnostic> {
-        self.build_clients(
-            &self.package_sources_for(tool, from, DownloadPurpose::LocalUse, None)?,
-            from,
-        )
-    }
-
-    fn build_clients(
-        &self,
-        sources: &PackageSources,
-        from: SourceSelection<'_>,
-    ) -> Result<Clients, Diagnostic> {
-        // OpenTofu uses `.netrc` for modules, but for providers only to mirror them
-        // (facts/providers 2.9).
-        let is_mirroring = matches!(
-            from,
-            SourceSelection::Registries
-                | SourceSelection::Mirror(..)
-                | SourceSelection::NetworkMirror(_)
-        );
-        let uses_netrc = sources.tool == Tool::Terraform || is_mirroring;
-        let Sources { providers, modules } = sources.select(from)?;
         Ok(Clients {
-            source: Box::new(PolicySource::new(providers, self.project.policy())),
+            source: Box::new(PolicySource::new(providers, self.policy())),
             dev_overrides: sources.dev_overrides(),
             plugin_cache: self.plugin_cache(&sources.config, sources.tool),
             modules: self.module_resolver(sources, modules),
             http: if uses_netrc { sources.http.clone() } else { sources.http.without_netrc() },
-            package_retry: RetryPolicy::new(self.retry_settings.package_retries),
+            package_retry: RetryPolicy::new(self.settings.retry.package_retries),
             expired_keys: self.expired_keys(sources.tool),
             enforcement: self.enforcement(),
             signers: self.signers.clone(),
@@ -154,7 +123,7 @@ impl Session<'_> {
             terminal: is_interactive()
                 .then(|| PromptTerminal::new(move |show| printer.show_bars(show))),
             temp_dir: temp_dir(self.environment),
-            stall_timeout: self.retry_settings.stall_timeout,
+            stall_timeout: self.settings.retry.stall_timeout,
             ..GitClient::default()
         }
     }
@@ -171,70 +140,83 @@ impl Session<'_> {
             getter: ModuleFetcher {
                 http: self.is_online().then(|| sources.http.clone()),
                 oci: self.is_online().then(|| sources.remote_mirrors.registry(&sources.http)),
-                retry: RetryPolicy::new(self.retry_settings.package_retries),
+                retry: RetryPolicy::new(self.settings.retry.package_retries),
                 tool: sources.tool,
                 limits: ModuleLimits::default(),
                 git: self.git(sources),
                 environment: self.environment.clone(),
             },
-            policy: self.project.policy(),
+            policy: self.policy(),
             version_cache: ModuleVersionCache::default(),
         }
     }
 
-    /// Reads the CLI configuration, and returns the builder for provider sources.
-    pub(crate) fn package_sources(
-        &self,
-        from: SourceSelection<'_>,
-    ) -> Result<PackageSources, Diagnostic> {
-        self.package_sources_for(self.tool, from, DownloadPurpose::LocalUse, None)
+    pub(super) fn source_kind(&self, purpose: Purpose<'_>) -> Result<SourceKind, Diagnostic> {
+        let configured = self.settings.configured_mirror(&self.project);
+        let configured = configured.map(|mirror| mirror.map(|setting| setting.value));
+
+        purpose.source_kind(self.settings.from.as_ref(), configured)
     }
 
-    pub(super) fn package_sources_for(
+    /// The first step of [`Self::clients`], for commands that need the parts.
+    pub(crate) fn package_sources(
         &self,
-        tool: Tool,
-        from: SourceSelection<'_>,
-        purpose: DownloadPurpose,
-        keys: Option<&Path>,
+        purpose: Purpose<'_>,
     ) -> Result<PackageSources, Diagnostic> {
-        let mut config = self.cli_config_for(tool);
-        if !self.trusts_checkout {
+        let kind = self.source_kind(purpose)?;
+        if let SourceKind::Mirror(MirrorLocation::Dir(dir), _) = &kind
+            && purpose != Purpose::VerifyInstalled
+            && !dir.is_dir()
+        {
+            return Err(not_a_directory(dir));
+        }
+
+        let tool = self.tool;
+        let mut config = self.cli_config();
+        if purpose == Purpose::VerifyRegistry {
             self.remove_checkout_host_blocks(&mut config);
         }
         for warning in &config.warnings {
             tracing::warn!("{warning}");
         }
-        let needed = |it: &&UnsupportedSetting| self.is_online() && from.uses_setting(it.setting);
+        let needed = |it: &&UnsupportedSetting| self.is_online() && kind.uses_setting(it.setting);
         for setting in config.unsupported.iter().filter(needed) {
             tracing::warn!("{setting} is not supported yet");
         }
+
         let credentials = CredentialsPaths::new(self).credentials(self.environment, &config);
         let with_token =
             credentials.hosts().filter(|host| credentials.configured_token(host).is_some());
-        let access = AccessRules::new(purpose, self.allowed_hosts.clone());
+        let access =
+            AccessRules::new(purpose.download_purpose(), self.settings.allowed_hosts.clone());
         let access = access.with_tokens(with_token.map(|host| host.url("/")));
         let http = self.build_http_client(self.netrc_logins(), access)?;
+
+        let keys = if let Purpose::Publish { keys } = purpose { keys } else { None };
         let mut rules = self.trust_policy(tool, &self.signer_files(keys))?;
         // The target mirror checks the providers in the `--keys` file, so the sources need not.
         rules.remembered.remove_providers_in(&rules.named);
         let rules = TrustPolicy { named: KnownSigners::default(), ..rules };
         self.revocations.extend(rules.remembered.revoked().cloned());
-        let (environment, working_dir) = (self.environment, &self.working_dir);
+
+        let environment = self.environment;
+        let working_dir = &self.settings.working_dir;
         let credentials = Arc::new(credentials);
         let discovery = self.discovery(tool, &http, &config, Arc::clone(&credentials));
         Ok(PackageSources {
+            kind,
             discovery: Arc::new(discovery),
             credentials,
             http,
-            retry: RetryPolicy::new(self.retry_settings.registry_retries),
+            retry: RetryPolicy::new(self.settings.retry.registry_retries),
             tool,
             enforcement: self.enforcement(),
             revocations: self.revocations.clone(),
             rules: Arc::new(rules),
-            network_mode: self.network_mode,
+            network_mode: self.settings.network_mode,
             dir: self.dir.clone(),
-            remote_mirrors: self.remote_mirrors.clone(),
-            checkout: self.checkout.clone(),
+            remote_mirrors: self.remote_mirrors.for_tool(tool),
+            checkout: self.settings.checkout.clone(),
             plugin_dirs: plugin_dirs(environment),
             implied_dirs: PackageSources::implied_dirs(&config, tool, environment, working_dir),
             config,
@@ -243,7 +225,7 @@ impl Session<'_> {
 
     fn remove_checkout_host_blocks(&self, config: &mut CliConfig) {
         config.hosts.retain(|host, block| {
-            let is_in_checkout = self.checkout.contains(&self.working_dir.join(&block.location.file));
+            let is_in_checkout = self.settings.checkout.contains(&self.settings.working_dir.join(&block.location.file));
             if is_in_checkout {
                 tracing::warn!(
                     "ignoring the `host` block for `{host}` ({}), because a pull request could change it; move the file out of the checkout",
@@ -264,8 +246,12 @@ impl Session<'_> {
         // Removes redundant components, because links will contain the path.
         let dir: PathBuf = self.dir.join(config.plugin_cache_dir.as_ref()?).components().collect();
         // Behind a link in the repository, entries are read but not written (promise 2).
-        let root =
-            self.checkout.find_untrusted_symlink(&dir).and_then(Path::parent).unwrap_or(&dir);
+        let root = self
+            .settings
+            .checkout
+            .find_untrusted_symlink(&dir)
+            .and_then(Path::parent)
+            .unwrap_or(&dir);
         Some(PluginCache::new(RootedPath::new(root).join_descendant(&dir), tool, unlocked))
     }
 }

@@ -101,7 +101,7 @@ impl CredentialsPaths {
             // A helper is a program, so it must not come from the repository.
             helper_dirs: helper_dirs(tool, environment, home.as_deref())
                 .into_iter()
-                .filter(|dir| !session.checkout.contains(dir))
+                .filter(|dir| !session.settings.checkout.contains(dir))
                 .collect(),
         }
     }

@@ -30,12 +30,12 @@ impl Session<'_> {
                 variable(environment::SSL_CERT_FILE),
                 variable(environment::SSL_CERT_DIR),
             ),
-            ca_files: self.ca_files.clone(),
-            client_identity: self.client_identity.clone(),
+            ca_files: self.settings.ca_files.clone(),
+            client_identity: self.settings.client_identity.clone(),
             netrc_credentials: logins,
             access: Arc::new(access),
-            request_timeout: Some(self.retry_settings.registry_timeout),
-            stall_timeout: self.retry_settings.stall_timeout,
+            request_timeout: Some(self.settings.retry.registry_timeout),
+            stall_timeout: self.settings.retry.stall_timeout,
             proxies: self.proxies(),
             is_offline: !self.is_online(),
             ..ClientOptions::default()
@@ -90,7 +90,7 @@ impl Session<'_> {
             credentials.into(),
             config.hosts.clone(),
             tool,
-            RetryPolicy::for_discovery(self.retry_settings.discovery_retries),
+            RetryPolicy::for_discovery(self.settings.retry.discovery_retries),
         )
     }
 }

@@ -3,16 +3,16 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::cli::args::{FromArgs, has_file_access, not_a_directory, truncate_url};
+use crate::cli::args::not_a_directory;
 use crate::cli::session::context::Session;
 use crate::cli::session::credentials::CredentialsPaths;
+use crate::cli::session::package_sources::is_same_dir;
+use crate::cli::session::purpose::{Purpose, SourceKind};
+use crate::cli::session::settings::{Origin, Setting, SourceOption};
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs::ResolvedPath;
-use crate::mirror::Mirror;
-use crate::settings::{environment, find_repository_root, home_dir, temp_dir};
-
-/// The value of `--from` that turns the configured mirror off.
-const NO_MIRROR: &str = "registry";
+use crate::mirror::{Mirror, MirrorLocation};
+use crate::settings::{find_repository_root, home_dir, temp_dir};
 
 /// What a command does with a mirror.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -27,46 +27,57 @@ impl Session<'_> {
         &self,
         given: Option<&str>,
         access: MirrorAccess,
-    ) -> Result<Option<String>, Diagnostic> {
+    ) -> Result<Option<MirrorLocation>, Diagnostic> {
         if let Some(given) = given {
-            return Ok(Some(given.to_owned()));
+            return MirrorLocation::parse(given, &self.dir).map(Some);
         }
-        if let Some(variable) = self.environment.non_empty(environment::PROVENDER_MIRROR) {
-            return Ok(Some(location_from(&self.working_dir, variable)));
-        }
-        let setting = self.project.file().and_then(|file| file.mirror.as_deref());
-        let (Some(setting), Some(file)) = (setting, self.project.path()) else {
+        let Some(Setting { value, origin }) = self.settings.configured_mirror(&self.project)?
+        else {
             return Ok(None);
         };
-        let dir = file.parent().unwrap_or(file);
-        let location = location_from(dir, setting);
+
         // A file that came with the checkout is untrusted (promise 2).
         if access == MirrorAccess::Write
-            && !self.project.is_explicit
-            && !self.is_in_repository(dir, &location)
+            && let Origin::Checkout(file) = &origin
+            && !self.is_in_repository(file.parent().unwrap_or(file), &value)
         {
-            let (file, setting) = (file.display(), truncate_url(setting));
+            let file = file.display();
             return Err(ExitCode::Usage
-                .error(format!("`{file}` names the mirror `{setting}`, which is outside its repository, so it is only read"))
+                .error(format!("`{file}` names the mirror `{value}`, which is outside its repository, so it is only read"))
                 .hint(format!("to write there, name the mirror in the command or in `PROVENDER_MIRROR`, or pass `--config {file}`")));
         }
-        Ok(Some(location))
+        Ok(Some(value))
     }
 
-    /// The mirror that a command reads instead of all other sources, if any.
-    pub(crate) fn source_mirror(&self, args: &FromArgs) -> Result<Option<String>, Diagnostic> {
-        match args.from.as_deref() {
-            Some(NO_MIRROR) => Ok(None),
-            given => self.mirror_location(given, MirrorAccess::Read),
-        }
+    /// Whether a mirror replaces all other sources of `install`. A malformed one counts.
+    pub(crate) fn installs_from_mirror(&self) -> bool {
+        matches!(self.source_kind(Purpose::Install), Ok(SourceKind::Mirror(..)) | Err(_))
     }
 
     /// For commands that look for newer versions: says so if a setting limits them to a mirror.
-    pub(crate) fn note_configured_mirror(&self, args: &FromArgs) -> Result<(), Diagnostic> {
-        if args.from.is_none() && self.source_mirror(args)?.is_some() {
-            self.printer.note(&format!(
-                "note: using only the configured mirror; pass `--from {NO_MIRROR}` to ask the registries"
-            ));
+    pub(crate) fn note_configured_mirror(&self) {
+        if self.settings.from.is_none() && self.installs_from_mirror() {
+            self.printer.note(
+                "note: using only the configured mirror; pass `--from registry` to ask the registries",
+            );
+        }
+    }
+
+    /// Fails if `--from` names the mirror that the command adds to.
+    pub(crate) fn reject_as_source(&self, destination: &MirrorLocation) -> Result<(), Diagnostic> {
+        let is_same = match (self.settings.source_mirror(), destination) {
+            (Some(MirrorLocation::Dir(source)), MirrorLocation::Dir(dir)) => {
+                is_same_dir(source, dir)
+            }
+            (source, _) => source == Some(destination),
+        };
+
+        if is_same {
+            return Err(ExitCode::Usage
+                .error(format!("`{destination}` is both the source and the destination"))
+                .hint(
+                    "remove `--from` to ask the registries, or name another mirror with `--to`",
+                ));
         }
         Ok(())
     }
@@ -78,7 +89,7 @@ impl Session<'_> {
         given: Option<&str>,
         access: MirrorAccess,
         option: &str,
-    ) -> Result<String, Diagnostic> {
+    ) -> Result<MirrorLocation, Diagnostic> {
         self.mirror_location(given, access)?.ok_or_else(|| {
             ExitCode::Usage.error("no mirror is specified").hint(format!(
                 "pass `{option} MIRROR`, set `PROVENDER_MIRROR`, or add `mirror = \"MIRROR\"` to `provender.hcl`"
@@ -87,22 +98,27 @@ impl Session<'_> {
     }
 
     /// Opens a directory, bucket or OCI mirror, which may be new.
-    pub(crate) async fn open_mirror(&self, location: &str) -> Result<Mirror, Diagnostic> {
-        if !has_file_access(location) {
+    pub(crate) async fn open_mirror(
+        &self,
+        location: &MirrorLocation,
+    ) -> Result<Mirror, Diagnostic> {
+        if !location.has_file_access() {
             return Err(ExitCode::Usage
-                .error(format!("this command cannot use a mirror at `{}`", truncate_url(location)))
+                .error(format!("this command cannot use a mirror at `{location}`"))
                 .hint("use a directory, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX`"));
         }
-        if is_url(location) {
+
+        let MirrorLocation::Dir(dir) = location else {
             let credentials =
                 CredentialsPaths::new(self).credentials(self.environment, &self.cli_config());
             return self
                 .remote_mirrors
                 .open(location, &self.http_client()?, &Arc::new(credentials))
                 .await;
-        }
-        let (dir, temp_dir) = (self.resolve_path(Path::new(location)), temp_dir(self.environment));
-        if resolve(&temp_dir).starts_with(resolve(&dir)) {
+        };
+
+        let temp_dir = temp_dir(self.environment);
+        if resolve(&temp_dir).starts_with(resolve(dir)) {
             return Err(ExitCode::Usage
                 .error(format!("the temporary directory `{}` is in the mirror", temp_dir.display()))
                 .hint("temporary files can contain secrets; set `TMPDIR` to another directory"));
@@ -113,16 +129,24 @@ impl Session<'_> {
     }
 
     /// Like [`Self::open_mirror`], but fails if a directory does not exist.
-    pub(crate) async fn existing_mirror(&self, location: &str) -> Result<Mirror, Diagnostic> {
-        let dir = self.resolve_path(Path::new(location));
-        if !is_url(location) && !dir.is_dir() {
-            return Err(not_a_directory(&dir));
+    pub(crate) async fn existing_mirror(
+        &self,
+        location: &MirrorLocation,
+    ) -> Result<Mirror, Diagnostic> {
+        if let MirrorLocation::Dir(dir) = location
+            && !dir.is_dir()
+        {
+            return Err(not_a_directory(dir));
         }
         self.open_mirror(location).await
     }
 
     /// Whether `location` is a directory in the working tree of the repository around `dir`.
-    fn is_in_repository(&self, dir: &Path, location: &str) -> bool {
+    fn is_in_repository(&self, dir: &Path, location: &MirrorLocation) -> bool {
+        let MirrorLocation::Dir(mirror) = location else {
+            return false;
+        };
+
         let root = find_repository_root(dir, home_dir(self.environment).as_deref());
         let root = root.unwrap_or_else(|| resolve(dir));
         let is_inside = |resolved: ResolvedPath| {
@@ -131,22 +155,16 @@ impl Session<'_> {
                 it.iter().all(|name| name != ".." && !name.eq_ignore_ascii_case(".git"))
             })
         };
-        !is_url(location) && ResolvedPath::resolve(Path::new(location)).is_ok_and(is_inside)
+        ResolvedPath::resolve(mirror).is_ok_and(is_inside)
     }
-}
-
-fn is_url(location: &str) -> bool {
-    location.contains("://")
-}
-
-/// Resolves a relative directory against `base`.
-fn location_from(base: &Path, text: &str) -> String {
-    if is_url(text) { text.to_owned() } else { base.join(text).display().to_string() }
 }
 
 /// The value of `--from` for a process in another directory than `base`.
 pub(crate) fn resolve_mirror(base: &Path, text: &str) -> String {
-    if text == NO_MIRROR { text.to_owned() } else { location_from(base, text) }
+    match SourceOption::parse(text, base) {
+        Ok(SourceOption::Mirror(MirrorLocation::Dir(dir))) => dir.display().to_string(),
+        Ok(_) | Err(_) => text.to_owned(),
+    }
 }
 
 fn resolve(path: &Path) -> PathBuf {

@@ -4,9 +4,10 @@ use std::sync::Arc;
 
 use crate::address::Tool;
 use crate::cli::session::context::Session;
-use crate::cli::session::package_sources::{PackageSources, SourceSelection};
+use crate::cli::session::package_sources::PackageSources;
+use crate::cli::session::purpose::Purpose;
 use crate::diagnostic::Diagnostic;
-use crate::http::{DownloadPurpose, RetryPolicy};
+use crate::http::RetryPolicy;
 use crate::module::{ModuleFetcher, ModuleResolver, ModuleVersionCache};
 use crate::provider::{OriginPolicy, OriginSource};
 use crate::registry::{DiscoveryClient, ModuleRegistryClient, ProviderRegistryClient};
@@ -19,8 +20,7 @@ impl Session<'_> {
         &self,
         upstreams: &Upstreams,
     ) -> Result<OriginFactory, Diagnostic> {
-        let (from, purpose) = (SourceSelection::Registries, DownloadPurpose::PublishOnRequest);
-        let mut sources = self.package_sources_for(self.tool, from, purpose, None)?;
+        let mut sources = self.package_sources(Purpose::PublishOnRequest)?;
         // The settings that a server hands out may lead to this one.
         sources.config.hosts.retain(|_, block| !block.location.file.ends_with(CLI_CONFIG_NAME));
         let template = self.module_resolver(&sources, None);
@@ -32,10 +32,10 @@ impl Session<'_> {
             // Only OpenTofu's registry may omit signatures, whichever tool this machine has.
             tool: Tool::Tofu,
             enforcement: sources.enforcement,
-            file_names: self.file_names,
+            file_names: self.settings.file_names,
             revoked_keys: sources.revocations.clone(),
         };
-        let discovery_retry = RetryPolicy::for_discovery(self.retry_settings.discovery_retries);
+        let discovery_retry = RetryPolicy::for_discovery(self.settings.retry.discovery_retries);
         let expired_keys = self.expired_keys(self.tool);
         let PackageSources { config, http, credentials, retry, tool, remote_mirrors, .. } = sources;
         Ok(OriginFactory::new(move || {

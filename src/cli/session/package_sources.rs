@@ -8,57 +8,24 @@ use url::Url;
 
 use crate::address::{ProviderAddr, RepositoryTemplate, Tool};
 use crate::cli::session::mirror_sources::Sources;
-use crate::cli::session::remote_mirrors::{RemoteMirrors, parse_web_url};
+use crate::cli::session::purpose::SourceKind;
+use crate::cli::session::remote_mirrors::RemoteMirrors;
 use crate::credentials::Credentials;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::http::{Client, RetryPolicy};
 use crate::mirror::trust::TrustPolicy;
 use crate::provider::{
-    AcceptedLayouts, ChainedSource, HashTrust, NetworkMirrorSource, OciMirrorSource, OfflineSource,
-    OriginPolicy, OriginSource, PackageSource, SourceChain, SourceFilter, SourceTrust,
+    ChainedSource, HashTrust, NetworkMirrorSource, OciMirrorSource, OfflineSource, OriginPolicy,
+    OriginSource, PackageSource, SourceChain, SourceFilter, SourceTrust,
 };
 use crate::registry::{
     DiscoveryClient, ModuleRegistryClient, NetworkMirrorClient, ProviderRegistryClient,
 };
 use crate::settings::{
     Checkout, CliConfig, Environment, InstallationMethod, InstallationMethodKind,
-    ProviderInstallation, TofuSetting, implied_mirror_dirs,
+    ProviderInstallation, implied_mirror_dirs,
 };
 use crate::signature::{GpgEnforcement, RevokedKeys};
-
-/// Where a command takes packages from.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum SourceSelection<'a> {
-    /// The directories of `-plugin-dir`, or else the methods of `provider_installation`, or else
-    /// implied local mirrors and registries.
-    InstallationMethods,
-    /// Like `InstallationMethods`, for installing into this directory. Leaves out the directory
-    /// itself and all implied mirrors.
-    InstallationMethodsExcept(&'a Path),
-    /// Only origin registries.
-    Registries,
-    /// One mirror, for providers and modules. A directory is read in these layouts.
-    Mirror(&'a str, AcceptedLayouts),
-    /// The URL of a network mirror, which is read as the tools read it: by its index files.
-    NetworkMirror(&'a str),
-}
-
-impl<'a> SourceSelection<'a> {
-    /// The mirror at `location` if there is one, or else `self`.
-    pub(crate) fn or_mirror(self, location: Option<&'a str>) -> Self {
-        location.map_or(self, |it| Self::Mirror(it, AcceptedLayouts::Any))
-    }
-
-    /// Whether the setting matters for the requests made here.
-    pub(crate) fn uses_setting(self, setting: TofuSetting) -> bool {
-        match (self, setting) {
-            (Self::InstallationMethods | Self::InstallationMethodsExcept(_), _)
-            | (Self::Registries, TofuSetting::RegistryProtocols) => true,
-            (Self::Registries, TofuSetting::DownloadRetryCount)
-            | (Self::Mirror(..) | Self::NetworkMirror(_), _) => false,
-        }
-    }
-}
 
 /// Whether a run may use the network.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -70,6 +37,7 @@ pub(crate) enum NetworkMode {
 
 /// Builds provider sources from the CLI configuration and the clients of one tool.
 pub(crate) struct PackageSources {
+    pub(super) kind: SourceKind,
     pub(crate) config: CliConfig,
     pub(crate) http: Client,
     pub(crate) credentials: Arc<Credentials>,
@@ -106,27 +74,32 @@ impl PackageSources {
         }
     }
 
-    /// The sources for `from`. Fails if the location of a mirror or `-plugin-dir` is malformed.
-    pub(super) fn select(&self, from: SourceSelection<'_>) -> Result<Sources, Diagnostic> {
-        let providers: Box<dyn PackageSource> = match (from, self.installation()) {
-            (SourceSelection::Registries, _)
-            | (SourceSelection::InstallationMethodsExcept(_), None) => self.registries(),
-            (SourceSelection::Mirror(location, layouts), _) => {
-                return self.mirror(location, layouts);
+    /// Fails if `-plugin-dir` is malformed.
+    pub(super) fn build(&self) -> Result<Sources, Diagnostic> {
+        let providers: Box<dyn PackageSource> = match (&self.kind, self.installation()) {
+            (SourceKind::Registries, _) | (SourceKind::InstallationMethodsExcept(_), None) => {
+                self.registries()
             }
-            (SourceSelection::NetworkMirror(url), _) => {
-                self.network_mirror(parse_web_url(url)?, HashTrust::Matching)
+            (SourceKind::Mirror(location, layouts), _) => {
+                return Ok(self.mirror(location, *layouts));
             }
-            (SourceSelection::InstallationMethods, _) => Box::new(self.chain()?),
-            (SourceSelection::InstallationMethodsExcept(target), Some(block)) => {
+            (SourceKind::NetworkMirror(url), _) => {
+                self.network_mirror(url.clone(), HashTrust::Matching)
+            }
+            (SourceKind::InstallationMethods, _) => Box::new(self.chain()?),
+            (SourceKind::InstallationMethodsExcept(target), Some(block)) => {
                 Box::new(self.configured_chain(block, Some(target)))
             }
         };
         Ok(Sources { providers, modules: None })
     }
 
-    /// The installation methods, in the order that the tools use.
+    /// The mirror, or else the installation methods in the order that the tools use.
     pub(crate) fn chain(&self) -> Result<SourceChain, Diagnostic> {
+        if let SourceKind::Mirror(location, _) = &self.kind {
+            return Ok(self.mirror_chain(location));
+        }
+
         let plugin_dirs =
             self.plugin_dirs.as_ref().map_err(|variable| {
                 ExitCode::Usage.error(format!(
@@ -272,7 +245,7 @@ impl PackageSources {
 }
 
 /// Whether two paths lead to the same directory, following links. False if one of them is missing.
-fn is_same_dir(one: &Path, other: &Path) -> bool {
+pub(super) fn is_same_dir(one: &Path, other: &Path) -> bool {
     match (crate::fs::canonicalize(one), crate::fs::canonicalize(other)) {
         (Ok(one), Ok(other)) => one == other,
         (Ok(_) | Err(_), Ok(_) | Err(_)) => false,

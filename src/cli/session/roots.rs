@@ -1,41 +1,36 @@
-//! Finds the root modules that a command works on, and builds the clients for their tools.
+//! Finds the root modules that a command works on, and builds their sources.
 
-use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
-use std::path::{Path, PathBuf};
+use std::collections::BTreeSet;
+use std::path::Path;
 
-use crate::address::Tool;
+use crate::cache::PackageCache;
 use crate::cli::output::Abbreviations;
-use crate::cli::session::clients::Clients;
 use crate::cli::session::context::Session;
-use crate::cli::session::package_sources::SourceSelection;
+use crate::cli::session::purpose::Purpose;
+use crate::cli::session::root_sources::RootSources;
 use crate::configuration::{
     DirectoryRole, DiscoveredRootModule, DiscoveredRootModules, RootModulesError, ToolChoice,
-    plugin_dirs,
 };
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs::{self, RootedPath};
 use crate::project::{RootContext, discover_root_modules, warn_about_unknown_parts};
-use crate::report::pluralize;
+use crate::provider::ProviderFetcher;
+use crate::report::{Reporter, pluralize};
 
 /// At least one root module, with the clients that serve each.
 pub(crate) struct RootModules {
     roots: Vec<DiscoveredRootModule>,
-    clients: BTreeMap<Tool, Clients>,
-    /// One for each root module, if a relative `-plugin-dir` gives each its own source.
-    per_root_clients: Vec<Clients>,
-    is_recursive: bool,
+    sources: RootSources,
 }
 
 impl RootModules {
     /// Finds the root module in `--chdir`, or with `--recursive`, all root modules there and below.
     pub(crate) async fn find(
         session: &Session<'_>,
-        is_recursive: bool,
         mode: SearchMode,
-        from: SourceSelection<'_>,
+        purpose: Purpose<'_>,
     ) -> Result<Self, Diagnostic> {
-        let roots = if is_recursive {
+        let roots = if session.settings.is_recursive {
             find_root_modules(session, mode).await?
         } else {
             vec![DiscoveredRootModule {
@@ -45,16 +40,10 @@ impl RootModules {
                 is_assumed: false,
             }]
         };
-        let tools = roots.iter().map(|root| root.tool.tool);
-        let clients = clients_by_tool(session, tools, from)?;
-        let is_relative = |dirs: Vec<PathBuf>| dirs.iter().any(|dir| dir.is_relative());
-        let needs_own_clients = is_recursive
-            && from == SourceSelection::InstallationMethods
-            && plugin_dirs(session.environment).is_ok_and(is_relative);
-        let own = roots.iter().filter(|_| needs_own_clients);
-        let own =
-            own.map(|root| session.with_dir(&root.dir).clients_for_tool(root.tool.tool, from));
-        Ok(Self { per_root_clients: own.collect::<Result<_, _>>()?, clients, roots, is_recursive })
+
+        let dirs = roots.iter().map(|root| (root.dir.as_path(), root.tool.tool));
+        let sources = RootSources::new(session, dirs, purpose)?;
+        Ok(Self { roots, sources })
     }
 
     /// Creates the data directories of the root modules that have no other sign of being one. If
@@ -69,44 +58,31 @@ impl RootModules {
         UnfinishedMarks(dirs)
     }
 
-    /// The root modules in groups that can share the packages of their sources.
-    pub(crate) fn groups(&self, session: &Session<'_>) -> Vec<Vec<RootContext<'_>>> {
-        let all = self.with_sources(session);
-        if self.per_root_clients.is_empty() {
-            return vec![all];
-        }
-        all.into_iter().map(|root| vec![root]).collect()
-    }
-
     /// The tool for addresses without a host: that of the root modules, if they agree.
     pub(crate) fn tool(&self) -> Option<ToolChoice> {
         let first = self.roots.first()?.tool;
         self.roots.iter().all(|root| root.tool.tool == first.tool).then_some(first)
     }
 
-    /// The clients of any tool, for downloading packages, which works the same for all.
-    pub(crate) fn any_clients(&self) -> &Clients {
-        self.clients.values().next().expect("there is a root module")
+    /// See [`RootSources::fetcher`].
+    pub(crate) fn fetcher<'r>(
+        &'r self,
+        reporter: &'r dyn Reporter,
+        cache: Option<&'r PackageCache>,
+    ) -> ProviderFetcher<'r> {
+        self.sources.fetcher(reporter, cache)
     }
 
-    pub(crate) fn iter_with_clients(
-        &self,
-    ) -> impl Iterator<Item = (&DiscoveredRootModule, &Clients)> {
-        self.roots.iter().enumerate().filter_map(|(number, root)| {
-            Some((root, self.per_root_clients.get(number).or(self.clients.get(&root.tool.tool))?))
-        })
-    }
-
-    /// Each root module, paired with its clients.
+    /// Each root module, paired with its sources.
     pub(crate) fn with_sources(&self, session: &Session<'_>) -> Vec<RootContext<'_>> {
-        let roots = self.iter_with_clients();
-        let sourced = roots.map(|(root, root_clients)| {
-            let name = self.is_recursive.then(|| root.name.clone());
-            root_clients.attach_sources(name, session.root_module(root.dir.clone(), root.tool))
+        let modules = self.roots.iter().map(|root| {
+            let name = session.settings.is_recursive.then(|| root.name.clone());
+            (name, session.root_module(root.dir.clone(), root.tool))
         });
-        let sourced: Vec<RootContext<'_>> = sourced.collect();
-        warn_about_unknown_parts(sourced.iter().map(|root| &root.module));
-        sourced
+
+        let contexts = self.sources.attach(modules);
+        warn_about_unknown_parts(contexts.iter().map(|root| &root.module));
+        contexts
     }
 }
 
@@ -134,21 +110,6 @@ pub(crate) fn reject_directories(
     Err(ExitCode::Usage.error(format!("`{text}` is a directory, not an address")).hint(format!(
         "use `--chdir {text}` to work on the root module there, or `--root {text}` with `mirror`"
     )))
-}
-
-/// Builds the clients once for each distinct tool.
-pub(crate) fn clients_by_tool(
-    session: &Session<'_>,
-    tools: impl Iterator<Item = Tool>,
-    from: SourceSelection<'_>,
-) -> Result<BTreeMap<Tool, Clients>, Diagnostic> {
-    let mut clients = BTreeMap::new();
-    for tool in tools {
-        if let Entry::Vacant(entry) = clients.entry(tool) {
-            entry.insert(session.clients_for_tool(tool, from)?);
-        }
-    }
-    Ok(clients)
 }
 
 /// How the search for root modules treats a directory that it cannot read.
@@ -190,15 +151,21 @@ pub(crate) async fn search_directories(
 ) -> Result<DiscoveredRootModules, RootModulesError> {
     let discovered = discover_root_modules(
         &session.dir,
-        session.default_tool,
+        session.settings.default_tool,
         session.environment,
-        &session.excluded,
-        &session.unit_environment,
+        &session.settings.excluded,
+        &session.settings.unit_environment,
+        &session.settings.project_files,
     )
     .await?;
-    for pattern in &discovered.unmatched {
-        session.printer.note(&format!("note: `--exclude {pattern}` matches no directory"));
+
+    // The patterns of a project file also apply to runs in directories that they do not match.
+    if session.settings.has_exclude_option {
+        for pattern in &discovered.unmatched {
+            session.printer.note(&format!("note: `--exclude {pattern}` matches no directory"));
+        }
     }
+
     let discovered = match mode {
         SearchMode::Strict => discovered.require_complete()?,
         SearchMode::Lenient => discovered,
@@ -207,8 +174,34 @@ pub(crate) async fn search_directories(
         let text = format!("skipping root modules: {skipped}");
         tracing::warn!("{text}");
     }
+    check_nested_project_files(session, &discovered.roots)?;
+
     let mut tools = discovered.roots.iter().map(|root| root.tool.tool);
     let common_tool = tools.next().filter(|first| tools.all(|tool| tool == *first));
-    Abbreviations::set_tool(common_tool.filter(|_| session.second_tool.is_none()));
+    Abbreviations::set_tool(common_tool.filter(|_| session.settings.second_tool.is_none()));
     Ok(discovered)
+}
+
+/// Fails if a root module has an invalid project file, and names the settings that do not apply.
+fn check_nested_project_files(
+    session: &Session<'_>,
+    roots: &[DiscoveredRootModule],
+) -> Result<(), Diagnostic> {
+    let mut with_exclude = BTreeSet::new();
+    for root in roots {
+        let project = session.settings.project_files.for_dir(&root.dir)?;
+        for nested in project.files().iter().skip(session.project.files().len()) {
+            if !nested.file.exclude.is_empty() {
+                with_exclude.insert(nested.path.clone());
+            }
+        }
+    }
+
+    for path in with_exclude {
+        let path = path.display();
+        session
+            .printer
+            .note(&format!("note: `exclude` in `{path}` applies only to runs in its directory"));
+    }
+    Ok(())
 }

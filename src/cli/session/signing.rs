@@ -13,7 +13,8 @@ use crate::signature::{ExpiredKeyPolicy, GpgEnforcement, KnownSigners, KnownSign
 impl Session<'_> {
     /// The files that list the known signers of providers. `keys_file` is the value of `--keys`.
     pub(crate) fn signer_files(&self, keys_file: Option<&Path>) -> SignerFiles {
-        let dir = user_data_dir(self.environment).filter(|dir| !self.checkout.contains(dir));
+        let dir =
+            user_data_dir(self.environment).filter(|dir| !self.settings.checkout.contains(dir));
         SignerFiles {
             remembered: dir.map(|dir| KnownSignersFile::in_dir(&dir)),
             named: keys_file.map(|file| KnownSignersFile::new(self.resolve_path(file))),
@@ -49,7 +50,7 @@ impl Session<'_> {
             None => Ok(KnownSigners::default()),
         };
         Ok(TrustPolicy {
-            names: self.file_names,
+            names: self.settings.file_names,
             remembered: read(&files.remembered)?,
             named: read(&files.named)?,
             expired_keys: self.expired_keys(tool),
@@ -82,6 +83,6 @@ impl Session<'_> {
     pub(super) fn expired_keys(&self, tool: Tool) -> ExpiredKeyPolicy {
         let variable = environment::OPENTOFU_ENFORCE_GPG_EXPIRATION;
         let is_enforced = self.environment.get(variable) == Some("true");
-        self.keys.expired_keys_or(ExpiredKeyPolicy::for_tool(tool, is_enforced))
+        self.settings.keys.expired_keys_or(ExpiredKeyPolicy::for_tool(tool, is_enforced))
     }
 }

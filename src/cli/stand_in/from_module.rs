@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use crate::address::{ModuleSource, Tool};
-use crate::cli::session::{Session, SourceSelection};
+use crate::cli::session::{Purpose, Session};
 use crate::diagnostic::{Diagnostic, ExitCode, ResultExt as _};
 use crate::fs::{file_names, is_temp_name, normalize_path, to_slash_string};
 use crate::module::copy_module;
@@ -33,9 +33,8 @@ pub(super) async fn copy_into(
     session: &Session<'_>,
     source: &ModuleSource,
     dir: &Path,
-    mirror: Option<&str>,
 ) -> Result<(), Diagnostic> {
-    let clients = session.clients(SourceSelection::InstallationMethods.or_mirror(mirror))?;
+    let clients = session.clients(Purpose::Install)?;
     let cache = session.writable_cache();
     let fetcher = clients.fetcher(&SilentReporter, cache.as_ref());
     let copied = copy_module(&clients.modules, &fetcher, source, dir).await;

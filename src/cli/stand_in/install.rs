@@ -4,9 +4,8 @@ use std::ffi::OsString;
 use std::io::{IsTerminal as _, stderr};
 
 use crate::address::Platform;
-use crate::cli::args::FromArgs;
 use crate::cli::output::Verbosity;
-use crate::cli::session::{Session, SourceSelection};
+use crate::cli::session::{Purpose, Session};
 use crate::cli::stand_in::from_module::{copy_into, is_empty_target, parse_source};
 use crate::cli::stand_in::restrictions::Restriction;
 use crate::cli::stand_in::rollback::{LockFileState, Rollback};
@@ -43,7 +42,7 @@ impl NextStep {
 struct Pass<'a> {
     scope: DependencyScope,
     lock_mode: LockMode,
-    mirror: Option<&'a str>,
+    purpose: Purpose<'a>,
 }
 
 /// Whether the tool has to download modules after a failure.
@@ -58,7 +57,6 @@ struct CallInstaller<'a> {
     session: &'a Session<'a>,
     call: &'a ToolCall,
     root: RootModule,
-    mirror: Option<&'a str>,
     has_module_lock: bool,
 }
 
@@ -66,12 +64,9 @@ pub(super) async fn install_for_call(
     session: &Session<'_>,
     call: &ToolCall,
     dir: &WorkingDir,
-    from: &FromArgs,
 ) -> Result<NextStep, Diagnostic> {
-    let mirror = session.source_mirror(from)?;
-    let mirror = mirror.as_deref();
     let session = &session.with_dir(&dir.path);
-    let installer = CallInstaller::new(session, call, dir, mirror)?;
+    let installer = CallInstaller::new(session, call, dir)?;
 
     if let Err(error) = call.validate() {
         return Ok(installer.leave_to_tool(vec![error], Modules::Incomplete));
@@ -85,11 +80,11 @@ pub(super) async fn install_for_call(
         return Ok(NextStep::run_tool(Vec::new()));
     }
     match parse_source(source, &dir.path, session.tool) {
-        Ok(source) => copy_into(session, &source, &dir.path, mirror).await?,
+        Ok(source) => copy_into(session, &source, &dir.path).await?,
         Err(error) => return Ok(installer.leave_to_tool(vec![error], Modules::Incomplete)),
     }
 
-    let mut step = CallInstaller::new(session, call, dir, mirror)?.install().await?;
+    let mut step = CallInstaller::new(session, call, dir)?.install().await?;
     if let NextStep::RunTool { args, .. } = &mut step {
         args.push("-from-module=".into());
     }
@@ -102,7 +97,6 @@ impl<'a> CallInstaller<'a> {
         session: &'a Session<'a>,
         call: &'a ToolCall,
         dir: &WorkingDir,
-        mirror: Option<&'a str>,
     ) -> Result<Self, Diagnostic> {
         let read = |dir| session.root_module(dir, session.tool_choice());
         let mut root = read(dir.path.clone());
@@ -111,7 +105,7 @@ impl<'a> CallInstaller<'a> {
         root.module_lock_owner = dir.unit.clone().map(read).map(Box::new);
 
         let has_module_lock = read_module_lock(&root)?.is_some_and(|lock| !lock.calls.is_empty());
-        Ok(Self { session, call, root, mirror, has_module_lock })
+        Ok(Self { session, call, root, has_module_lock })
     }
 
     async fn install(&self) -> Result<NextStep, Diagnostic> {
@@ -158,18 +152,21 @@ impl<'a> CallInstaller<'a> {
     fn passes(&self) -> Vec<Pass<'a>> {
         let call = self.call;
         let lock_mode = if call.upgrades() { LockMode::Upgrade } else { LockMode::Keep };
-        let modules = Pass { scope: DependencyScope::Modules, lock_mode, mirror: self.mirror };
+        let modules =
+            Pass { scope: DependencyScope::Modules, lock_mode, purpose: Purpose::Install };
+        let skips_mirror =
+            call.value("plugin-dir").is_some() && self.session.installs_from_mirror();
         // Unlike `--locked`, `-lockfile=readonly` requires no module lock.
         let providers = Pass {
             scope: DependencyScope::Providers,
             lock_mode: if call.is_read_only() { LockMode::Locked } else { lock_mode },
-            mirror: if call.value("plugin-dir").is_some() { None } else { self.mirror },
+            purpose: if skips_mirror { Purpose::InstallFromPluginDirs } else { Purpose::Install },
         };
 
         if call.command == ToolCommand::Get {
             return vec![modules];
         }
-        if call.gets_modules() && !call.is_read_only() && providers.mirror == self.mirror {
+        if call.gets_modules() && !call.is_read_only() && !skips_mirror {
             return vec![Pass { scope: DependencyScope::All, ..modules }];
         }
 
@@ -202,20 +199,19 @@ impl<'a> CallInstaller<'a> {
     /// The outer error is one of the settings. The inner one concerns the whole root module.
     async fn run_pass(&self, pass: Pass<'_>) -> Result<Result<Summary, Diagnostic>, Diagnostic> {
         let session = self.session;
-        let clients =
-            session.clients(SourceSelection::InstallationMethods.or_mirror(pass.mirror))?;
+        let clients = session.clients(pass.purpose)?;
         let cache = session.writable_cache();
         let progress = session.reporter();
         let reporter: &dyn Reporter =
             if self.shows_progress() { &progress } else { &SilentReporter };
 
         let request = InstallRequest {
-            roots: vec![clients.attach_sources(None, self.root.clone())],
+            roots: vec![clients.attach(self.root.clone())],
             platform: Platform::current(),
             lock_mode: pass.lock_mode,
             unused_locks: UnusedLocks::Keep,
             link_mode: session.cache.link_mode,
-            jobs: session.jobs,
+            jobs: session.settings.jobs,
             scope: pass.scope,
             temp_dir: temp_dir(session.environment),
         };
@@ -306,7 +302,7 @@ impl<'a> CallInstaller<'a> {
         let restriction = if self.has_module_lock && modules == Modules::Incomplete {
             Some(Restriction::ModuleLock)
         } else {
-            Restriction::from_settings(self.session, self.mirror)
+            Restriction::from_settings(self.session)
         };
         if let Some(restriction) = restriction {
             errors.push(restriction.error(tool));
@@ -341,7 +337,7 @@ impl<'a> CallInstaller<'a> {
         // it can, because only the tool learns which providers a remote state needs.
         let providers = data_dir(session.environment).join("providers");
         if is_init
-            && (self.mirror.is_some() || !session.is_online())
+            && (session.installs_from_mirror() || !session.is_online())
             && call.value("plugin-dir").is_none()
             && session.resolve_path(&providers).is_dir()
         {
@@ -353,7 +349,7 @@ impl<'a> CallInstaller<'a> {
     /// Whether the tool has to finish `-upgrade`, because a state that only it reads may need a
     /// locked provider.
     fn leaves_upgrade_to_tool(&self) -> bool {
-        if Restriction::from_settings(self.session, self.mirror).is_some() {
+        if Restriction::from_settings(self.session).is_some() {
             return false;
         }
 

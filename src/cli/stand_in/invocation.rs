@@ -7,7 +7,7 @@ use clap::Parser as _;
 use serde::Deserialize;
 use serde_json::json;
 
-use crate::cli::args::{FromArgs, GlobalArgs};
+use crate::cli::args::GlobalArgs;
 use crate::cli::definition::{Cli, Command};
 use crate::cli::session::resolve_mirror;
 use crate::diagnostic::{Diagnostic, ExitCode};
@@ -64,7 +64,7 @@ impl Invocation {
         self.dir.as_deref()
     }
 
-    /// The options, with absolute paths in the global ones.
+    /// The options, with absolute paths.
     pub(super) fn parse(&self) -> Result<Cli, Diagnostic> {
         let args = self.args.iter().map(String::as_str).chain(["COMMAND"]);
         let mut cli = Cli::try_parse_from(args).map_err(|_| invalid_variable())?;
@@ -75,13 +75,13 @@ impl Invocation {
         {
             *path = self.base().join(&*path);
         }
-        Ok(cli)
-    }
 
-    /// `--from`, with an absolute path.
-    pub(super) fn mirror(&self, cli: &Cli) -> FromArgs {
-        let given = if let Command::Exec(args) = &cli.command { &args.from.from } else { &None };
-        FromArgs { from: given.as_deref().map(|mirror| resolve_mirror(self.base(), mirror)) }
+        if let Command::Exec(args) = &mut cli.command
+            && let Some(from) = &mut args.from.from
+        {
+            *from = resolve_mirror(self.base(), from);
+        }
+        Ok(cli)
     }
 
     fn base(&self) -> &Path {

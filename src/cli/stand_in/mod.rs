@@ -148,8 +148,7 @@ fn prepare(
         Tool::Tofu => ToolName::Tofu,
     });
     let (cli, environment) = (Cli { global, command }, call.environment(environment));
-    let from = invocation.mirror(&cli);
     with_session(&cli, &environment, printer, async |session| {
-        install_for_call(session, call, &dir, &from).await
+        install_for_call(session, call, &dir).await
     })
 }

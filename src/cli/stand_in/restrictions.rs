@@ -20,12 +20,12 @@ pub(super) enum Restriction {
 
 impl Restriction {
     /// The first restriction in the settings. These apply to modules and providers alike.
-    pub(super) fn from_settings(session: &Session<'_>, mirror: Option<&str>) -> Option<Self> {
-        if mirror.is_some() {
+    pub(super) fn from_settings(session: &Session<'_>) -> Option<Self> {
+        if session.installs_from_mirror() {
             Some(Self::Mirror)
         } else if !session.is_online() {
             Some(Self::Offline)
-        } else if session.project.policy().rules.can_block() {
+        } else if session.policy().rules.can_block() {
             Some(Self::ReleasePolicy)
         } else {
             None

@@ -45,6 +45,9 @@ pub(crate) trait ReferenceResolver {
     fn call(&self, name: &str, _arguments: &[Value], _path: &[&str], _depth: usize) -> EvalResult {
         Err(EvalError::UnsupportedFunction { name: name.to_owned() })
     }
+
+    /// Receives the path of each call of `file` and `templatefile`, even if the call then fails.
+    fn on_file_read(&self, _path: &str) {}
 }
 
 /// For expressions that may only contain constants and functions.
@@ -446,9 +449,20 @@ impl<'e> Evaluator<'e> {
         bindings: &Bindings<'_>,
         depth: usize,
     ) -> Result<Vec<Value>, EvalError> {
-        let arguments = call.arguments.iter();
-        let arguments = arguments.map(|it| self.eval(it, bindings, depth));
-        let mut arguments = arguments.collect::<Result<Vec<_>, _>>()?;
+        let reads_file = matches!(&*call.name, "file" | "templatefile");
+
+        let mut arguments = Vec::new();
+        for argument in &call.arguments {
+            let value = self.eval(argument, bindings, depth)?;
+            if reads_file
+                && arguments.is_empty()
+                && let Ok(path) = expect_string(&value)
+            {
+                self.references.on_file_read(&path);
+            }
+            arguments.push(value);
+        }
+
         if call.expands_last {
             let Some(Value::Sequence(_, last)) = arguments.pop() else {
                 let message = "only a list can be expanded to arguments";

@@ -4,7 +4,7 @@
 //! workspace. Terraform, since 1.15, supports variables with `const = true`, locals and paths. As
 //! in the tools, a reference to anything else makes the whole expression fail, even inside `try`.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 
 use crate::address::Tool;
@@ -25,6 +25,7 @@ pub(crate) struct EvalScope<'s> {
     /// Values by name. While a value is being evaluated, it is stored as a circular reference.
     cache: RefCell<BTreeMap<String, EvalResult>>,
     limit: CostLimit,
+    has_used_variables: Cell<bool>,
     /// The scope for [`ExpressionText::Unit`], which sees nothing of the unit's source (promise 5).
     unit: Option<Box<Self>>,
     /// Whether this is such a scope.
@@ -49,6 +50,7 @@ impl<'s> EvalScope<'s> {
             locals,
             cache: RefCell::default(),
             limit: CostLimit::default(),
+            has_used_variables: Cell::new(false),
             unit,
             is_unit: false,
         }
@@ -99,12 +101,19 @@ impl<'s> EvalScope<'s> {
         if self.is_unit { text.seen_from_unit() } else { text.clone() }
     }
 
+    /// Whether any expression so far has referred to a variable.
+    pub(crate) fn has_used_variables(&self) -> bool {
+        self.has_used_variables.get() || self.unit.as_deref().is_some_and(Self::has_used_variables)
+    }
+
     /// Charges for copies that outlive the evaluation.
     pub(crate) fn charge(&self, bytes: usize) -> Result<(), EvalError> {
         self.limit.charge(bytes)
     }
 
     fn evaluate_variable(&self, name: &str) -> EvalResult {
+        self.has_used_variables.set(true);
+
         let variable = self.variables.get(name).ok_or_else(|| undeclared("var", name))?;
         let variable = Variable {
             ty: variable.ty.as_ref().map(|ty| self.visible(ty).into_type()),

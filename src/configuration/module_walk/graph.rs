@@ -31,6 +31,8 @@ pub(crate) struct GraphModule {
     pub(crate) is_read: bool,
     /// By address: one entry for each constraint, or one with empty constraints.
     pub(crate) providers: Arc<[DeclaredProvider]>,
+    /// Its `required_version` arguments.
+    pub(crate) required_versions: Vec<ModuleConstraints>,
     /// The modules that it calls.
     pub(crate) calls: Vec<CallKey>,
 }
@@ -60,6 +62,7 @@ impl ModuleWalk {
             let node = modules.entry(key.clone()).or_default();
             node.version.clone_from(&module.version);
             node.is_read = true;
+            node.required_versions.clone_from(&declarations.required_versions);
             node.providers = Arc::clone(shared);
             let calls = module.scan.module_calls.iter();
             for (child, call) in calls.filter_map(|call| self.graph_call(key, call)) {
@@ -142,12 +145,33 @@ impl DependencyGraph {
         location.file.starts_with(PACKAGE_PLACEHOLDER)
     }
 
-    /// Says that the module `key` requires a package with `constraints`, which may be empty.
+    /// The call of the module `key`, then that of its caller, and so on up to the root module.
+    pub(crate) fn calls_leading_to(
+        &self,
+        key: &CallKey,
+    ) -> Vec<(&CallKey, &GraphModule, &GraphCall)> {
+        let mut calls = Vec::new();
+        let mut next = self.modules.get_key_value(key);
+        while let Some((key, module)) = next
+            && let Some(call) = &module.call
+        {
+            calls.push((key, module, call));
+            next = self.modules.get_key_value(&call.caller);
+        }
+        calls
+    }
+
+    /// Like [`Self::describe_requirement`], with the file and line of `location`.
     pub(crate) fn explain(&self, key: &str, constraints: &str, location: &Location) -> String {
+        let line = Location::new(&location.file, location.line);
+        format!("{} ({line})", self.describe_requirement(key, constraints))
+    }
+
+    /// Says that the module `key` requires a package with `constraints`, which may be empty.
+    pub(crate) fn describe_requirement(&self, key: &str, constraints: &str) -> String {
         let required =
             if constraints.is_empty() { "it".to_owned() } else { format!("`{constraints}`") };
-        let line = Location::new(&location.file, location.line);
-        format!("{} requires {required} ({line})", self.module_label(key))
+        format!("{} requires {required}", self.module_label(key))
     }
 
     fn module_label(&self, key: &str) -> String {

@@ -27,6 +27,7 @@
 
 mod ancestor;
 mod graph;
+mod instance;
 mod reader;
 mod ready_module;
 #[cfg(test)]
@@ -35,13 +36,13 @@ mod unit;
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crate::address::{
     CallKey, Hostname, ModuleSource, ProviderAddr, Tool, clean_path, contains_git_dir,
 };
-use crate::configuration::eval::{FileAccess, InputValue, ModuleInputs, ValueRestriction};
+use crate::configuration::eval::{FileAccess, ModuleInputs, ValueRestriction};
 use crate::configuration::module_call_error::{ModuleCallError, ModuleCallErrorKind};
 use crate::configuration::root_module::RootModule;
 use crate::configuration::scan::{
@@ -51,14 +52,17 @@ use crate::configuration::scan::{
 use crate::diagnostic::{Diagnostic, ExitCode, Location};
 use crate::fs;
 use crate::fs::{ReadRoot, ReadRootError, SafePath};
+use crate::hcl::share_large_stack;
 use crate::version::{ModuleConstraints, ModuleVersion, VersionConstraints};
 
 use crate::configuration::module_walk::ancestor::Ancestor;
-use crate::configuration::module_walk::reader::{ModuleReader, ReadRequest, parallel_map};
+use crate::configuration::module_walk::instance::{CallArguments, ModuleInstance};
+use crate::configuration::module_walk::reader::{ModuleReader, ReadRequest};
 use crate::configuration::module_walk::ready_module::ReadyModule;
 use crate::configuration::module_walk::unit::WalkedUnit;
 
 pub(crate) use graph::{DependencyGraph, GraphCall, GraphModule, PACKAGE_PLACEHOLDER};
+pub(crate) use reader::ParsedPackages;
 
 /// The maximum number of modules in a tree.
 pub(crate) const MAX_MODULES: usize = 20_000;
@@ -135,7 +139,7 @@ pub struct ModuleWalk {
 #[derive(Debug)]
 struct WaitingCall {
     call: UnresolvedCall,
-    arguments: BTreeMap<String, InputValue>,
+    arguments: Option<CallArguments>,
     parent: Arc<Ancestor>,
 }
 
@@ -166,9 +170,12 @@ impl ModuleWalk {
             &root.test_dir,
             None,
         )?;
-        let scan = parsed.scan(inputs)?;
+
         walk.call_count = parsed.call_count();
-        walk.follow_calls(&CallKey::root(), &scan, &Arc::new(caller));
+        let instance = ModuleInstance::new(Arc::new(parsed), inputs.clone(), None);
+        let scan = instance.scan()?;
+        walk.follow_calls(&CallKey::root(), &instance, &scan, &Arc::new(caller));
+
         let root =
             TreeModule { source: None, version: None, dir: ".".to_owned(), scan, is_first_party };
         walk.modules.insert(CallKey::root(), root);
@@ -197,26 +204,34 @@ impl ModuleWalk {
         }
     }
 
+    /// Shares the modules in packages outside the root module with other walks. These packages must
+    /// not change while `packages` exists.
+    pub(crate) fn share_packages(&mut self, packages: &ParsedPackages) {
+        self.reader.packages = Some(packages.clone());
+    }
+
     /// Adds a call that is not in any module. Its module gets no arguments.
     pub fn add_unresolved(&mut self, call: UnresolvedCall) {
-        let waiting = WaitingCall {
-            call,
-            arguments: BTreeMap::new(),
-            parent: Arc::new(Ancestor::root(None)),
-        };
+        let waiting = WaitingCall { call, arguments: None, parent: Arc::new(Ancestor::root(None)) };
         self.waiting.insert(waiting.call.key.clone(), waiting);
     }
 
     /// Reads every module whose directory is known, including the local modules that they call.
     /// Returns the calls whose directories are unknown, ordered by key. Blocks.
     pub fn advance(&mut self) -> Vec<UnresolvedCall> {
+        if !self.ready.is_empty() {
+            share_large_stack(|| self.read_ready_modules());
+        }
+        self.waiting.values().map(|waiting| waiting.call.clone()).collect()
+    }
+
+    fn read_ready_modules(&mut self) {
         self.read_resolved_source();
         while !self.ready.is_empty() {
             let later = self.ready.split_off(self.ready.len().min(BATCH_SIZE));
             let next = std::mem::replace(&mut self.ready, later);
             self.read_batch(next);
         }
-        self.waiting.values().map(|it| it.call.clone()).collect()
     }
 
     /// Sets the version of an unresolved call and its directory `dir`, as written in the manifest.
@@ -346,18 +361,20 @@ impl ModuleWalk {
         }
         let modules = self.reader.read(next.iter().map(|(request, ..)| request), self.tool);
         let mut accepted = Vec::new();
-        for ((_, ready, parent), module) in next.into_iter().zip(modules) {
+        for ((request, mut ready, parent), module) in next.into_iter().zip(modules) {
             match module.and_then(|module| self.count_calls(module)) {
                 Ok(module) => {
-                    accepted.push((module, self.module_inputs(&ready, &parent), ready, parent));
+                    let inputs = self.module_inputs(&ready, request.read_root);
+                    let instance = ModuleInstance::new(module, inputs, ready.arguments.take());
+                    accepted.push((instance, ready, parent));
                 }
                 Err(problem) => self.record_failure(&ready.key, &ready.location, problem),
             }
         }
-        let scans = parallel_map(&accepted, |(module, inputs, ..)| module.scan(inputs));
-        for ((_, _, ready, parent), scan) in accepted.into_iter().zip(scans) {
-            match scan {
-                Ok(scan) => self.add_module(ready, &parent, scan),
+
+        for (instance, ready, parent) in accepted {
+            match instance.scan() {
+                Ok(scan) => self.add_module(ready, &parent, &instance, scan),
                 Err(error) => self.record_failure(&ready.key, &ready.location, error.into()),
             }
         }
@@ -400,6 +417,7 @@ impl ModuleWalk {
         ReadRequest {
             key: ready.key.clone(),
             dir: self.root_dir.join(&ready.dir),
+            is_shared: !parent.is_first_party && Path::new(&ready.dir).is_absolute(),
             read_root: self.read_root(ready, parent),
         }
     }
@@ -415,26 +433,26 @@ impl ModuleWalk {
         Some(if is_inside { repository.clone() } else { outside_read_root() })
     }
 
-    fn module_inputs(&self, ready: &ReadyModule, parent: &Ancestor) -> ModuleInputs {
+    fn module_inputs(&self, ready: &ReadyModule, read_root: Option<ReadRoot>) -> ModuleInputs {
         ModuleInputs {
-            variables: ready.arguments.clone(),
+            variables: BTreeMap::new(),
             unknown_reason: None,
             module_path: ready.dir.clone(),
             workspace: self.workspace.clone(),
-            files: FileAccess {
-                base: self.working_dir.clone(),
-                read_root: self.read_root(ready, parent),
-            },
+            files: FileAccess { base: self.working_dir.clone(), read_root },
             unit: None,
         }
     }
 
-    fn add_module(&mut self, ready: ReadyModule, parent: &Arc<Ancestor>, mut scan: ModuleScan) {
-        self.follow_calls(&ready.key, &scan, parent);
-        for call in &mut scan.module_calls {
-            // They have been passed on already.
-            call.arguments.clear();
-        }
+    fn add_module(
+        &mut self,
+        ready: ReadyModule,
+        parent: &Arc<Ancestor>,
+        instance: &Arc<ModuleInstance>,
+        scan: ModuleScan,
+    ) {
+        self.follow_calls(&ready.key, instance, &scan, parent);
+
         let module = TreeModule {
             source: ready.source,
             version: ready.version,
@@ -445,17 +463,25 @@ impl ModuleWalk {
         self.modules.insert(ready.key, module);
     }
 
-    fn follow_calls(&mut self, caller: &CallKey, scan: &ModuleScan, parent: &Arc<Ancestor>) {
+    fn follow_calls(
+        &mut self,
+        caller: &CallKey,
+        instance: &Arc<ModuleInstance>,
+        scan: &ModuleScan,
+        parent: &Arc<Ancestor>,
+    ) {
         let test_parent = Arc::new(parent.for_tests());
-        for call in &scan.module_calls {
+        for (index, call) in scan.module_calls.iter().enumerate() {
             let parent = if call.test_file.is_some() { &test_parent } else { parent };
             let unit = caller.is_empty().then(|| self.unit_as_caller(call, parent)).flatten();
             let parent = unit.as_ref().unwrap_or(parent);
             let location =
                 Location { snippet: call.snippet.clone(), ..Location::new(&call.file, call.line) };
+
+            let arguments = CallArguments { caller: Arc::clone(instance), index };
             let followed = self
                 .register_key(caller, call)
-                .and_then(|key| self.follow_call(&key, &location, call, parent));
+                .and_then(|key| self.follow_call(&key, &location, call, arguments, parent));
             if let Err(problem) = followed {
                 let separator = if caller.is_empty() { "" } else { "." };
                 let key = format!("{caller}{separator}{}", call.key());
@@ -492,6 +518,7 @@ impl ModuleWalk {
         key: &CallKey,
         location: &Location,
         call: &ModuleCall,
+        arguments: CallArguments,
         parent: &Arc<Ancestor>,
     ) -> Result<(), ModuleCallErrorKind> {
         let (source, constraints) = parse_call(call, self.tool)?;
@@ -512,7 +539,7 @@ impl ModuleWalk {
                 is_external: parent.is_external || self.is_linked_outside(parent, &joined),
                 call_id: None,
                 location: location.clone(),
-                arguments: call.arguments.clone(),
+                arguments: Some(arguments),
                 parent: Arc::clone(parent),
             });
             return Ok(());
@@ -528,7 +555,7 @@ impl ModuleWalk {
         parent.check_cycle(Some(&unresolved.call_id()), None)?;
         let waiting = WaitingCall {
             call: unresolved,
-            arguments: call.arguments.clone(),
+            arguments: Some(arguments),
             parent: Arc::clone(parent),
         };
         self.waiting.insert(key.clone(), waiting);

@@ -1,33 +1,46 @@
 //! Reads the directories of a walk, each once and in parallel.
 
 use std::collections::BTreeMap;
-use std::num::NonZeroUsize;
+use std::collections::btree_map::Entry;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::thread::{self, ScopedJoinHandle};
+
+use parking_lot::Mutex;
 
 use crate::address::{CallKey, Tool};
 use crate::configuration::module_call_error::ModuleCallErrorKind;
-use crate::configuration::scan::{ModuleKind, ParsedModule};
+use crate::configuration::scan::{ModuleKind, ParsedModule, ScanError};
 use crate::diagnostic::ExitCode;
 use crate::fs::ReadRoot;
-use crate::hcl::spawn_with_large_stack;
+use crate::hcl::parallel_map;
 
 #[derive(Debug)]
 pub(super) struct ReadRequest {
     pub(super) key: CallKey,
     pub(super) dir: PathBuf,
     pub(super) read_root: Option<ReadRoot>,
+    /// Whether it is in a downloaded package that other root modules may read at the same path.
+    pub(super) is_shared: bool,
 }
 
-/// A directory and its read root.
-type CacheKey = (PathBuf, Option<ReadRoot>);
+/// A directory, its read root, and the tool for which it is read.
+type CacheKey = (PathBuf, Option<ReadRoot>, Tool);
 
-/// Parsed modules by directory. If a directory cannot be read, the key of the call that reported
-/// it.
+impl ReadRequest {
+    fn cache_key(&self, tool: Tool) -> CacheKey {
+        (self.dir.clone(), self.read_root.clone(), tool)
+    }
+}
+
+/// The modules that several walks read in the same packages. Clones share them.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct ParsedPackages(Arc<Mutex<BTreeMap<CacheKey, Arc<ParsedModule>>>>);
+
 #[derive(Debug, Default)]
 pub(super) struct ModuleReader {
+    /// If a directory cannot be read, the key of the call that reported it.
     modules: BTreeMap<CacheKey, Result<Arc<ParsedModule>, CallKey>>,
+    pub(super) packages: Option<ParsedPackages>,
 }
 
 impl ModuleReader {
@@ -37,29 +50,15 @@ impl ModuleReader {
         requests: impl Iterator<Item = &'w ReadRequest>,
         tool: Tool,
     ) -> Vec<Result<Arc<ParsedModule>, ModuleCallErrorKind>> {
-        let cache_key = |it: &ReadRequest| (it.dir.clone(), it.read_root.clone());
-        let requests: Vec<_> = requests.map(|it| (it, cache_key(it))).collect();
-        let mut new: Vec<&CacheKey> = requests.iter().map(|(_, cache_key)| cache_key).collect();
-        new.retain(|cache_key| !self.modules.contains_key(*cache_key));
-        new.sort();
-        new.dedup();
-        let parse = |(dir, read_root): &&CacheKey| {
-            let read = ParsedModule::read(dir, read_root.as_ref(), tool, ModuleKind::Child);
-            read.map_err(ModuleCallErrorKind::from)
-        };
-        let parsed = parallel_map(&new, parse);
-        let mut parsed: BTreeMap<&CacheKey, _> = new.into_iter().zip(parsed).collect();
-        let modules = requests.iter().map(|(request, cache_key)| {
-            let module = match parsed.remove(cache_key) {
-                Some(Ok(module)) => Ok(Arc::new(module)),
-                Some(Err(error)) => {
-                    self.modules.insert(cache_key.clone(), Err(request.key.clone()));
-                    return Err(error);
-                }
-                None => Err(request.key.clone()),
-            };
-            let module = self.modules.entry(cache_key.clone()).or_insert(module);
-            module.clone().map_err(|key| {
+        let requests: Vec<_> = requests.collect();
+        let mut errors = self.read_new(&requests, tool);
+
+        let modules = requests.iter().map(|request| {
+            if let Some(error) = errors.remove(&request.key) {
+                return Err(error.into());
+            }
+
+            self.modules[&request.cache_key(tool)].clone().map_err(|key| {
                 let message =
                     format!("its directory cannot be read; see the error for module `{key}`");
                 ExitCode::Local.error(message).into()
@@ -67,25 +66,44 @@ impl ModuleReader {
         });
         modules.collect()
     }
-}
 
-/// Runs recursive `work` on all items in parallel and returns the results in order.
-pub(super) fn parallel_map<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync) -> Vec<R> {
-    let workers = thread::available_parallelism().map_or(1, NonZeroUsize::get);
-    let chunk_size = items.len().div_ceil(workers).max(1);
-    thread::scope(|scope| {
-        let map_chunk = |part: &[T]| part.iter().map(&work).collect::<Vec<R>>();
-        let start = |part| (part, spawn_with_large_stack(scope, move || map_chunk(part)).ok());
-        let parts: Vec<_> = items.chunks(chunk_size).map(start).collect();
-        let mut results = Vec::new();
-        for (part, worker) in parts {
-            results.extend(match worker.map(ScopedJoinHandle::join) {
-                Some(Ok(results)) => results,
-                Some(Err(panic)) => std::panic::resume_unwind(panic),
-                // The system cannot start another thread.
-                None => map_chunk(part),
-            });
+    /// Adds the directories that this walk has not read. Returns each error with its first call.
+    fn read_new(&mut self, requests: &[&ReadRequest], tool: Tool) -> BTreeMap<CallKey, ScanError> {
+        let mut new = Vec::new();
+        for &request in requests {
+            if let Entry::Vacant(entry) = self.modules.entry(request.cache_key(tool)) {
+                let packages = self.packages.as_ref();
+                let shared = packages.and_then(|all| all.0.lock().get(entry.key()).cloned());
+                if shared.is_none() {
+                    new.push(request);
+                }
+                entry.insert(shared.ok_or_else(|| request.key.clone()));
+            }
         }
-        results
-    })
+
+        let results = parallel_map(&new, |request| {
+            ParsedModule::read(&request.dir, request.read_root.as_ref(), tool, ModuleKind::Child)
+        });
+
+        let mut errors = BTreeMap::new();
+        for (request, result) in new.into_iter().zip(results) {
+            match result {
+                Ok(module) => self.insert(request, tool, Arc::new(module)),
+                Err(error) => {
+                    errors.insert(request.key.clone(), error);
+                }
+            }
+        }
+        errors
+    }
+
+    fn insert(&mut self, request: &ReadRequest, tool: Tool, module: Arc<ParsedModule>) {
+        if request.is_shared
+            && let Some(packages) = &self.packages
+        {
+            packages.0.lock().insert(request.cache_key(tool), Arc::clone(&module));
+        }
+
+        self.modules.insert(request.cache_key(tool), Ok(module));
+    }
 }

@@ -1,12 +1,11 @@
 //! A called module whose directory is known, so that it can be read.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::address::{CallKey, ModuleSource, Organisation};
-use crate::configuration::eval::InputValue;
 use crate::configuration::module_call_error::ModuleCallErrorKind;
 use crate::configuration::module_walk::ancestor::Ancestor;
+use crate::configuration::module_walk::instance::CallArguments;
 use crate::diagnostic::{ExitCode, Location};
 use crate::fs::ReadRoot;
 use crate::version::ModuleVersion;
@@ -27,7 +26,7 @@ pub(super) struct ReadyModule {
     /// The source and constraint as written, or `None` for a local module.
     pub(super) call_id: Option<String>,
     pub(super) location: Location,
-    pub(super) arguments: BTreeMap<String, InputValue>,
+    pub(super) arguments: Option<CallArguments>,
     pub(super) parent: Arc<Ancestor>,
 }
 

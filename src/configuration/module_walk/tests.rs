@@ -259,3 +259,73 @@ fn nothing_is_read_after_the_limit_of_calls() {
     assert_eq!(failure.key, "z");
     assert!(failure.problem.to_string().starts_with("there are more than"), "{}", failure.problem);
 }
+
+#[test]
+fn values_pass_through_modules_whose_own_sources_are_literal() {
+    let passing = |name: &str, source: &str, value: &str| {
+        format!("module \"{name}\" {{\n  source = \"{source}\"\n  dir = {value}\n}}\n")
+    };
+    let variable = "variable \"dir\" {\n  default = \"../unused\"\n}\n";
+    let root = passing("b", "./outer", "\"../y\"") + &passing("a", "./outer", "\"../x\"");
+    let outer = passing("inner", "../inner", "var.dir") + variable;
+    let inner = call("leaf", "${var.dir}") + variable;
+    let files = [
+        ("main.tf", &*root),
+        ("outer/main.tf", &outer),
+        ("inner/main.tf", &inner),
+        ("x/main.tf", ""),
+        ("y/main.tf", ""),
+    ];
+
+    let walk = walk(&files, Tool::Tofu);
+
+    assert_eq!(walk.modules["a.inner.leaf"].dir, "x");
+    assert_eq!(walk.modules["b.inner.leaf"].dir, "y");
+}
+
+#[test]
+fn files_with_the_same_text_keep_their_own_locations() {
+    let root = call("a", "./a") + &call("b", "./b");
+    let same = "\n".to_owned() + &call("m", "./missing");
+
+    let walk = walk(&[("main.tf", &root), ("a/x.tf", &same), ("b/y.tf", &same)], Tool::Tofu);
+
+    for (index, file) in ["a/x.tf", "b/y.tf"].into_iter().enumerate() {
+        let location = &walk.failures[index].location;
+        assert!(location.file.ends_with(file) && location.line == 2, "{location}");
+        assert!(location.snippet.is_some());
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn linked_outside_file_hides_its_values_although_its_text_was_parsed_before() {
+    let dir = tempfile::tempdir().unwrap();
+    let locals = "locals {\n  name = \"secret\"\n}\n";
+    let main = call("m", "acme/${local.name}/any");
+    write(dir.path(), &[("a/main.tf", &main), ("a/locals.tf", locals), ("b/main.tf", &main)]);
+    std::os::unix::fs::symlink("../a/locals.tf", dir.path().join("b/locals.tf")).unwrap();
+
+    let calls = ["a", "b", "a"]
+        .map(|root| start(&dir.path().join(root), Tool::Tofu).unwrap().advance().len());
+
+    assert_eq!(calls, [1, 0, 1]);
+}
+
+#[test]
+fn walks_share_the_modules_of_a_package() {
+    let dir = tempfile::tempdir().unwrap();
+    let main = call("m", "acme/m/any");
+    write(dir.path(), &[("a/main.tf", &main), ("b/main.tf", &main), ("package/main.tf", "")]);
+    let package = dir.path().join("package");
+    let packages = ParsedPackages::default();
+
+    let [a, b] = ["a", "b"].map(|root| {
+        let mut walk = start(&dir.path().join(root), Tool::Tofu).unwrap();
+        walk.share_packages(&packages);
+        walk.run(|_| Some((Some(package.clone()), fs::to_slash_string(&package), None)));
+        Arc::clone(&walk.modules["m"].scan.declarations)
+    });
+
+    assert!(Arc::ptr_eq(&a, &b));
+}

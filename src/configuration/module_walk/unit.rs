@@ -7,7 +7,6 @@
 //! A pull request can name any directory or private repository as the source. The unit's files
 //! therefore read only the unit's repository, and see no values of a source outside it (promise 5).
 
-use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -15,6 +14,7 @@ use crate::address::{CallKey, Hostname, ModuleSource, clean_path};
 use crate::configuration::eval::{ModuleInputs, ValueRestriction};
 use crate::configuration::module_call_error::ModuleCallErrorKind;
 use crate::configuration::module_walk::ancestor::Ancestor;
+use crate::configuration::module_walk::instance::ModuleInstance;
 use crate::configuration::module_walk::ready_module::ReadyModule;
 use crate::configuration::module_walk::{GraphCall, ModuleWalk, UnresolvedCall, WaitingCall};
 use crate::configuration::scan::{
@@ -111,7 +111,7 @@ impl ModuleWalk {
             is_first_party: parent.is_first_party,
             is_user_named: parent.is_user_named(source),
         };
-        let waiting = WaitingCall { call, arguments: BTreeMap::new(), parent };
+        let waiting = WaitingCall { call, arguments: None, parent };
         self.waiting.insert(CallKey::unit_source(), waiting);
         Ok(())
     }
@@ -131,7 +131,7 @@ impl ModuleWalk {
             is_external: self.is_linked_outside(&parent, dir),
             call_id: None,
             location: walked.unit.source_location.clone(),
-            arguments: BTreeMap::new(),
+            arguments: None,
             parent,
         };
         self.read_source(walked, ready)
@@ -168,11 +168,13 @@ impl ModuleWalk {
             variables: walked.inputs.variables.clone(),
             unknown_reason: walked.inputs.unknown_reason.clone(),
             unit: overlay.is_isolated.then(|| Box::new(walked.inputs.clone())),
-            ..self.module_inputs(&ready, &source)
+            ..self.module_inputs(&ready, read_root)
         };
-        let scan = parsed.scan(&inputs)?;
+
         self.call_count = parsed.call_count();
-        self.add_module(ReadyModule { key: CallKey::root(), source: None, ..ready }, &source, scan);
+        let instance = ModuleInstance::new(Arc::new(parsed), inputs, None);
+        let root = ReadyModule { key: CallKey::root(), source: None, ..ready };
+        self.add_module(root, &source, &instance, instance.scan()?);
         Ok(())
     }
 

@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 use crate::address::clean_path;
 use crate::configuration::root_modules::candidate::Candidate;
 use crate::configuration::root_modules::classification::{DirectoryRole, RootReason};
+use crate::configuration::root_modules::snippets::snippet_dirs;
 use crate::configuration::scan::LocalCalls;
 
 /// Whose tests are followed.
@@ -73,6 +74,15 @@ impl<'c> CallGraph<'c> {
                 }
             }
         }
+
+        for (dir, unit) in snippet_dirs(candidates) {
+            if let Some(&index) = indices.get(dir)
+                && !candidates[index].has_lock_file
+            {
+                graph.assign(index, DirectoryRole::Snippets(unit.to_owned()));
+            }
+        }
+
         graph
     }
 

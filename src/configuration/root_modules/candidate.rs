@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use crate::configuration::root_modules::classification::RootReason;
+use crate::configuration::root_modules::snippets::unit_snippets;
 use crate::configuration::scan::LocalCalls;
 use crate::configuration::terragrunt::{Unit, unit_file};
 use crate::configuration::tool_choice::ToolChoice;
@@ -50,6 +51,8 @@ pub(super) struct UnitReferences {
     pub(super) source: Option<PathBuf>,
     /// The directories that look like units, but whose file it includes.
     pub(super) parents: Vec<PathBuf>,
+    /// The files that it reads or links to, as canonical paths.
+    pub(super) snippets: Vec<PathBuf>,
 }
 
 impl UnitReferences {
@@ -59,6 +62,6 @@ impl UnitReferences {
             (unit_file(dir)? == *file).then(|| dir.to_owned())
         };
         let parents = unit.includes.iter().filter_map(parent).collect();
-        Self { source: unit.source.local_dir(), parents }
+        Self { source: unit.source.local_dir(), parents, snippets: unit_snippets(unit) }
     }
 }

@@ -23,6 +23,8 @@ pub(crate) enum DirectoryRole {
     Component(String),
     /// A unit includes its `terragrunt.hcl`.
     Included(String),
+    /// Units read or link to all of its configuration files, and it has no lock file.
+    Snippets(String),
     /// It is read as part of a root module.
     Called(String),
     /// No root module uses it, and unlike these, it has no sign of being one.
@@ -61,6 +63,7 @@ impl DirectoryRole {
             Self::UnitSource(_) => "source",
             Self::Component(_) => "component",
             Self::Included(_) => "included",
+            Self::Snippets(_) => "snippets",
             Self::Called(_) => "module",
             Self::Library => "library",
         }
@@ -82,6 +85,7 @@ impl fmt::Display for DirectoryRole {
             Self::UnitSource(unit) => write!(f, "source of `{unit}`"),
             Self::Component(stack) => write!(f, "component of `{stack}`"),
             Self::Included(unit) => write!(f, "included by `{unit}`"),
+            Self::Snippets(unit) => write!(f, "read by `{unit}`"),
             Self::Called(caller) => write!(f, "called by `{caller}`"),
             Self::Library => f.write_str("unused; no backend or lock file"),
         }

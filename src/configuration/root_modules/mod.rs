@@ -2,7 +2,7 @@
 //! directories with a lock file, a `backend` or a `cloud` block, and those with configuration that
 //! is only called locally from below it, as examples do. If there are any of the former, the latter
 //! need a `provider` block or a data directory, or else they are libraries. The sources of units
-//! and the components of stacks are not root modules.
+//! and the components of stacks are not root modules, nor are directories of snippets.
 //!
 //! The tree may be untrusted. Attacks and their defences:
 //! - *A link that leads out of the tree or in a cycle*: root modules behind links are ignored, and
@@ -19,6 +19,7 @@ mod call_graph;
 mod candidate;
 mod classification;
 mod error;
+mod snippets;
 #[cfg(test)]
 mod tests;
 
@@ -40,8 +41,9 @@ use crate::configuration::terragrunt::{Unit, UnitEnvironment, unit_file};
 use crate::configuration::tool_choice::{ChosenBy, ToolChoice};
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs::DiskError;
+use crate::hcl::parallel_map;
 use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
-use crate::settings::{Environment, home_dir};
+use crate::settings::{Environment, ProjectFiles, home_dir};
 
 use crate::configuration::root_modules::call_graph::CallGraph;
 use crate::configuration::root_modules::candidate::{Candidate, Link, UnitReferences};
@@ -71,6 +73,8 @@ pub(crate) struct RootModuleSearch {
     pub environment: Environment,
     /// The variables that the sources of Terragrunt units may use.
     pub unit_environment: UnitEnvironment,
+    /// A nested file may name the tool of the directories below it.
+    pub project_files: ProjectFiles,
 }
 
 /// The result of the search, with at least one root module.
@@ -153,8 +157,8 @@ struct Walk<'s> {
     limit: usize,
     /// Data directories that are not hidden and would otherwise be visited.
     data_dirs: BTreeSet<PathBuf>,
-    /// By path relative to the top.
-    candidates: BTreeMap<PathBuf, Candidate>,
+    /// The directories whose files have to be read, each with its path and its entries.
+    to_read: Vec<(QueuedDir, PathBuf, DirEntries)>,
     skipped: Vec<SkippedDirectory>,
     /// For each pattern, whether it has matched a directory.
     matched: Vec<bool>,
@@ -173,7 +177,7 @@ impl<'s> Walk<'s> {
             links: Vec::new(),
             limit,
             data_dirs: BTreeSet::new(),
-            candidates: BTreeMap::new(),
+            to_read: Vec::new(),
             skipped: Vec::new(),
             matched: vec![false; search.excluded.len()],
         }
@@ -236,7 +240,7 @@ impl<'s> Walk<'s> {
             }
         }
         if entries.has_lock_file || entries.has_config_files || entries.marker.is_some() {
-            self.add_candidate(queued, dir, &entries);
+            self.to_read.push((queued, dir, entries));
         }
     }
 
@@ -250,44 +254,63 @@ impl<'s> Walk<'s> {
         is_excluded
     }
 
-    fn add_candidate(&mut self, queued: QueuedDir, dir: PathBuf, entries: &DirEntries) {
-        let tool = match self.search.tool.chosen_by {
-            ChosenBy::User | ChosenBy::ProjectFile => self.search.tool.tool,
+    /// Reads the directories that may be root modules, on all cores. Returns them ordered by path.
+    fn read_candidates(&mut self) -> Vec<Candidate> {
+        self.to_read.sort_by(|(a, ..), (b, ..)| a.relative.cmp(&b.relative));
+
+        let candidates = parallel_map(&self.to_read, |(queued, dir, entries)| {
+            self.read_candidate(queued, dir.clone(), entries)
+        });
+        candidates.into_iter().flatten().collect()
+    }
+
+    fn read_candidate(
+        &self,
+        queued: &QueuedDir,
+        dir: PathBuf,
+        entries: &DirEntries,
+    ) -> Option<Candidate> {
+        // An invalid project file is reported if a root module depends on it.
+        let project = self.search.project_files.for_dir(&dir).unwrap_or_default();
+        let choice = self.search.tool.with_project(&project);
+
+        let tool = match choice.chosen_by {
+            ChosenBy::User | ChosenBy::ProjectFile => choice.tool,
             // OpenTofu reads all files that Terraform reads.
             ChosenBy::Hints | ChosenBy::Default => Tool::Tofu,
         };
         // Errors in a root module are reported when it is installed.
         let calls = LocalCalls::read(&dir, tool).unwrap_or_else(|_| Some(LocalCalls::default()));
         if calls.is_none() && !entries.has_lock_file && entries.marker.is_none() {
-            return;
+            return None;
         }
         let calls = calls.unwrap_or_default();
         let data_dir = &self.search.data_dir;
         let has_data_dir = data_dir.is_relative() && dir.join(data_dir).is_dir();
         let reason = entries.root_reason(&calls, has_data_dir);
-        let unit = (reason == RootReason::Unit).then(|| self.read_unit(&dir)).flatten();
-        let candidate = Candidate {
+        let unit = (reason == RootReason::Unit).then(|| self.read_unit(&dir, choice)).flatten();
+
+        Some(Candidate {
             root: DiscoveredRootModule {
                 name: display_name(&queued.relative),
                 dir,
-                tool: self.search.tool,
+                tool: choice,
                 is_assumed: matches!(reason, RootReason::DataDir | RootReason::Uncalled),
             },
-            real: queued.real,
+            real: queued.real.clone(),
             reason,
             has_lock_file: entries.has_lock_file,
-            link: queued.link,
+            link: queued.link.clone(),
             calls,
             unit: unit.as_ref().map(UnitReferences::new).unwrap_or_default(),
             is_empty_unit: !entries.has_config_files && unit.is_some_and(|it| it.adds_nothing()),
-        };
-        self.candidates.insert(queued.relative, candidate);
+        })
     }
 
     /// The unit in `dir`, if it is valid. Its errors are reported when a command works on it.
-    fn read_unit(&self, dir: &Path) -> Option<Unit> {
-        let RootModuleSearch { top, tool, environment, unit_environment, .. } = self.search;
-        let root = RootModule::new(dir, environment, *tool);
+    fn read_unit(&self, dir: &Path, tool: ToolChoice) -> Option<Unit> {
+        let RootModuleSearch { top, environment, unit_environment, .. } = self.search;
+        let root = RootModule::new(dir, environment, tool);
         let root = root.with_search_root(top, home_dir(environment).as_deref());
         Unit::read(dir, &root.repository, tool.tool, unit_environment).ok()
     }
@@ -310,12 +333,12 @@ impl<'s> Walk<'s> {
         (!has_configuration).then_some(path)
     }
 
-    fn finish(self) -> DiscoveredRootModules {
-        let candidates: Vec<&Candidate> = self.candidates.values().collect();
-        let roles = CallGraph::new(&candidates).roles();
+    fn finish(mut self) -> DiscoveredRootModules {
+        let candidates = self.read_candidates();
+        let roles = CallGraph::new(&Vec::from_iter(&candidates)).roles();
         let (mut roots, mut indirect, mut links) = (Vec::new(), Vec::new(), BTreeMap::new());
         let mut directories = Vec::new();
-        for (candidate, role) in self.candidates.into_values().zip(roles) {
+        for (candidate, role) in candidates.into_iter().zip(roles) {
             let Candidate { root, link, is_empty_unit, .. } = candidate;
             let Some(role) = role else {
                 links.extend(link.map(|link| (link.relative, link.target)));
@@ -330,7 +353,10 @@ impl<'s> Walk<'s> {
                 DirectoryRole::EmptyUnit
                 | DirectoryRole::UnitSource(_)
                 | DirectoryRole::Component(_) => indirect.push(root),
-                DirectoryRole::Included(_) | DirectoryRole::Called(_) | DirectoryRole::Library => {}
+                DirectoryRole::Included(_)
+                | DirectoryRole::Snippets(_)
+                | DirectoryRole::Called(_)
+                | DirectoryRole::Library => {}
             }
         }
         let links = links
@@ -352,8 +378,10 @@ fn choose_tools(roots: &mut [DiscoveredRootModule]) {
         ChosenBy::User | ChosenBy::ProjectFile => Some(root.tool),
         ChosenBy::Hints | ChosenBy::Default => ToolChoice::detect_in_repository(&root.dir),
     };
-    let detected: Vec<_> = roots.iter().map(detect).collect();
-    let mut known = detected.iter().flatten();
+    let detected = parallel_map(roots, detect);
+
+    // A project file says nothing about the directories beside its own.
+    let mut known = detected.iter().flatten().filter(|tool| tool.chosen_by == ChosenBy::Hints);
     let common = known.next().copied();
     let common = common.filter(|first| known.all(|other| other == first));
     for (root, detected) in roots.iter_mut().zip(detected) {
@@ -424,13 +452,16 @@ fn list_dir(dir: &Path) -> Result<DirEntries, DiskError> {
                 entries.links.push(name.clone());
             }
             let name = name.to_string_lossy();
-            let suffixes = [".tf", ".tf.json", ".tofu", ".tofu.json"];
-            entries.has_config_files |= suffixes.iter().any(|suffix| name.ends_with(suffix));
+            entries.has_config_files |= is_config_file(&name);
             entries.marker = entries.marker.or(is_stack_file(&name).then_some(RootReason::Stack));
         }
     }
     entries.marker = unit_file(dir).map(|_| RootReason::Unit).or(entries.marker);
     Ok(entries)
+}
+
+fn is_config_file(name: &str) -> bool {
+    [".tf", ".tf.json", ".tofu", ".tofu.json"].iter().any(|suffix| name.ends_with(suffix))
 }
 
 fn is_hidden(name: &OsStr) -> bool {

@@ -37,6 +37,7 @@ impl Tree {
             excluded: Vec::new(),
             environment: Environment::default(),
             unit_environment: UnitEnvironment::default(),
+            project_files: ProjectFiles::default(),
         }
     }
 

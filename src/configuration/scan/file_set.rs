@@ -133,6 +133,33 @@ fn test_suffixes(tool: Tool) -> &'static [&'static str] {
     }
 }
 
+/// Whether the root module in `directory` has tests that the tools only read with
+/// `-test-directory`. The `tests` of a module in a subdirectory are its own. Blocks.
+pub(crate) fn has_unread_tests(directory: &Path, tool: Tool) -> bool {
+    let has_files = |dir: &Path, suffixes| {
+        let files = regular_files(dir).unwrap_or_default();
+        files.iter().any(|(name, _)| strip_any_suffix(name, suffixes).is_some())
+    };
+    let is_module = |dir: &Path| has_files(dir, configuration_suffixes(tool));
+
+    let mut entries = fs::walk(directory, fs::WalkLimits::default());
+    while let Some(entry) = entries.next() {
+        let Ok(entry) = entry else { return true };
+        let dir = entry.path();
+
+        if !entry.file_type().is_dir() || is_ignored(&entry.file_name().to_string_lossy()) {
+            entries.exclude(&entry);
+            continue;
+        }
+
+        let is_default = dir.ends_with("tests") && dir.parent().is_some_and(is_module);
+        if !is_default && has_files(dir, test_suffixes(tool)) {
+            return true;
+        }
+    }
+    false
+}
+
 /// The name without the first matching suffix. Case matters.
 pub(super) fn strip_any_suffix<'n>(name: &'n str, suffixes: &[&str]) -> Option<&'n str> {
     suffixes.iter().find_map(|suffix| name.strip_suffix(suffix))

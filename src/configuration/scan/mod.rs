@@ -5,6 +5,7 @@
 //!
 //! `scanner` runs the steps. `file_set` lists the files, `native` and `json` read the blocks that
 //! `schema` selects, `module` merges them, and `requirements` collects the providers.
+//! `parse_cache` saves `native` from parsing the same text again.
 //!
 //! Untrusted modules are read as well. Attacks and their defences:
 //! - *A configuration file too large to parse*: more than
@@ -29,6 +30,7 @@ mod module;
 mod module_call;
 mod native;
 mod overlay;
+mod parse_cache;
 mod problem;
 mod required_providers;
 mod requirements;
@@ -42,7 +44,9 @@ mod test_file;
 mod tool_hints;
 
 pub use file_set::ModuleKind;
-pub(crate) use file_set::{DEFAULT_TEST_DIR, is_configuration_file, is_stack, is_stack_file};
+pub(crate) use file_set::{
+    DEFAULT_TEST_DIR, has_unread_tests, is_configuration_file, is_stack, is_stack_file,
+};
 pub(crate) use local_calls::LocalCalls;
 pub(crate) use module::StateLocation;
 pub use module_call::CallSource;

@@ -14,6 +14,7 @@ use crate::configuration::scan::required_providers::RequiredProvider;
 use crate::configuration::scan::syntax::{Block, Content};
 use crate::diagnostic::Location;
 use crate::hcl::Constant;
+use crate::version::ModuleConstraints;
 
 const RESOURCES: [&str; 4] = ["resource", "data", "ephemeral", "action"];
 
@@ -26,6 +27,7 @@ pub(super) struct Module {
     /// The location of the `required_providers` block in the primary files.
     required_providers_location: Option<Location>,
     pub(super) required_providers: BTreeMap<String, RequiredProvider>,
+    pub(super) required_versions: Vec<ModuleConstraints>,
     /// By name and alias.
     pub(super) providers: BTreeMap<(String, Option<String>), ProviderBlock>,
     pub(super) resources: BTreeMap<ResourceKey, Resource>,
@@ -40,6 +42,7 @@ pub(super) struct Module {
 impl Module {
     pub(super) fn add_file(&mut self, content: &Content, decoder: &mut DeclarationDecoder<'_>) {
         self.state = state_location(content).or(self.state.take());
+        self.required_versions.extend(required_versions(content));
         for block in content.blocks("required_providers") {
             decoder.report(&block.location, "`required_providers` must be in a `terraform` block");
         }
@@ -115,6 +118,11 @@ impl Module {
         content: &Content,
         decoder: &mut DeclarationDecoder<'_>,
     ) {
+        let required_versions = required_versions(content);
+        if !required_versions.is_empty() {
+            self.required_versions = required_versions;
+        }
+
         self.state = state_location(content).or(self.state.take());
         for block in content.blocks("terraform") {
             for required in block.content.blocks("required_providers") {
@@ -200,6 +208,14 @@ impl Default for StateLocation {
     fn default() -> Self {
         Self::Local { path: None, workspace_dir: None }
     }
+}
+
+/// Each `required_version` in a file. Invalid ones are left to the tools.
+fn required_versions(content: &Content) -> Vec<ModuleConstraints> {
+    let constraints = content.blocks("terraform").filter_map(|block| {
+        block.content.attribute("required_version")?.value.to_text()?.parse().ok()
+    });
+    constraints.collect()
 }
 
 fn state_location(content: &Content) -> Option<StateLocation> {

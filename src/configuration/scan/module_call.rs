@@ -31,8 +31,6 @@ pub struct ModuleCall {
     pub source: CallSource,
     /// The version constraint, with valid syntax.
     pub version: Option<String>,
-    /// The values passed to the module's variables, as far as they are known.
-    pub(crate) arguments: BTreeMap<String, InputValue>,
     pub file: PathBuf,
     pub line: usize,
     /// The text of that line, unless the file must not be quoted.
@@ -140,7 +138,6 @@ impl ModuleBlock {
                 name: self.name.clone(),
                 source,
                 version,
-                arguments: BTreeMap::new(),
                 file: self.location.file.to_path_buf(),
                 line: self.location.line,
                 snippet: self.location.snippet.clone(),
@@ -261,7 +258,6 @@ mod tests {
                 name: "r".to_owned(),
                 source: CallSource::Literal(String::new()),
                 version: None,
-                arguments: BTreeMap::new(),
                 file: PathBuf::new(),
                 line: 1,
                 snippet: None,

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use crate::configuration::eval::ExpressionText;
+use crate::configuration::scan::parse_cache::ParseCacheEntry;
 use crate::configuration::scan::problem::{ConfigProblem, ConfigProblems};
 use crate::configuration::scan::schema::{BlockSchema, BodySchema};
 use crate::configuration::scan::source_file::SourceFile;
@@ -17,6 +18,20 @@ pub(super) fn read(
     schema: &'static BodySchema,
     problems: &mut ConfigProblems,
 ) -> Content {
+    let Some(entry) = ParseCacheEntry::new(file, schema) else {
+        return parse(file, schema, problems);
+    };
+
+    entry.get().unwrap_or_else(|| {
+        let content = parse(file, schema, problems);
+        if problems.is_empty() {
+            entry.insert(&content);
+        }
+        content
+    })
+}
+
+fn parse(file: &SourceFile, schema: &'static BodySchema, problems: &mut ConfigProblems) -> Content {
     let mut reader = Reader { file, problems };
     match hcl::scan(file.text()) {
         Ok(body) => reader.content(&body, schema),

@@ -41,10 +41,17 @@ impl RequirementCollector<'_> {
         for requirement in module.required_providers.values() {
             self.add(&requirement.source, &requirement.constraints, &requirement.location);
         }
+
+        // Further resources of a provider add nothing, unless its name is invalid.
+        let mut names = BTreeSet::new();
         for resource in module.resources.values() {
             let name = resource.provider.clone().unwrap_or_else(|| implied_name(&resource.ty));
-            self.add_local(&name, &VersionConstraints::default(), &resource.location);
+            if !names.contains(&name) || !self.problems.is_empty() {
+                self.add_local(&name, &VersionConstraints::default(), &resource.location);
+                names.insert(name);
+            }
         }
+
         for import in &module.imports {
             self.add_import(import);
         }

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crate::address::{ProviderAddr, Tool};
-use crate::configuration::eval::{EvalScope, ExpressionText, ModuleInputs, Variable};
+use crate::configuration::eval::{EvalScope, ExpressionText, InputValue, ModuleInputs, Variable};
 use crate::configuration::scan::declaration::DeclarationDecoder;
 use crate::configuration::scan::file_set::{
     ConfigFile, DEFAULT_TEST_DIR, FileSet, ModuleKind, Syntax,
@@ -28,7 +28,7 @@ use crate::configuration::scan::{json, native, schema};
 use crate::diagnostic::Location;
 use crate::fs::ReadRoot;
 use crate::hcl::with_large_stack;
-use crate::version::VersionConstraints;
+use crate::version::{ModuleConstraints, VersionConstraints};
 
 /// The maximum size of the files of one module. Links can make one file count thousands of times.
 const MAX_MODULE_BYTES: usize = 64 << 20;
@@ -52,6 +52,8 @@ pub struct Declarations {
     pub locations: BTreeMap<ProviderAddr, Location>,
     /// Each constraint on them by itself.
     pub(crate) constraints: Vec<DeclaredProvider>,
+    /// The constraints on the version of the tool, which have the grammar of those on modules.
+    pub(crate) required_versions: Vec<ModuleConstraints>,
     /// The required providers that are built into the tool, by full address.
     pub built_in: BTreeSet<String>,
     /// Where the state is, if there is a `backend` or `cloud` block.
@@ -130,8 +132,12 @@ impl ParsedModule {
         let added = overlay.into_iter().flat_map(Overlay::names).collect();
         let files =
             FileSet::list_with(directory, tool, kind, test_dir, added).map_err(unreadable)?;
+
+        // If this fails, each file reports why.
+        let resolved = read_root.and_then(|read_root| read_root.resolve(directory).ok());
         let scanner = Scanner {
             directory,
+            resolved: resolved.as_deref().unwrap_or(directory),
             read_root,
             overlay,
             tool,
@@ -144,34 +150,64 @@ impl ParsedModule {
     /// Evaluates the module calls with these inputs. Fails if a call is invalid; an unknown source
     /// is not an error.
     pub(crate) fn scan(&self, inputs: &ModuleInputs) -> Result<ModuleScan, ScanError> {
+        self.in_scope(inputs, |scope| self.scan_in(scope))?
+    }
+
+    /// Like [`Self::scan`], but `None` if a source or version refers to a variable.
+    pub(crate) fn scan_without_variables(
+        &self,
+        inputs: &ModuleInputs,
+    ) -> Result<Option<ModuleScan>, ScanError> {
+        self.in_scope(inputs, |scope| {
+            let scan = self.scan_in(scope);
+            if scope.has_used_variables() { Ok(None) } else { scan.map(Some) }
+        })?
+    }
+
+    /// The values that each call passes to its module, in the order of [`ModuleScan::module_calls`].
+    pub(crate) fn evaluate_arguments(
+        &self,
+        inputs: &ModuleInputs,
+    ) -> Result<Vec<BTreeMap<String, InputValue>>, ScanError> {
+        self.in_scope(inputs, |scope| {
+            self.calls.iter().map(|call| call.evaluate_arguments(scope)).collect()
+        })
+    }
+
+    fn in_scope<T: Send>(
+        &self,
+        inputs: &ModuleInputs,
+        evaluate: impl FnOnce(&EvalScope<'_>) -> T + Send,
+    ) -> Result<T, ScanError> {
+        with_large_stack(|| evaluate(&self.scope(inputs)))
+            .map_err(|source| ScanError::Directory { directory: self.directory.clone(), source })
+    }
+
+    fn scope<'s>(&'s self, inputs: &'s ModuleInputs) -> EvalScope<'s> {
+        EvalScope::new(self.tool, inputs, &self.variables, &self.locals)
+    }
+
+    fn scan_in(&self, scope: &EvalScope<'_>) -> Result<ModuleScan, ScanError> {
         let mut problems = ConfigProblems::default();
-        let scan = with_large_stack(|| self.evaluate_calls(inputs, &mut problems));
-        let module_calls = scan
-            .map_err(|source| ScanError::Directory { directory: self.directory.clone(), source })?;
+        let module_calls = self.evaluate_calls(scope, &mut problems);
         problems.into_result(&self.directory)?;
+
         Ok(ModuleScan { declarations: Arc::clone(&self.declarations), module_calls })
     }
 
     fn evaluate_calls(
         &self,
-        inputs: &ModuleInputs,
+        scope: &EvalScope<'_>,
         problems: &mut ConfigProblems,
     ) -> Vec<ModuleCall> {
-        let scope = EvalScope::new(self.tool, inputs, &self.variables, &self.locals);
-        let calls = self.calls.iter();
-        let evaluated: Vec<_> =
-            calls.filter_map(|call| Some((call, call.evaluate(&scope, problems)?))).collect();
-        // Arguments come last because they may be large and the sources must be known first.
-        let with_arguments = |(call, module_call): (&ModuleBlock, ModuleCall)| ModuleCall {
-            arguments: call.evaluate_arguments(&scope),
-            ..module_call
-        };
-        evaluated.into_iter().map(with_arguments).collect()
+        self.calls.iter().filter_map(|call| call.evaluate(scope, problems)).collect()
     }
 }
 
 struct Scanner<'d> {
     directory: &'d Path,
+    /// The same directory, without links if possible.
+    resolved: &'d Path,
     read_root: Option<&'d ReadRoot>,
     overlay: Option<&'d Overlay<'d>>,
     tool: Tool,
@@ -211,6 +247,7 @@ impl Scanner<'_> {
                 locations,
                 constraints,
                 built_in,
+                required_versions: module.required_versions,
                 state: module.state,
                 has_provider_block: !module.providers.is_empty(),
                 files: config_files.map(|file| self.directory.join(&file.path)).collect(),
@@ -221,7 +258,7 @@ impl Scanner<'_> {
         };
         if !self.problems.is_empty() {
             // All problems are reported at once.
-            parsed.evaluate_calls(&ModuleInputs::for_root(), &mut self.problems);
+            parsed.evaluate_calls(&parsed.scope(&ModuleInputs::for_root()), &mut self.problems);
         }
         self.problems.into_result(self.directory)?;
         Ok(parsed)
@@ -266,7 +303,8 @@ impl Scanner<'_> {
         let replaced = self.overlay.and_then(|overlay| overlay.read(file));
         let is_isolated =
             replaced.is_some() && self.overlay.is_some_and(|overlay| overlay.is_isolated);
-        let read = || SourceFile::read(self.directory, file, self.read_root);
+        let read =
+            || SourceFile::read_resolved(self.directory, self.resolved, file, self.read_root);
         let source = match replaced.unwrap_or_else(read) {
             Ok(source) => source,
             Err(problem) => {

@@ -90,6 +90,10 @@ const fn ignored(kind: &'static str, labels: usize) -> BlockSchema {
 const REQUIRED_PROVIDERS: BlockSchema =
     block("required_providers", 0, BodySchema { eager: Names::All, ..body(&[], &[]) });
 
+/// `for_each` only shows which tool the module is for.
+const PROVIDER: BlockSchema =
+    block("provider", 1, deferred(&["alias", "version"], Names::Only(&["for_each"])));
+
 const DATA: BlockSchema = block("data", 2, body(&["provider"], &[]));
 
 const MODULE_ARGUMENTS: [&str; 2] = ["source", "version"];
@@ -99,25 +103,24 @@ const VARIABLE_ARGUMENTS: [&str; 4] = ["const", "nullable", "sensitive", "epheme
 /// A block for arguments of a module call whose names have another meaning outside of it.
 const ESCAPED: BlockSchema = evaluated("_", 0, deferred(&[], Names::All));
 
-pub(super) static CONFIGURATION: BodySchema = BodySchema {
-    known_unused: Some(&["output", "moved", "removed", "language"]),
-    ..body(&[], BLOCKS)
-};
+pub(super) static CONFIGURATION: BodySchema =
+    BodySchema { known_unused: Some(&["output", "moved", "removed"]), ..body(&[], BLOCKS) };
 
 const BLOCKS: &[BlockSchema] = &[
     block(
         "terraform",
         0,
         body(
-            &[],
+            &["required_version"],
             &[
                 REQUIRED_PROVIDERS,
                 block("backend", 1, body(&["path", "workspace_dir"], &[])),
-                ignored("cloud", 0),
+                block("cloud", 0, body(&["hostname"], &[])),
+                ignored("encryption", 0),
             ],
         ),
     ),
-    block("provider", 1, body(&["alias", "version"], &[])),
+    PROVIDER,
     block("resource", 2, body(&["provider"], &[])),
     DATA,
     block("ephemeral", 2, body(&["provider"], &[])),
@@ -131,23 +134,10 @@ const BLOCKS: &[BlockSchema] = &[
     block("import", 0, body(&["provider", "to"], &[])),
     block("variable", 1, deferred(&VARIABLE_ARGUMENTS, Names::Only(&["type", "default"]))),
     evaluated("locals", 0, deferred(&[], Names::All)),
+    ignored("language", 0),
     // Belongs in a `terraform` block.
     ignored("required_providers", 0),
 ];
-
-/// Blocks and arguments that only one of the tools reads.
-pub(super) static TOOL_HINTS: BodySchema = body(
-    &[],
-    &[
-        block(
-            "terraform",
-            0,
-            body(&[], &[ignored("encryption", 0), block("cloud", 0, body(&["hostname"], &[]))]),
-        ),
-        block("provider", 1, deferred(&[], Names::Only(&["for_each"]))),
-        ignored("language", 0),
-    ],
-);
 
 /// A file of Terragrunt. Arguments outside of blocks are `inputs`, `generate` and a stack's values.
 pub(super) static TERRAGRUNT: BodySchema = BodySchema {
@@ -189,6 +179,6 @@ pub(super) static TEST: BodySchema = body(
                 ],
             ),
         ),
-        block("provider", 1, body(&["alias", "version"], &[])),
+        PROVIDER,
     ],
 );

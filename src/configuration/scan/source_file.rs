@@ -27,11 +27,22 @@ impl SourceFile {
         file: &ConfigFile,
         read_root: Option<&ReadRoot>,
     ) -> Result<Self, Box<ConfigProblem>> {
-        let path = directory.join(&file.path);
+        Self::read_resolved(directory, directory, file, read_root)
+    }
+
+    /// Like [`Self::read`], if `read_root` has resolved `directory` to `resolved`. That saves
+    /// checking the directory again for each file.
+    pub(super) fn read_resolved(
+        directory: &Path,
+        resolved: &Path,
+        file: &ConfigFile,
+        read_root: Option<&ReadRoot>,
+    ) -> Result<Self, Box<ConfigProblem>> {
+        let path = resolved.join(&file.path);
         let display_path: Arc<Path> = if directory == Path::new(".") {
             Arc::from(file.path.as_path())
         } else {
-            Arc::from(path.as_path())
+            Arc::from(directory.join(&file.path))
         };
         let location = Location { column: Some(1), ..Location::new(&display_path, 1) };
         let read = match read_root {
@@ -61,6 +72,10 @@ impl SourceFile {
     pub(super) fn generated(path: &Path, text: &str) -> Self {
         let text = SourceText::new(text);
         Self { path: Arc::from(path), text, is_external: false, is_quotable: false }
+    }
+
+    pub(super) fn is_external(&self) -> bool {
+        self.is_external
     }
 
     pub(super) fn text(&self) -> &str {

@@ -12,6 +12,24 @@ pub(super) struct Content {
 }
 
 impl Content {
+    /// A copy in which `map` has replaced each location.
+    pub(super) fn with_locations(&self, map: &dyn Fn(&Location) -> Location) -> Self {
+        let attributes = self.attributes.iter().map(|attribute| Attribute {
+            name: attribute.name.clone(),
+            value: attribute.value.clone(),
+            text: attribute.text.clone(),
+            location: map(&attribute.location),
+        });
+        let blocks = self.blocks.iter().map(|block| Block {
+            kind: block.kind,
+            labels: block.labels.clone(),
+            content: block.content.with_locations(map),
+            location: map(&block.location),
+        });
+
+        Self { attributes: attributes.collect(), blocks: blocks.collect() }
+    }
+
     /// Marks all expressions as [`ExpressionText::Unit`].
     pub(super) fn mark_as_unit(&mut self) {
         for attribute in &mut self.attributes {

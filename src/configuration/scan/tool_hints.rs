@@ -15,29 +15,34 @@ use crate::hcl::with_large_stack;
 pub(crate) fn find_tool_hints(directory: &Path) -> Vec<(Tool, String)> {
     // OpenTofu reads all files that Terraform reads.
     let files = FileSet::list(directory, Tool::Tofu, ModuleKind::Root).unwrap_or_default();
-    let (tofu_only, shared): (Vec<_>, Vec<_>) = files
-        .primary
-        .into_iter()
-        .chain(files.overrides)
-        .chain(files.tests)
-        .partition(ConfigFile::is_tofu_only);
-    let tofu_only = tofu_only.into_iter().map(|file| (Tool::Tofu, file.name));
+    let configuration = files.primary.into_iter().chain(files.overrides);
+    let configuration = configuration.map(|file| (file, &schema::CONFIGURATION));
+    let tests = files.tests.into_iter().map(|file| (file, &schema::TEST));
+    let (tofu_only, shared): (Vec<_>, Vec<_>) =
+        configuration.chain(tests).partition(|(file, _)| file.is_tofu_only());
+
+    let tofu_only = tofu_only.into_iter().map(|(file, _)| (Tool::Tofu, file.name));
     let shared = with_large_stack(|| {
-        let hints = shared.iter().flat_map(|file| hints_in_file(directory, file));
+        let hints = shared.iter().flat_map(|(file, schema)| hints_in_file(directory, file, schema));
         hints.collect::<Vec<_>>()
     });
     let stack = files.stack.into_iter().map(|file| (Tool::Terraform, file.name));
+
     tofu_only.chain(stack).chain(shared.unwrap_or_default()).collect()
 }
 
-fn hints_in_file(directory: &Path, file: &ConfigFile) -> Vec<(Tool, String)> {
+fn hints_in_file(
+    directory: &Path,
+    file: &ConfigFile,
+    schema: &'static schema::BodySchema,
+) -> Vec<(Tool, String)> {
     let Ok(source) = SourceFile::read(directory, file, None) else {
         return Vec::new();
     };
     let mut problems = ConfigProblems::default();
     let content = match file.syntax {
-        Syntax::Native => native::read(&source, &schema::TOOL_HINTS, &mut problems),
-        Syntax::Json => json::read(&source, &schema::TOOL_HINTS, &mut problems),
+        Syntax::Native => native::read(&source, schema, &mut problems),
+        Syntax::Json => json::read(&source, schema, &mut problems),
     };
     hints_in_content(&content)
 }

@@ -3,6 +3,7 @@
 //! Most of them configure a provider with a region or a secret, which is often unknown here but
 //! decides no package. Such a part of a template is replaced with a placeholder.
 
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crate::address::clean_path;
@@ -22,6 +23,8 @@ const PLACEHOLDER: &str = "provender_unknown_";
 pub(crate) struct GeneratedFile {
     /// The label of the block.
     pub(crate) name: String,
+    /// The file that has the block.
+    pub(crate) declared_in: PathBuf,
     /// A clean path below the module's directory, separated by `/`.
     pub(crate) path: String,
     pub(crate) if_exists: IfExists,
@@ -49,32 +52,33 @@ pub(super) fn generated_files(scope: &Scope<'_>) -> Vec<(String, Generated)> {
             }
             text => text,
         };
-        (label.clone(), decode(label, argument))
+        (label.clone(), decode(label, &scope.file.path, argument))
     };
     let mut files: Vec<_> = scope.file.generate.iter().map(from_block).collect();
     if scope.file.arguments.contains_key("generate") {
         match scope.argument(&["generate"], 0) {
-            Ok(value) => files.extend(from_argument(&value)),
+            Ok(value) => files.extend(from_argument(&value, &scope.file.path)),
             Err(reason) => files.push((String::new(), Err(reason))),
         }
     }
     files
 }
 
-fn from_argument(value: &Value) -> Vec<(String, Generated)> {
+fn from_argument(value: &Value, declared_in: &Path) -> Vec<(String, Generated)> {
     let blocks = value.as_mapping().into_iter().flat_map(|(_, blocks)| blocks);
     let files = blocks.map(|(label, block)| {
         let argument = |name: &str| {
             let value = block.as_mapping().and_then(|(_, arguments)| arguments.get(name));
             value.map_or(Ok(None), optional_text)
         };
-        (label.to_string(), decode(label, argument))
+        (label.to_string(), decode(label, declared_in, argument))
     });
     files.collect()
 }
 
 fn decode(
     label: &str,
+    declared_in: &Path,
     argument: impl Fn(&str) -> Result<Option<Arc<str>>, EvalError>,
 ) -> Generated {
     let has = |name, value| argument(name).map(|it| it.as_deref() == Some(value));
@@ -97,7 +101,9 @@ fn decode(
     if path.starts_with('/') || path.starts_with("../") || path.contains(['\\', ':']) {
         return Err(EvalError::Unsupported("a file outside the module"));
     }
-    Ok(Some(GeneratedFile { name: label.to_owned(), path, if_exists, contents }))
+
+    let declared_in = declared_in.to_owned();
+    Ok(Some(GeneratedFile { name: label.to_owned(), declared_in, path, if_exists, contents }))
 }
 
 /// The template in `contents` with placeholders, if none of them can decide a package.

@@ -4,7 +4,7 @@
 //! even if the other locals of that file are not.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::sync::Arc;
@@ -32,6 +32,8 @@ pub(super) struct UnitContext<'c> {
     pub(super) repository: &'c ReadRoot,
     pub(super) environment: &'c UnitEnvironment,
     pub(super) limit: CostLimit,
+    /// The files that `file` and `templatefile` have named, as canonical paths.
+    pub(super) snippets: RefCell<BTreeSet<PathBuf>>,
     files: RefCell<BTreeMap<PathBuf, Rc<TerragruntFile>>>,
     /// Values by main file, file and name. While a value is being evaluated, it is stored as a
     /// circular reference.
@@ -49,6 +51,7 @@ impl<'c> UnitContext<'c> {
             repository,
             environment,
             limit: CostLimit::default(),
+            snippets: RefCell::default(),
             files: RefCell::default(),
             values: RefCell::default(),
         }
@@ -258,6 +261,14 @@ impl ReferenceResolver for Scope<'_> {
 
     fn call(&self, name: &str, arguments: &[Value], path: &[&str], depth: usize) -> EvalResult {
         functions::call(self, name, arguments, path, depth)
+    }
+
+    fn on_file_read(&self, path: &str) {
+        if self.context.limit.charge_path(path).is_ok()
+            && let Ok(Some(file)) = self.file_access(self.file.dir()).find(path)
+        {
+            self.context.snippets.borrow_mut().insert(file);
+        }
     }
 }
 

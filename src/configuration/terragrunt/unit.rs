@@ -1,6 +1,6 @@
 //! A unit: its own file, merged with the files that it includes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use crate::address::{ModuleSource, Tool};
 use crate::configuration::eval::{EvalError, ValueRestriction};
 use crate::configuration::scan::{Expressions, ScanError, TerragruntFile};
 use crate::configuration::terragrunt::environment::UnitEnvironment;
-use crate::configuration::terragrunt::generate::{GeneratedFile, generated_files};
+use crate::configuration::terragrunt::generate::{GeneratedFile, IfExists, generated_files};
 use crate::configuration::terragrunt::scope::{ARGUMENTS, Scope, UnitContext};
 use crate::configuration::terragrunt::source::UnitSource;
 use crate::diagnostic::Location;
@@ -36,6 +36,8 @@ pub(crate) struct Unit {
     pub(crate) source_location: Location,
     /// The generated files that the tool reads, as far as they are known.
     pub(crate) generated: Vec<GeneratedFile>,
+    /// The files that its source and `generate` blocks read, as canonical paths.
+    pub(crate) snippets: BTreeSet<PathBuf>,
     /// If there are any, the unit may require more than the other fields show.
     pub(crate) unknown: Vec<UnknownPart>,
 }
@@ -61,6 +63,7 @@ impl Unit {
             let files = unit.merged_files(own);
             unit.read_source(&files, tool);
             unit.read_generated(&files);
+            unit.snippets = own.context.snippets.take();
             tracing::debug!("{}: the source is {}", file.display(), unit.source);
             unit
         })
@@ -83,6 +86,12 @@ impl Unit {
         self.source == UnitSource::None && self.generated.is_empty() && self.unknown.is_empty()
     }
 
+    /// The generated file that the tool reads in place of `path`, which is in the unit's directory.
+    pub(crate) fn generated_file(&self, path: &Path) -> Option<&GeneratedFile> {
+        let file = self.generated.iter().find(|file| path.ends_with(&file.path))?;
+        (file.if_exists == IfExists::Overwrite || !path.exists()).then_some(file)
+    }
+
     fn empty(file: &Path) -> Self {
         Self {
             file: file.to_owned(),
@@ -90,6 +99,7 @@ impl Unit {
             source: UnitSource::None,
             source_location: Location::new(file, 1),
             generated: Vec::new(),
+            snippets: BTreeSet::new(),
             unknown: Vec::new(),
         }
     }

@@ -31,6 +31,16 @@ pub struct LockedModule {
     pub directory: PackageDir,
 }
 
+impl LockedModule {
+    /// For messages: the source in backticks, and the version if there is one.
+    pub(crate) fn label(&self) -> String {
+        match &self.version {
+            Some(version) => format!("`{}` {version}", self.source),
+            None => format!("`{}`", self.source),
+        }
+    }
+}
+
 impl ModuleLock {
     /// Whether `installed` is the hash of an installed package of `locked`. Hidden files may only
     /// be missing if another call has the same package.

@@ -14,7 +14,8 @@ use crate::diagnostic::Diagnostic;
 use crate::fs::{FileLock, LocalCopy, RootedPath, TempFile, run_blocking};
 use crate::hash::Sha256Digest;
 use crate::mirror::backend::{
-    ByteStream, MAX_CONCURRENT_REQUESTS, MirrorBackend, Revision, old_format_error, unpacked,
+    ByteStream, MAX_CONCURRENT_REQUESTS, MirrorBackend, Revision, StoredFile, old_format_error,
+    unpacked,
 };
 use crate::mirror::catalog::{Catalog, CatalogId, Entry};
 use crate::mirror::index::{IndexFile, entry_files, list_files, list_paths};
@@ -63,7 +64,7 @@ pub(crate) trait FileStore: fmt::Debug + Send + Sync {
     fn read<'a>(
         &'a self,
         path: &'a MirrorPath,
-    ) -> BoxFuture<'a, Result<Option<(Vec<u8>, Revision)>, Diagnostic>>;
+    ) -> BoxFuture<'a, Result<Option<StoredFile>, Diagnostic>>;
 
     fn revision<'a>(
         &'a self,
@@ -220,7 +221,7 @@ impl<S: FileStore> MirrorBackend for FileBackend<S> {
     fn read_catalog<'a>(
         &'a self,
         id: &'a CatalogId,
-    ) -> BoxFuture<'a, Result<Option<(Vec<u8>, Revision)>, Diagnostic>> {
+    ) -> BoxFuture<'a, Result<Option<StoredFile>, Diagnostic>> {
         Box::pin(async move { self.0.read(&id.path()).await })
     }
 
@@ -254,7 +255,7 @@ impl<S: FileStore> MirrorBackend for FileBackend<S> {
         Box::pin(async move { self.0.allows_concurrent_writers().await })
     }
 
-    fn read_misses(&self) -> BoxFuture<'_, Result<Option<(Vec<u8>, Revision)>, Diagnostic>> {
+    fn read_misses(&self) -> BoxFuture<'_, Result<Option<StoredFile>, Diagnostic>> {
         Box::pin(async move { self.0.read(&misses_path()).await })
     }
 

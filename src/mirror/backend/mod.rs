@@ -50,6 +50,9 @@ pub type ByteStream = BoxStream<'static, Result<Bytes, Diagnostic>>;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Revision(pub String);
 
+/// The bytes of a file, and a revision that is not newer than them.
+pub type StoredFile = (Vec<u8>, Revision);
+
 /// The storage of a mirror. A mirror that does not exist yet is empty.
 pub trait MirrorBackend: fmt::Debug + Send + Sync {
     /// The directory or URL, for messages. Has no secrets.
@@ -88,7 +91,7 @@ pub trait MirrorBackend: fmt::Debug + Send + Sync {
     fn read_catalog<'a>(
         &'a self,
         id: &'a CatalogId,
-    ) -> BoxFuture<'a, Result<Option<(Vec<u8>, Revision)>, Diagnostic>>;
+    ) -> BoxFuture<'a, Result<Option<StoredFile>, Diagnostic>>;
 
     /// The revision of a catalog, if it exists. Cheaper than reading it.
     fn revision<'a>(
@@ -122,7 +125,7 @@ pub trait MirrorBackend: fmt::Debug + Send + Sync {
     }
 
     /// The stored list of what a server's clients have missed, if there is one.
-    fn read_misses(&self) -> BoxFuture<'_, Result<Option<(Vec<u8>, Revision)>, Diagnostic>> {
+    fn read_misses(&self) -> BoxFuture<'_, Result<Option<StoredFile>, Diagnostic>> {
         Box::pin(async move { Ok(None) })
     }
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use tokio::sync::{Mutex, OwnedMutexGuard};
 
 use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::git::{GitClient, GitError, GitRepository, GitSource, GitWorkspace};
+use crate::git::{CommitLookup, GitClient, GitError, GitRepository, GitSource, GitWorkspace};
 use crate::hash::{CommitId, Sha256Digest};
 use crate::mirror::catalog::Repository;
 use crate::mirror::{Catalog, CatalogId, Contents, EntryId, Mirror, PackageFile};
@@ -123,14 +123,20 @@ impl RepositoryCopy {
         self.repository.set_refs(&state.refs, state.head.as_deref())
     }
 
-    /// The commit that `source` refers to. A copy has the whole history, so `depth` does not matter.
+    /// The commit to check out for `source`. A copy has the whole history, so `depth` does not matter.
+    pub(crate) async fn look_up(&self, source: &GitSource) -> Result<CommitLookup, GitError> {
+        self.repository.look_up(&GitSource { depth: None, ..source.clone() }).await
+    }
+
+    /// Like [`Self::look_up`]; `None` if the copy lacks the ref or its locked commit.
     pub(crate) async fn find_commit(
         &self,
         source: &GitSource,
     ) -> Result<Option<CommitId>, GitError> {
-        let mut source = source.clone();
-        source.depth = None;
-        self.repository.find_commit(&source).await
+        Ok(match self.look_up(source).await? {
+            CommitLookup::Found(commit) => Some(commit),
+            CommitLookup::MissingLocked { .. } | CommitLookup::NoSuchRef => None,
+        })
     }
 
     pub(crate) fn repository(&self) -> &GitRepository {

@@ -11,8 +11,8 @@ use jiff::tz::Offset;
 
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::git::{
-    BRANCH_PREFIX, CheckoutJob, GitClient, GitError, GitSource, Head, Refs, TAG_PREFIX,
-    no_such_ref_error,
+    BRANCH_PREFIX, CheckoutJob, CommitLookup, GitClient, GitError, GitSource, Head, Refs,
+    TAG_PREFIX, no_such_ref_error,
 };
 use crate::hash::CommitId;
 use crate::http::SpecifiedBy;
@@ -38,15 +38,17 @@ pub(crate) struct RepositoryWriter<'w> {
 
 impl RepositoryWriter<'_> {
     /// Makes sure that the mirror and the copy in `slot` have the commit of `job`, and returns it;
-    /// `None` if a dry run would have to fetch it. Unless the ref has the `locked` commit, the mirror
+    /// `None` if a dry run would have to fetch it. If another commit is locked, the mirror
     /// does not change and the action is [`Action::Failed`].
     pub(crate) async fn add(
         &self,
         job: &CheckoutJob,
-        locked: Option<&CommitId>,
         slot: &mut Option<RepositoryCopy>,
     ) -> Result<Option<(CommitId, Action)>, Diagnostic> {
-        let (source, (id, name)) = (&job.source, source_id(&job.source)?);
+        let source = &job.source;
+        let locked = source.locked.as_ref().map(|locked| &locked.id);
+        let (id, name) = source_id(source)?;
+
         let mut snapshot = self.mirror.read(&id).await?;
         let mut action = Action::Kept;
         if slot.is_none() && self.lacks_bundles(&snapshot).await? {
@@ -58,9 +60,9 @@ impl RepositoryWriter<'_> {
         }
         let stored = stored_repository(&snapshot.catalog).cloned();
         let mut found = None;
-        if stored.is_some() {
+        if let Some(stored) = &stored {
             let copy = RepositoryCopy::open_in(slot, self.git, self.mirror, &snapshot.catalog);
-            found = copy.await?.find_commit(source).await?;
+            found = find_stored_commit(copy.await?, source, stored).await?;
         }
         if self.effect == WriteMode::DryRun {
             return Ok(found.map(|commit| (commit, action)));
@@ -185,7 +187,7 @@ impl RepositoryWriter<'_> {
             self.git.fetch_objects(&mut copy.repository, source, &BTreeSet::from([commit])).await?;
         }
         copy.set_refs(&new)?;
-        let commit = copy.find_commit(source).await?;
+        let commit = self.fetch_commit(copy, source).await?;
         unnamed.extend(commit.clone());
         for object in unnamed {
             let is_named = new.refs.values().any(|it| *it == object);
@@ -196,6 +198,46 @@ impl RepositoryWriter<'_> {
         copy.set_refs(&new)?;
         Ok((commit, new))
     }
+
+    /// The commit of `source` in a copy that has all refs of the origin. Fetches a locked commit that
+    /// none of them leads to. If the origin has lost it, returns the tip of its branch.
+    async fn fetch_commit(
+        &self,
+        copy: &mut RepositoryCopy,
+        source: &GitSource,
+    ) -> Result<Option<CommitId>, GitError> {
+        let (tip, locked) = match copy.look_up(source).await? {
+            CommitLookup::Found(commit) => return Ok(Some(commit)),
+            CommitLookup::NoSuchRef => return Ok(None),
+            CommitLookup::MissingLocked { tip, locked } => (tip, locked),
+        };
+
+        let objects = BTreeSet::from([locked.id]);
+        match self.git.fetch_objects(&mut copy.repository, source, &objects).await {
+            Ok(()) => Ok(copy.find_commit(source).await?.or(Some(tip))),
+            Err(error @ GitError::Failed { .. }) => {
+                tracing::info!("cannot fetch the locked commit by its id: {error}");
+                Ok(Some(tip))
+            }
+            Err(error) => Err(error),
+        }
+    }
+}
+
+/// The commit of `source`, if the mirror has it. The copy may also have objects from an update that
+/// was refused earlier in the run.
+async fn find_stored_commit(
+    copy: &RepositoryCopy,
+    source: &GitSource,
+    stored: &Repository,
+) -> Result<Option<CommitId>, GitError> {
+    let Some(commit) = copy.find_commit(source).await? else {
+        return Ok(None);
+    };
+
+    let is_named = stored.refs.values().any(|object| *object == commit);
+    let is_stored = is_named || copy.repository.leads_to(stored.refs.values(), [&commit]).await?;
+    Ok(is_stored.then_some(commit))
 }
 
 /// Adds the branches and tags that the origin has now, and the commit that `source` may name, and

@@ -10,10 +10,12 @@ use crate::archive::{check_size, pack_module};
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs;
 use crate::fs::{RootedPath, run_blocking};
+use crate::git::LockedCommit;
 use crate::hash::PackageIdentity;
 use crate::http::SpecifiedBy;
 use crate::mirror::catalog::{Archive, ModulePackage, ModuleRelease};
 use crate::mirror::git::repair_repository;
+use crate::mirror::modules::reader::stored_package;
 use crate::mirror::{
     CatalogId, Contents, Entry, EntryId, Mirror, Overwrite, PackageFile, StagedFile,
 };
@@ -40,6 +42,8 @@ pub(super) struct Downloader<'d> {
     pub mirror: &'d Mirror,
     pub catalog: &'d CatalogId,
     pub dir: &'d RootedPath,
+    /// The commit to take if the origin leads to a git branch.
+    pub locked: Option<LockedCommit>,
 }
 
 impl Downloader<'_> {
@@ -84,7 +88,8 @@ impl Downloader<'_> {
         &self,
         origin: &ModulePackageSource,
     ) -> Result<DownloadedModule, ModuleInstallError> {
-        let FetchedModule::Files(identity) = self.origins.fetch(origin, self.dir).await? else {
+        let fetched = self.origins.fetch(origin, self.locked.as_ref(), self.dir).await?;
+        let FetchedModule::Files(identity) = fetched else {
             return Err(ModuleFetchError::local_path_in_download().into());
         };
         let dir = self.dir.unchecked().to_owned();
@@ -180,7 +185,10 @@ pub(crate) async fn repair_module(
     let scratch = ScratchDir::new(temporary);
     let dir = scratch.next_path().await?;
     fs::create_dir_all(&dir)?;
-    let downloader = Downloader { origins, mirror, catalog: &catalog.id, dir: &dir };
+
+    let stored = stored_package(&catalog, &file.entry);
+    let locked = stored.and_then(|(package, _)| package.commit.as_ref()).map(LockedCommit::trusted);
+    let downloader = Downloader { origins, mirror, catalog: &catalog.id, dir: &dir, locked };
     let download = match (&catalog.id, &file.entry, &entry.contents) {
         (CatalogId::Module(addr), EntryId::Module(version), _) => {
             downloader.release(addr, version).await?

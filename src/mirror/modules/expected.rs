@@ -2,6 +2,7 @@
 //! are those of `install`, because behind an air gap nothing can be compared with the publisher.
 
 use crate::address::PackageDir;
+use crate::git::LockedCommit;
 use crate::hash::{CommitId, PackageIdentity};
 use crate::lockfile::LockedModule;
 use crate::module::{
@@ -15,11 +16,8 @@ pub(crate) struct ExpectedModule(pub Vec<LockedModule>);
 
 impl ExpectedModule {
     /// The locked commit, if there is one.
-    pub(super) fn commit(&self) -> Option<&CommitId> {
-        self.0.iter().find_map(|locked| match &locked.identity {
-            PackageIdentity::Commit(commit) => Some(commit),
-            PackageIdentity::Archive(_) | PackageIdentity::Directory => None,
-        })
+    pub(super) fn commit(&self) -> Option<LockedCommit> {
+        self.0.iter().find_map(|locked| locked.identity.commit()).map(LockedCommit::trusted)
     }
 
     /// Rejects a commit that is not the locked one, before its files are written.

@@ -10,8 +10,10 @@ use crate::address::{RemoteModule, encode_pairs, query_pairs, split_query};
 use crate::archive::{ChecksumSource, ModuleChecksum, ModuleFormat, ModuleLimits, unpack_module};
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs::{DiskError, RootedPath, open_file, run_blocking};
-use crate::git::{GitCheckout, GitSource, no_such_ref_error, source_errors};
-use crate::hash::{PackageIdentity, Sha256Digest};
+use crate::git::{
+    CommitLookup, GitCheckout, GitSource, LockedCommit, Refs, no_such_ref_error, source_errors,
+};
+use crate::hash::{CommitId, PackageIdentity, Sha256Digest};
 use crate::mirror::backend::PullTarget;
 use crate::mirror::catalog::ModulePackage;
 use crate::mirror::git::{
@@ -62,11 +64,12 @@ impl ModuleReader {
     pub(crate) async fn fetch_remote(
         &self,
         module: &SpecifiedModule,
+        locked: Option<&LockedCommit>,
         dest: &RootedPath,
     ) -> Result<PackageIdentity, Diagnostic> {
         let source = &module.module;
         if source.getter() == "git" {
-            return self.check_out(GitSource::from_module(module)?, dest).await;
+            return self.check_out(GitSource::from_module(module)?.with_locked(locked), dest).await;
         }
         let id = archive_id(source.url()).ok_or_else(source_errors::bad_url)?;
         let catalog = self.mirror.read(&id).await?.catalog;
@@ -77,12 +80,21 @@ impl ModuleReader {
         Ok(package.identity())
     }
 
-    /// The full names of the branches and tags that the mirror has of a repository.
-    pub(crate) async fn ref_names(&self, source: &GitSource) -> Result<Vec<String>, Diagnostic> {
+    /// The branches and tags that the mirror has of a repository. Annotated tags are peeled only if
+    /// `source` is pinned to a commit.
+    pub(crate) async fn refs(&self, source: &GitSource) -> Result<Refs, Diagnostic> {
         let (id, name) = source_id(source)?;
+        let mut slot = self.copies.lock(&id).await;
         let catalog = self.read_repository(&id, source).await?;
         self.require_listed(&catalog, &name)?;
-        Ok(stored_repository(&catalog).iter().flat_map(|it| it.refs.keys()).cloned().collect())
+
+        if source.commit().is_some() {
+            let copy = RepositoryCopy::open_in(&mut slot, &self.getter.git, &self.mirror, &catalog);
+            return Ok(copy.await?.repository().peeled_tags().await?);
+        }
+
+        let stored = stored_repository(&catalog);
+        Ok(stored.map(|stored| Refs::new(&stored.refs, stored.head.as_deref())).unwrap_or_default())
     }
 
     async fn check_out(
@@ -99,14 +111,36 @@ impl ModuleReader {
             self.require_listed(&catalog, &name)?;
             let copy = RepositoryCopy::open_in(&mut slot, &self.getter.git, &self.mirror, &catalog)
                 .await?;
-            let commit = copy.find_commit(&job.source).await?.ok_or_else(|| {
-                Diagnostic::from(no_such_ref_error(&job.source))
-                    .hint_first("if it is new, update the mirror with `provender mirror`")
-            })?;
+            let commit = self.find_commit(copy, &job.source).await?;
             checkout.check_out(&job, copy.repository(), &commit).await?;
             identity.get_or_insert(PackageIdentity::Commit(commit));
         }
         identity.ok_or_else(source_errors::bad_url)
+    }
+
+    /// The commit to check out for `source`. Fails with exit code 12 if the mirror lacks it.
+    async fn find_commit(
+        &self,
+        copy: &mut RepositoryCopy,
+        source: &GitSource,
+    ) -> Result<CommitId, Diagnostic> {
+        let locked = match copy.look_up(source).await? {
+            CommitLookup::Found(commit) => return Ok(commit),
+            CommitLookup::MissingLocked { locked, .. } => locked.id,
+            CommitLookup::NoSuchRef => {
+                return Err(Diagnostic::from(no_such_ref_error(source))
+                    .hint_first("if it is new, update the mirror with `provender mirror`"));
+            }
+        };
+
+        // The lock may be newer than the branch in the mirror. A server can pull the commit.
+        let (id, name) = source_id(source)?;
+        let pinned = GitSource { reference: Some(locked.to_string()), ..source.clone() };
+        let catalog = self.read_repository(&id, &pinned).await?;
+        copy.update(&self.mirror, &catalog).await?;
+
+        let commit = copy.find_commit(source).await?;
+        commit.ok_or_else(|| self.not_mirrored(&format!("{name}?ref={locked}")))
     }
 
     /// A server that pulls through is always asked, since it decides when a branch is too old.

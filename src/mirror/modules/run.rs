@@ -9,6 +9,7 @@ use parking_lot::Mutex;
 use crate::address::{ModuleAddr, ModuleSource};
 use crate::diagnostic::{Diagnostic, Location};
 use crate::fs::run_blocking;
+use crate::hash::CommitId;
 use crate::lockfile::LockedModule;
 use crate::mirror::modules::expected::ExpectedModule;
 use crate::mirror::modules::reader::stored_package;
@@ -28,7 +29,7 @@ use crate::provider::{ProviderRequirement, ReleasePolicy, VersionLimit};
 use crate::registry::SpecifiedModule;
 use crate::report::{Action, ModuleOutcome, Reporter, SilentReporter, WriteMode, pluralize};
 use crate::settings::ReleaseRules;
-use crate::version::{LatestVersions, ModuleConstraints, ModuleVersion};
+use crate::version::{LatestVersions, ModuleConstraints, ModuleVersion, VersionSortKey};
 
 /// The results of a run.
 pub(crate) struct MirroredModules {
@@ -152,6 +153,37 @@ enum PackageState {
     Missing,
 }
 
+/// The states of one source by locked commit, since root modules can lock a branch at different
+/// commits. The key is `None` for calls that are not locked, and for all other kinds of sources.
+#[derive(Default)]
+struct PackageStates(BTreeMap<Option<CommitId>, PackageState>);
+
+impl PackageStates {
+    /// The state for calls that lock `commit`; `None` if their package has yet to be added.
+    fn get(&self, commit: Option<&CommitId>) -> Option<PackageState> {
+        if let Some(state) = self.0.get(&commit.cloned()) {
+            return Some(state.clone());
+        }
+
+        // A call without a lock must not add what the lock of another call has rejected.
+        let is_any_missing = self.0.values().any(|state| matches!(state, PackageState::Missing));
+        (commit.is_none() && is_any_missing).then_some(PackageState::Missing)
+    }
+
+    /// Records a state. Returns `false` if other calls already have the same package.
+    fn insert(&mut self, commit: Option<CommitId>, state: PackageState) -> bool {
+        let is_known = self.0.values().any(|known| match (known, &state) {
+            (PackageState::Present(known), PackageState::Present(new)) => {
+                known.files.identity == new.files.identity
+            }
+            (PackageState::Missing, _) | (_, PackageState::Missing) => false,
+        });
+
+        self.0.insert(commit, state);
+        !is_known
+    }
+}
+
 /// The module of a call.
 struct MirroredCall {
     package: PackageState,
@@ -169,7 +201,7 @@ struct ModuleMirrorRun<'r> {
     trees: Vec<MirrorTree>,
     failures: Vec<Diagnostic>,
     /// By name.
-    done: Mutex<BTreeMap<String, PackageState>>,
+    done: Mutex<BTreeMap<String, PackageStates>>,
     outcomes: Vec<ModuleOutcome>,
     entries: BTreeSet<(CatalogId, EntryId)>,
     /// Modules for which further versions have been requested.
@@ -209,8 +241,10 @@ impl ModuleMirrorRun<'_> {
                 Err(error) => failures.push(error),
             }
         }
-        outcomes
-            .sort_by(|a, b| (&a.source, &a.version, &a.key).cmp(&(&b.source, &b.version, &b.key)));
+        outcomes.sort_by_cached_key(|outcome| {
+            let version = outcome.version.as_deref().map(VersionSortKey::new);
+            (outcome.source.clone(), version, outcome.key.clone())
+        });
         let completeness =
             if is_complete { Completeness::Complete } else { Completeness::ModulesMissing };
         MirroredModules { outcomes, failures, providers, entries, completeness }
@@ -277,12 +311,46 @@ impl ModuleMirrorRun<'_> {
         }
     }
 
-    /// Adds a new package to the mirror.
-    async fn add(
+    /// The commit that a call of a repository is locked at.
+    fn locked_commit(&self, call: &ResolvedModuleJob) -> Option<CommitId> {
+        match &call.package {
+            ModulePackage::Remote(module) if module.module.getter() == "git" => {
+                self.locked(&call.job)?.identity.commit().cloned()
+            }
+            ModulePackage::Remote(_) | ModulePackage::Release(..) => None,
+        }
+    }
+
+    /// Compares a package that earlier calls have added with the locks of `calls`.
+    async fn reuse(
         &self,
+        package: &PackageState,
         calls: Vec<ResolvedModuleJob>,
     ) -> Vec<(ModuleJob, Result<MirroredCall, ModuleInstallError>)> {
-        let (state, mut outcome, mut failure) = match self.obtain_one(&calls).await {
+        let mut results = Vec::new();
+        for ResolvedModuleJob { job, subdir, .. } in calls {
+            let compared = match package {
+                PackageState::Present(stored) => {
+                    let expected = ExpectedModule(Vec::from_iter(self.locked(&job).cloned()));
+                    expected.check(&stored.files, &stored.prefix).await
+                }
+                PackageState::Missing => Ok(()),
+            };
+
+            let package = package.clone();
+            results.push((job, compared.map(|()| MirroredCall { package, subdir, outcome: None })));
+        }
+        results
+    }
+
+    /// Adds a new package to the mirror, for calls that all lock `commit`.
+    async fn add(
+        &self,
+        package: &ModulePackage,
+        commit: Option<CommitId>,
+        calls: Vec<ResolvedModuleJob>,
+    ) -> Vec<(ModuleJob, Result<MirroredCall, ModuleInstallError>)> {
+        let (state, mut outcome, mut failure) = match self.obtain_one(package, &calls).await {
             Ok(Some(stored)) => {
                 let outcome = self.outcome(&calls[0], stored.action);
                 (PackageState::Present(Arc::new(stored)), Some(outcome), None)
@@ -292,7 +360,11 @@ impl ModuleMirrorRun<'_> {
             }
             Err(error) => (PackageState::Missing, None, Some((self.blamed(&calls, &error), error))),
         };
-        self.done.lock().insert(calls[0].package.key(), state.clone());
+
+        if !self.done.lock().entry(package.key()).or_default().insert(commit, state.clone()) {
+            outcome = None;
+        }
+
         let results = calls.into_iter().enumerate().map(
             |(number, ResolvedModuleJob { job: wanted, subdir, .. })| {
                 if let Some((_, error)) = failure.take_if(|(blamed, _)| *blamed == number) {
@@ -316,11 +388,11 @@ impl ModuleMirrorRun<'_> {
 
     async fn obtain_one(
         &self,
+        package: &ModulePackage,
         calls: &[ResolvedModuleJob],
     ) -> Result<Option<StoredPackage>, ModuleInstallError> {
         let locked = calls.iter().filter_map(|it| self.locked(&it.job));
-        let stored =
-            self.writer.add(&calls[0].package, &ExpectedModule(locked.cloned().collect())).await?;
+        let stored = self.writer.add(package, &ExpectedModule(locked.cloned().collect())).await?;
         let (label, action) = (self.label(&calls[0].job), stored.as_ref().map(|it| it.action));
         if action == Some(Action::Mirrored) {
             self.reporter.note(&format!("mirrored {label}"));
@@ -415,22 +487,24 @@ impl ModuleVisitor for ModuleMirrorRun<'_> {
         &self,
         calls: Vec<ResolvedModuleJob>,
     ) -> Vec<(ModuleJob, Result<MirroredCall, ModuleInstallError>)> {
-        let known = calls.first().and_then(|it| self.done.lock().get(&it.package.key()).cloned());
-        let Some(package) = known else {
-            return self.add(calls).await;
+        let Some(package) = calls.first().map(|call| call.package.clone()) else {
+            return Vec::new();
         };
+
+        let mut by_commit = BTreeMap::<_, Vec<_>>::new();
+        for call in calls {
+            by_commit.entry(self.locked_commit(&call)).or_default().push(call);
+        }
+
+        // The calls without a locked commit come last.
         let mut results = Vec::new();
-        for ResolvedModuleJob { job: wanted, subdir, .. } in calls {
-            let compared = match &package {
-                PackageState::Present(obtained) => {
-                    let expected = ExpectedModule(Vec::from_iter(self.locked(&wanted).cloned()));
-                    expected.check(&obtained.files, &obtained.prefix).await
-                }
-                PackageState::Missing => Ok(()),
-            };
-            let package = package.clone();
-            let mirrored = compared.map(|()| MirroredCall { package, subdir, outcome: None });
-            results.push((wanted, mirrored));
+        for (commit, calls) in by_commit.into_iter().rev() {
+            let known =
+                self.done.lock().get(&package.key()).and_then(|states| states.get(commit.as_ref()));
+            results.extend(match known {
+                Some(state) => self.reuse(&state, calls).await,
+                None => self.add(&package, commit, calls).await,
+            });
         }
         results
     }

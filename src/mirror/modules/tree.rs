@@ -11,7 +11,7 @@ use crate::http::SpecifiedBy;
 use crate::lockfile::{LockedModule, ModuleLock};
 use crate::mirror::providers::requirements_from_required;
 use crate::module::{find_lock_entry, read_module_lock, start_walk};
-use crate::project::{Completeness, requirements_with_state};
+use crate::project::{Completeness, RootRequirements};
 use crate::provider::{ProviderRequirement, VersionLimit};
 use crate::report::Warnings;
 use crate::settings::display_path_in_repository;
@@ -237,8 +237,13 @@ impl MirrorTree {
         self.label_failures();
         let (module, version) = match self.start {
             Start::Root(root) => {
+                // Unlike the errors in a module, that of an unreadable unit names no file.
+                let unit = self.walk.has_unknown_parts().then(|| root.dir.display().to_string());
+                let required = RootRequirements::from_walk(self.walk, &root, Warnings::Show);
                 let mut required =
-                    requirements_with_state(self.walk, self.completeness, &root, Warnings::Show)?;
+                    required.map_err(|error| error.in_root("mirror", unit.as_deref()))?;
+
+                required.add_state(&root, Warnings::Show)?;
                 failures.append(&mut required.failures);
                 return requirements_from_required(required, &root, options);
             }

@@ -134,6 +134,7 @@ impl<'w> ModuleWriter<'w> {
             mirror: self.mirror,
             catalog: &catalog.id,
             dir: &dir,
+            locked: expected.commit(),
         };
         let Download { file, contents, files, prefix } = match package {
             ModulePackage::Release(addr, version) => downloader.release(addr, version).await?,
@@ -186,13 +187,13 @@ impl<'w> ModuleWriter<'w> {
         let writer =
             RepositoryWriter { git: &getter.git, mirror: self.mirror, present, overwrite, effect };
         let dir = self.create_temp_dir().await?;
-        let mut checkout = GitCheckout::new(GitSource::from_module(module)?, &dir, getter.limits);
+        let source = GitSource::from_module(module)?.with_locked(expected.commit().as_ref());
+        let mut checkout = GitCheckout::new(source, &dir, getter.limits);
         let (mut identity, mut action, mut entries) = (None, Action::Kept, Vec::new());
         while let Some(job) = checkout.next_job() {
             let (id, _) = source_id(&job.source)?;
             let mut slot = self.copies.lock(&id).await;
-            let locked = expected.commit().filter(|_| !job.is_submodule());
-            let added = writer.add(&job, locked, &mut slot).await?;
+            let added = writer.add(&job, &mut slot).await?;
             let Some(((commit, change), copy)) = added.zip(slot.as_ref()) else { return Ok(None) };
             if !job.is_submodule() {
                 expected.check_commit(&commit)?;
@@ -221,7 +222,8 @@ impl<'w> ModuleWriter<'w> {
             return Err(ModuleFetchError::local_path_in_download().into());
         }
         let dir = self.create_temp_dir().await?;
-        let files = match self.origins.getter.fetch(module, &dir).await? {
+        let locked = expected.commit();
+        let files = match self.origins.getter.fetch(module, locked.as_ref(), &dir).await? {
             FetchedModule::Files(identity) => {
                 DownloadedModule::new(identity, dir.unchecked().to_owned())
             }

@@ -9,7 +9,7 @@ use tokio::sync::OnceCell;
 use crate::address::{ModuleAddr, PackageDir};
 use crate::diagnostic::{Diagnostic, ExitCode, hint};
 use crate::fs::RootedPath;
-use crate::git::GitSource;
+use crate::git::{GitSource, LockedCommit, Refs};
 use crate::hash::PackageIdentity;
 use crate::mirror::backend::PullTarget;
 use crate::mirror::catalog::{Catalog, CatalogId, Contents, Entry, EntryId, ModulePackage};
@@ -106,12 +106,12 @@ impl ModuleMirror for MirrorModules {
         })
     }
 
-    fn ref_names<'a>(
+    fn refs<'a>(
         &'a self,
         source: &'a GitSource,
         getter: &'a ModuleFetcher,
-    ) -> BoxFuture<'a, Result<Vec<String>, Diagnostic>> {
-        Box::pin(async move { self.sources(getter).await?.ref_names(source).await })
+    ) -> BoxFuture<'a, Result<Refs, Diagnostic>> {
+        Box::pin(async move { self.sources(getter).await?.refs(source).await })
     }
 
     fn locate<'a>(
@@ -142,9 +142,12 @@ impl ModuleMirror for MirrorModules {
     fn fetch_source<'a>(
         &'a self,
         module: &'a SpecifiedModule,
+        locked: Option<&'a LockedCommit>,
         getter: &'a ModuleFetcher,
         dest: &'a RootedPath,
     ) -> BoxFuture<'a, Result<PackageIdentity, ModuleFetchError>> {
-        Box::pin(async move { Ok(self.sources(getter).await?.fetch_remote(module, dest).await?) })
+        Box::pin(async move {
+            Ok(self.sources(getter).await?.fetch_remote(module, locked, dest).await?)
+        })
     }
 }

@@ -197,7 +197,12 @@ impl PackageSource for MirrorSource {
         &'a self,
         addr: &'a ProviderAddr,
     ) -> BoxFuture<'a, Result<Arc<AvailableVersions>, SourceError>> {
-        self.versions(addr).boxed()
+        async {
+            let available = Arc::unwrap_or_clone(self.versions(addr).await?);
+            let mirror = Some(format!("the mirror `{}`", self.reader.location));
+            Ok(Arc::new(AvailableVersions { mirror, ..available }))
+        }
+        .boxed()
     }
 
     fn package_meta<'a>(

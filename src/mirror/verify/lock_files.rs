@@ -63,7 +63,7 @@ pub(crate) async fn verify_mirrored(
         catalogs: SingleFlightCache::default(),
         fetcher: check.fetcher,
         temp_dir: RootedPath::new(&check.temp_dir),
-        platforms: &request.platforms,
+        platforms: request.platforms.values().flatten().cloned().collect(),
         hashes: SingleFlightCache::default(),
         results: Mutex::default(),
     };
@@ -90,7 +90,7 @@ struct LockCheckRun<'a> {
     catalogs: SingleFlightCache<CatalogId, Snapshot>,
     fetcher: &'a ProviderFetcher<'a>,
     temp_dir: RootedPath,
-    platforms: &'a BTreeSet<Platform>,
+    platforms: BTreeSet<Platform>,
     hashes: SingleFlightCache<PackageId, CheckResult>,
     results: Mutex<VerifyResults>,
 }

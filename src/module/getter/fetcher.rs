@@ -16,7 +16,7 @@ use crate::address::{PackageDir, RemoteModule, Tool};
 use crate::archive::{ModuleLimits, unpack_module};
 use crate::diagnostic::ExitCode;
 use crate::fs::{DiskError, RootedPath, TempDir, TempFile, run_blocking};
-use crate::git::{GitClient, GitSource};
+use crate::git::{GitClient, GitSource, LockedCommit};
 use crate::hash::{PackageIdentity, Sha256Digest};
 use crate::http::{Client, RetryPolicy, SpecifiedBy};
 use crate::module::getter::bucket::BucketGetter;
@@ -69,17 +69,19 @@ impl FetchedModule {
 }
 
 impl ModuleFetcher {
-    /// Fetches the whole package of `module` into the empty directory `dest`.
+    /// Fetches the whole package of `module` into the empty directory `dest`. If it leads to a git
+    /// branch, that is the `locked` commit.
     pub async fn fetch(
         &self,
         module: &SpecifiedModule,
+        locked: Option<&LockedCommit>,
         dest: &RootedPath,
     ) -> Result<FetchedModule, ModuleFetchError> {
         let mut module = module.without_subdir();
         let mut subdirs: Vec<PackageDir> = Vec::new();
         for _ in 0..=MAX_REDIRECTS {
             let Some(next) = self.resolve_redirect(&module).await? else {
-                return Box::pin(self.fetch_subdir(&module, &subdirs, dest)).await;
+                return Box::pin(self.fetch_subdir(&module, locked, &subdirs, dest)).await;
             };
             let subdir: PackageDir = next.module.subdir().parse()?;
             if !subdir.is_root() {
@@ -107,15 +109,16 @@ impl ModuleFetcher {
     async fn fetch_subdir(
         &self,
         module: &SpecifiedModule,
+        locked: Option<&LockedCommit>,
         subdirs: &[PackageDir],
         dest: &RootedPath,
     ) -> Result<FetchedModule, ModuleFetchError> {
         if subdirs.is_empty() {
-            return self.fetch_package(module, dest).await;
+            return self.fetch_package(module, locked, dest).await;
         }
         // A redirect named a subdirectory, which becomes the module's package.
         let staging = TempDir::create_beside(dest)?;
-        let fetched = self.fetch_package(module, staging.path()).await?;
+        let fetched = self.fetch_package(module, locked, staging.path()).await?;
         let identity = fetched.identity();
         let (subdirs, dest) = (subdirs.to_vec(), dest.to_owned());
         run_blocking(move || {
@@ -132,6 +135,7 @@ impl ModuleFetcher {
     async fn fetch_package(
         &self,
         module: &SpecifiedModule,
+        locked: Option<&LockedCommit>,
         dest: &RootedPath,
     ) -> Result<FetchedModule, ModuleFetchError> {
         let source = &module.module;
@@ -154,7 +158,7 @@ impl ModuleFetcher {
                 Ok(FetchedModule::Files(PackageIdentity::Archive(digest)))
             }
             "git" => {
-                let source = GitSource::from_module(module)?;
+                let source = GitSource::from_module(module)?.with_locked(locked);
                 let commit = self.git.fetch_module(source, dest, self.limits).await?;
                 Ok(FetchedModule::Files(PackageIdentity::Commit(commit)))
             }

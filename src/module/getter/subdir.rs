@@ -8,7 +8,7 @@ use std::path::Path;
 
 use crate::address::{OutsidePackageError, PackageDir};
 use crate::diagnostic::ExitCode;
-use crate::fs::ReadRoot;
+use crate::fs::{ReadRoot, run_blocking};
 use crate::module::getter::error::ModuleFetchError;
 use crate::module::getter::glob::Glob;
 
@@ -37,6 +37,17 @@ impl Subdir {
             Self::Literal(dir) => Self::Literal(prefix.join(dir)),
             Self::Pattern(pattern) => Self::Pattern(prefix.join(pattern)),
         }
+    }
+
+    /// Like [`Self::find`], but does not block.
+    pub(crate) async fn locate(self, root: &Path) -> Result<PackageDir, ModuleFetchError> {
+        let (Self::Literal(dir) | Self::Pattern(dir)) = &self;
+        if dir.is_root() {
+            return Ok(PackageDir::root());
+        }
+
+        let root = root.to_owned();
+        run_blocking(move || self.find(&root)).await
     }
 
     /// Finds the directory in the package in `root`. Blocks.

@@ -5,6 +5,7 @@
 
 mod directory;
 mod installer;
+mod locked;
 mod packages;
 mod plugin_cache;
 mod request;

@@ -12,12 +12,13 @@ use std::path::PathBuf;
 use futures_util::future::join_all;
 use tokio::sync::{OnceCell, Semaphore};
 
-use crate::address::{PackageId, Tool};
+use crate::address::PackageId;
 use crate::cache::PackageCache;
 use crate::diagnostic::Diagnostic;
 use crate::fs::run_blocking;
 use crate::project::install::installer::InstallJob;
 use crate::project::install::root_install::{PackageResult, RootInstall, VERB};
+use crate::project::roots::SourceId;
 use crate::provider::{PackageError, Prepared, ProviderFetcher, WorkerSlot, run_largest_first};
 use crate::report::{package_error, package_span};
 
@@ -55,18 +56,17 @@ struct MissingPackage<'a> {
     job: Result<InstallJob, PackageError>,
 }
 
-/// Why a package could not be obtained, by tool. It may still succeed for a root module of another
-/// tool.
+/// Why a package could not be obtained, by source. Another source may still have it.
 #[derive(Default)]
-struct FailuresByTool(BTreeMap<Tool, Diagnostic>);
+struct FailuresBySource(BTreeMap<SourceId, Diagnostic>);
 
-impl FailuresByTool {
+impl FailuresBySource {
     /// Returns the error for a failure, and records it if the other root modules would fail, too.
-    fn record(&mut self, tool: Tool, id: &PackageId, failure: PackageError) -> Diagnostic {
+    fn record(&mut self, source: SourceId, id: &PackageId, failure: PackageError) -> Diagnostic {
         let is_package_error = failure.is_package_error();
         let error = package_error(VERB, id, failure);
         if is_package_error {
-            self.0.insert(tool, error.clone());
+            self.0.insert(source, error.clone());
         }
         error
     }
@@ -103,7 +103,7 @@ impl InstallRun<'_> {
         let Some(first) = missing.first() else {
             return Prepared::Done(());
         };
-        let job = first.prepare_job(self.fetcher, &id).await;
+        let job = first.prepare_job(&first.state.root.fetcher(self.fetcher), &id).await;
         let meta = job.as_ref().ok().and_then(|job| job.meta.as_ref());
         Prepared::Work {
             size: meta.map_or(0, |meta| self.fetcher.estimated_size(meta)),
@@ -118,7 +118,8 @@ impl InstallRun<'_> {
         id: &PackageId,
     ) -> (&'s RootInstall<'s>, Result<Option<PackageResult>, PackageError>) {
         let _permit = self.check_permits.acquire().await;
-        (root, root.find_installed(id, self.fetcher).await)
+        let fetcher = root.state.root.fetcher(self.fetcher);
+        (root, root.find_installed(id, &fetcher).await)
     }
 
     /// Obtains the package and installs it wherever it is missing.
@@ -131,13 +132,16 @@ impl InstallRun<'_> {
         };
         let id = package.id;
         let mut job = Some(package.job);
-        let mut failures = FailuresByTool::default();
+        let mut failures = FailuresBySource::default();
         for root in package.missing {
-            let result = if let Some(earlier_error) = failures.0.get(&root.tool()) {
+            let source = root.state.root.source_id;
+            let fetcher = root.state.root.fetcher(&fetcher);
+
+            let result = if let Some(earlier_error) = failures.0.get(&source) {
                 install_from_cache(root, &fetcher, &id, earlier_error).await
             } else {
                 let installed = install_in_root(root, &fetcher, &id, job.take(), &slot).await;
-                installed.map_err(|failure| failures.record(root.tool(), &id, failure))
+                installed.map_err(|failure| failures.record(source, &id, failure))
             };
             root.record(&id, result).await;
         }

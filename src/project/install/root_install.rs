@@ -8,19 +8,20 @@ use std::sync::Arc;
 use crate::address::{PackageId, ProviderAddr, Tool};
 use crate::cache::{CacheError, LinkMode, PackageCache};
 use crate::configuration::{RootModule, UnresolvedCall};
-use crate::diagnostic::{CommandLine, Diagnostic, ExitCode, Hint, hint};
+use crate::diagnostic::Diagnostic;
 use crate::fs::{break_hard_links, run_blocking};
-use crate::lockfile::{LOCK_FILE_NAME, ProviderLock};
+use crate::lockfile::ProviderLock;
 use crate::module::InstalledModules;
 use crate::project::install::installer::{InstallJob, InstalledProvider, ProviderInstaller};
+use crate::project::install::locked::ensure_locks_current;
 use crate::project::install::plugin_cache::link_if_usable;
 use crate::project::install::request::{InstallRequest, UnusedLocks};
 use crate::project::install::units::ProviderCacher;
 use crate::project::lock::HashedPackage;
+use crate::project::resolve::{ResolvedRoot, RootLocks};
 use crate::project::roots::{
-    Completeness, DependencyScope, RootContext, RootOptions, RootRequirements, RootState,
-    UpgradePolicy, hashes_after_install, hashes_after_link, required_changes,
-    requirements_with_state, root_requirements, write_if_changed,
+    DependencyScope, RootContext, RootOptions, RootRequirements, RootState, hashes_after_install,
+    hashes_after_link, root_requirements, write_if_changed,
 };
 use crate::provider::{
     CachedFetcher, HardLinks, HardlinkPool, LockMode, LockedHashes, PackageError, ProviderFetcher,
@@ -46,11 +47,12 @@ pub(crate) struct RootInstall<'a> {
 pub(crate) type PackageResult = (PackageOutcome, Arc<ProviderLock>);
 
 impl<'a> RootInstall<'a> {
-    /// Reads the requirements and locks of `root`. `modules` are those that were installed for it.
+    /// Reads the requirements of `root`. `modules` are those that were installed for it.
     pub(crate) fn prepare(
         root: &'a RootContext<'a>,
         request: &'a InstallRequest<'_>,
         modules: Option<InstalledModules>,
+        locks: RootLocks,
         hardlink_pool: HardlinkPool,
         reporter: &'a dyn Reporter,
     ) -> Result<Self, Diagnostic> {
@@ -59,22 +61,23 @@ impl<'a> RootInstall<'a> {
         let required = match modules {
             None => read_installed_requirements(module)?,
             Some(InstalledModules { walk, outcomes }) => {
-                let has_failed = outcomes.iter().any(|outcome| outcome.error.is_some());
-                let completeness =
-                    if has_failed { Completeness::ModulesMissing } else { Completeness::Complete };
                 results.modules = outcomes;
-                requirements_with_state(walk, completeness, module, Warnings::Show)?
+                let mut required = RootRequirements::from_walk(walk, module, Warnings::Show)?;
+                required.add_state(module, Warnings::Show)?;
+                required
             }
         };
-        let versions = match request.lock_mode {
-            LockMode::Upgrade => UpgradePolicy::Upgrade,
-            LockMode::Keep | LockMode::Locked => UpgradePolicy::KeepLocked,
-        };
-        let options = RootOptions { verb: VERB, scope: request.scope, versions, reporter };
-        let mut state = RootState::open(root, options, required, results)?;
+
+        let resolved = ResolvedRoot::new(root, request.scope, locks, required);
+        if request.lock_mode == LockMode::Locked {
+            ensure_locks_current(root, &resolved, &results, request.unused_locks, reporter)?;
+        }
+
+        let options = RootOptions { verb: VERB, reporter };
+        let mut state = RootState::new(root, options, resolved, results);
 
         let only_for = (request.lock_mode == LockMode::Locked).then(|| {
-            let locks = state.locks_on_disk.providers.values();
+            let locks = state.resolved.locks.on_disk.providers.values();
             Arc::new(locks.flat_map(|lock| lock.hashes.iter().cloned()).collect())
         });
         let hard_links = HardLinks { mode: request.link_mode, pool: hardlink_pool, only_for };
@@ -82,12 +85,9 @@ impl<'a> RootInstall<'a> {
             ProvidersDir::new(module.data_dir.join("providers")).with_hard_links(hard_links);
 
         require_installed_providers(&mut state, &providers_dir);
-        let overridden = exclude_dev_overrides(&mut state.required, root);
+        let overridden = exclude_dev_overrides(&mut state.resolved.required, root);
         if request.unused_locks == UnusedLocks::Keep {
-            state.required.is_complete = false;
-        }
-        if request.lock_mode == LockMode::Locked {
-            ensure_lock_file_current(&state, &overridden)?;
+            state.resolved.required.is_complete = false;
         }
         remove_unused_locks(&state, &overridden);
         Ok(Self {
@@ -261,7 +261,7 @@ impl<'a> RootInstall<'a> {
             return;
         }
 
-        let lock = self.state.locks_on_disk.providers.get(&id.addr).cloned();
+        let lock = self.state.resolved.locks.on_disk.providers.get(&id.addr).cloned();
         let is_complete = self.is_complete.get();
         let providers_dir = self.providers_dir.clone();
         let id = id.clone();
@@ -318,15 +318,19 @@ impl<'a> RootInstall<'a> {
 
     /// Writes the lock file if all packages are installed and a selection changed.
     pub(crate) async fn finish_if_complete(&self) {
-        let Some(new) = self.state.take_locks().filter(|_| !self.is_cache_only()) else {
+        if self.is_cache_only() {
             return;
-        };
+        }
+
         let is_read_only = self.lock_mode == LockMode::Locked
-            || self.state.options.scope == DependencyScope::Modules;
-        let is_outdated = !is_read_only && self.state.locks_on_disk.is_outdated_by(&new);
+            || self.state.resolved.scope == DependencyScope::Modules;
+        let write_mode = if is_read_only { WriteMode::DryRun } else { WriteMode::Write };
+        let Some(new) = self.state.take_locks(write_mode) else { return };
+
+        let is_outdated = !is_read_only && self.state.resolved.locks.on_disk.is_outdated_by(&new);
         let text = is_outdated.then(|| self.state.render(&new));
         let (providers_dir, path) =
-            (self.providers_dir.clone(), self.state.required.lock_path.clone());
+            (self.providers_dir.clone(), self.state.resolved.required.lock_path.clone());
         let write = move || {
             providers_dir.remove_ambiguous_dirs()?;
             text.map(|text| write_if_changed(&path, &text, WriteMode::Write)).transpose()
@@ -345,12 +349,12 @@ impl<'a> RootInstall<'a> {
 /// A state or module that was not read can require any locked provider. So those that may be
 /// installed are checked like required ones.
 fn require_installed_providers(state: &mut RootState<'_>, providers_dir: &ProvidersDir) {
-    if state.required.is_complete || state.options.scope == DependencyScope::Modules {
+    if state.resolved.required.is_complete || state.resolved.scope == DependencyScope::Modules {
         return;
     }
-    for (addr, lock) in &state.old_locks.providers {
+    for (addr, lock) in &state.resolved.locks.usable.providers {
         if providers_dir.may_contain(addr) {
-            let required = state.required.requirements.entry(addr.clone());
+            let required = state.resolved.required.requirements.entry(addr.clone());
             required.or_insert_with(|| lock.constraints.clone());
         }
     }
@@ -375,47 +379,6 @@ fn exclude_dev_overrides(
     overridden
 }
 
-/// Under `--locked`, only the lock file selects versions, so a mismatch is found without any
-/// request.
-fn ensure_lock_file_current(
-    state: &RootState<'_>,
-    overridden: &BTreeSet<ProviderAddr>,
-) -> Result<(), Diagnostic> {
-    let mut on_disk = state.locks_on_disk.clone();
-    on_disk.providers.retain(|addr, _| !overridden.contains(addr));
-    let (changes, outdated) = required_changes(&on_disk, &state.required);
-    if changes.is_empty() {
-        return Ok(());
-    }
-    let outdated: Vec<String> =
-        outdated.into_iter().map(|addr| addr.for_display(state.tool())).collect();
-    let mut state_only = state.required.state_only.iter();
-    let is_for_state =
-        state_only.any(|addr| !on_disk.providers.contains_key(addr) && !overridden.contains(addr));
-    let changes = changes.join("; ");
-    let message =
-        format!("the lock file `{LOCK_FILE_NAME}` does not match the configuration: {changes}");
-    Err(ExitCode::Difference.error(message).hint(lock_hint(outdated, is_for_state)))
-}
-
-/// `outdated` are the providers whose locked version the configuration no longer allows.
-fn lock_hint(outdated: Vec<String>, is_for_state: bool) -> Hint {
-    if is_for_state {
-        return hint!("the local state needs a provider that the configuration does not require")
-            .and(hint!("add it to `required_providers` and run ", retry["lock"]));
-    }
-    if outdated.is_empty() {
-        return hint!(
-            "run ",
-            ["lock"],
-            ", with `--platform` if several are locked, then commit the lock files"
-        );
-    }
-    let mut upgrade = CommandLine::new("lock").arg("--upgrade");
-    upgrade.args.extend(outdated);
-    hint!("run ").command(upgrade).text(", then commit the lock file")
-}
-
 /// The requirements of `root` and its installed modules, with a warning for each other module.
 fn read_installed_requirements(root: &RootModule) -> Result<RootRequirements, Diagnostic> {
     let required = root_requirements(root, Warnings::Show)?;
@@ -431,7 +394,7 @@ fn read_installed_requirements(root: &RootModule) -> Result<RootRequirements, Di
 /// Removes the locks that this run replaces, and those of providers that are not required. Keeps
 /// those of providers under development, and those that an unread module may require.
 fn remove_unused_locks(state: &RootState<'_>, overridden: &BTreeSet<ProviderAddr>) {
-    let RootRequirements { requirements, is_complete, .. } = &state.required;
+    let RootRequirements { requirements, is_complete, .. } = &state.resolved.required;
     state.retain_locks(|addr| {
         overridden.contains(addr) || !(*is_complete || requirements.contains_key(addr))
     });

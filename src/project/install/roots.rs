@@ -15,15 +15,17 @@ use crate::configuration::RootModule;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs;
 use crate::fs::{ResolvedPath, RootedPath, run_blocking};
+use crate::lockfile::NonCanonicalConstraints;
 use crate::module::{ModuleInstaller, ScratchDir};
 use crate::project::install::packages::{InstallResolution, install_packages};
 use crate::project::install::request::InstallRequest;
 use crate::project::install::root_install::RootInstall;
 use crate::project::install::units::cache_modules;
-use crate::project::roots::{
-    DependencyScope, RootContext, read_locks, select_all_versions, warn_about_lost_platforms,
+use crate::project::resolve::{
+    Pins, ProviderSelection, RootFiles, RootFilesReader, select_providers,
 };
-use crate::provider::{HardlinkPool, ProviderFetcher, ProvidersDir};
+use crate::project::roots::{RootContext, read_locks, warn_about_lost_platforms};
+use crate::provider::{HardlinkPool, LockMode, ProviderFetcher, ProvidersDir};
 use crate::report::Summary;
 
 /// Removes leftovers of killed runs without a cache from data directories.
@@ -79,9 +81,12 @@ pub async fn install_roots(
 ) -> Vec<Result<Summary, Diagnostic>> {
     let dirs: Vec<_> = request.roots.iter().map(|root| root.module.data_dir.clone()).collect();
     run_blocking(move || remove_stale_temps(&dirs)).await;
-    let installs = prepare_roots(fetcher, request).await;
+
+    let mut installs = prepare_roots(fetcher, request).await;
+    select_versions(&mut installs, request).await;
+
     let readable: Vec<_> = installs.iter().filter_map(|install| install.as_ref().ok()).collect();
-    let resolution = resolve_packages(&readable, request).await;
+    let resolution = needed_packages(&readable, request);
     for install in &readable {
         // A root module without requirements may still have to update its lock file.
         install.finish_if_complete().await;
@@ -130,24 +135,37 @@ async fn prepare_roots<'a>(
     let mut installers = Vec::new();
     let scratch = ScratchDir::new(&request.temp_dir);
     let mut hardlink_pools: BTreeMap<&Path, HardlinkPool> = BTreeMap::new();
+
+    let modules = request.roots.iter().map(|root| root.module.clone()).collect();
+    let mut reader = RootFilesReader::new(modules, request.scope, NonCanonicalConstraints::Reject);
+
     for (index, root) in request.roots.iter().enumerate() {
         fetcher.reporter.on_root_start(index, request.roots.len());
-        let root_module = &root.module;
-        let modules = match request.scope {
-            DependencyScope::Providers => Ok(None),
-            DependencyScope::All | DependencyScope::Modules if root_module.is_cache_only() => {
-                let installer = installer_for(root, &mut installers, fetcher, request);
-                cache_modules(installer, root_module, request.lock_mode, &scratch).await.map(Some)
-            }
-            DependencyScope::All | DependencyScope::Modules => {
-                let installer = installer_for(root, &mut installers, fetcher, request);
-                installer.install(root_module, request.lock_mode).await.map(Some)
+        let module = &root.module;
+        let RootFiles { walk, locks } = match reader.next(module).await {
+            Ok(files) => files,
+            Err(error) => {
+                installs.push(Err(error));
+                continue;
             }
         };
-        let hardlink_pool = hardlink_pools.entry(root_module.repository.dir()).or_default().clone();
-        let prepare =
-            |modules| RootInstall::prepare(root, request, modules, hardlink_pool, fetcher.reporter);
-        installs.push(modules.and_then(prepare));
+
+        let installer = installer_for(root, &mut installers, fetcher, request);
+        let lock = locks.modules.clone();
+        let mode = request.lock_mode;
+        let modules = match walk {
+            None => Ok(None),
+            Some(walk) if module.is_cache_only() => {
+                cache_modules(installer, module, walk, lock, mode, &scratch).await.map(Some)
+            }
+            Some(walk) => installer.install(module, walk, lock, mode).await.map(Some),
+        };
+
+        let pool = hardlink_pools.entry(module.repository.dir()).or_default().clone();
+        installs.push(modules.and_then(|modules| {
+            RootInstall::prepare(root, request, modules, locks, pool, fetcher.reporter)
+        }));
+
         // Reading blocks, so this gives the runtime a chance to notice an interruption.
         yield_now().await;
     }
@@ -176,18 +194,37 @@ fn installer_for<'i, 'a: 'i>(
     &installers[index]
 }
 
-/// Selects the packages, each with the root modules that need it.
-async fn resolve_packages<'a>(
+async fn select_versions(
+    installs: &mut [Result<RootInstall<'_>, Diagnostic>],
+    request: &InstallRequest<'_>,
+) {
+    let pins = match request.lock_mode {
+        LockMode::Upgrade => Pins::none(),
+        LockMode::Keep | LockMode::Locked => Pins::default(),
+    };
+
+    let selections = installs.iter_mut().flatten().map(|install| ProviderSelection {
+        root: install.state.root,
+        pins: &pins,
+        resolved: &mut install.state.resolved,
+    });
+    select_providers(selections.collect(), request.jobs).await;
+}
+
+/// The selected packages, each with the root modules that need it.
+fn needed_packages<'a>(
     installs: &[&'a RootInstall<'a>],
     request: &InstallRequest<'_>,
 ) -> InstallResolution<'a> {
-    let states: Vec<_> = installs.iter().map(|install| &install.state).collect();
-    let mut resolution = InstallResolution::new();
-    for (index, addr, version) in select_all_versions(&states, request.jobs).await {
-        if states[index].add_pending_package() {
-            let id = PackageId { addr, version, platform: request.platform.clone() };
-            resolution.entry(id).or_default().push(installs[index]);
+    let mut packages = InstallResolution::new();
+    for &install in installs {
+        for (addr, version) in install.state.selected_versions() {
+            if install.state.add_pending_package() {
+                let platform = request.platform.clone();
+                let id = PackageId { addr: addr.clone(), version: version.clone(), platform };
+                packages.entry(id).or_default().push(install);
+            }
         }
     }
-    resolution
+    packages
 }

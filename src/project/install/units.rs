@@ -5,9 +5,10 @@
 use std::path::Path;
 
 use crate::address::PackageId;
-use crate::configuration::RootModule;
+use crate::configuration::{ModuleWalk, RootModule};
 use crate::diagnostic::Diagnostic;
 use crate::hash::{HashScheme, PackageHash};
+use crate::lockfile::ModuleLock;
 use crate::module::{InstalledModules, ModuleInstaller, ScratchDir};
 use crate::package::LockMatch;
 use crate::project::lock::{HashedPackage, PackageHasher};
@@ -20,12 +21,14 @@ use crate::provider::{
 pub(super) async fn cache_modules(
     installer: &ModuleInstaller<'_>,
     unit: &RootModule,
+    walk: ModuleWalk,
+    lock: Option<ModuleLock>,
     lock_mode: LockMode,
     scratch: &ScratchDir,
 ) -> Result<InstalledModules, Diagnostic> {
     let mut unit = unit.clone();
     unit.data_dir = scratch.next_path().await?;
-    let mut modules = installer.install(&unit, lock_mode).await?;
+    let mut modules = installer.install(&unit, walk, lock, lock_mode).await?;
     scratch.redact_paths(&mut modules.walk);
     Ok(modules)
 }

@@ -11,7 +11,7 @@ use crate::package::{
 };
 use crate::provider::{
     AcquiredPackage, CachedFetcher, LockedHashes, PackageError, PackageLocation, PackageMeta,
-    WorkerSlot, tolerate_cache_error,
+    PackageSource, ProviderFetcher, UnpackMode, WorkerSlot, tolerate_cache_error,
 };
 use crate::report::Stage;
 use crate::signature::{GpgEnforcement, Verdict};
@@ -52,7 +52,16 @@ pub(crate) enum HashLookup {
     Unknown(PackageMeta),
 }
 
-impl PackageHasher<'_> {
+impl<'a> PackageHasher<'a> {
+    pub(crate) fn new(
+        source: &'a dyn PackageSource,
+        fetcher: &'a ProviderFetcher<'a>,
+        temp_dir: &'a Path,
+    ) -> Self {
+        let cached_fetcher = CachedFetcher { source, fetcher, unpack_mode: UnpackMode::HashesOnly };
+        Self { cached_fetcher, temp_dir }
+    }
+
     /// Takes the hashes from the cache, if a `locked` hash matches the cached package. Otherwise
     /// queries the source.
     pub(crate) async fn lookup(

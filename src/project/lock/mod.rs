@@ -1,18 +1,21 @@
-//! `lock`: writes the dependency lock file (`providers`) and the module lock (`modules`).
+//! `lock`: writes the difference between resolved root modules and their lock files.
 //!
-//! `hasher` finds the hashes of one package. `provider_diff` and `module_diff` describe the changes
-//! for `--check`.
+//! `run` is the command. `plan` holds the new locks of a root module, and writes or compares them,
+//! with `modules` for the module lock. `providers` finds the hashes of all provider packages, and
+//! `hasher` those of one. `ignored` warns about lock files that git would not commit. `platforms` finds the platforms that an upgrade keeps.
 
 mod hasher;
-mod module_diff;
-mod module_selector;
+mod ignored;
 mod modules;
-mod provider_diff;
+mod plan;
+mod platforms;
 mod providers;
 mod request;
+mod run;
 
 pub(crate) use hasher::{HashedPackage, PackageHasher};
-pub(crate) use module_selector::ModuleSelector;
-pub(crate) use modules::{LockedModules, ModuleLocker};
-pub(crate) use providers::lock_roots;
-pub(crate) use request::LockRequest;
+pub(crate) use plan::LockPlan;
+pub(crate) use platforms::{LockedPlatforms, likely_platforms};
+pub(crate) use providers::hash_providers;
+pub(crate) use request::{LockOptions, LockRequest};
+pub(crate) use run::lock_roots;

@@ -1,220 +1,97 @@
-//! `lock`: writes the hashes of packages for all requested platforms into lock files, as the tools'
+//! Finds the hashes of the selected providers for all requested platforms, as the tools'
 //! `providers lock` does (facts/providers 5.13).
 //!
-//! Locked versions stay, hashes are added but never removed, and providers that are no longer
-//! required stay locked. Modules come first, because they can require providers; see `modules`.
-//! Unlike with the tools, a package that is not published for a platform is reported and the rest
-//! is written. After any other failure, the lock file does not change. All root modules share one
-//! limit on parallel work, and each package is hashed once.
+//! Hashes are added but never removed. Unlike with the tools, a package that is not published for a
+//! platform is reported and the rest is written. After any other failure, the lock file does not
+//! change. All root modules share one limit on parallel work, and each package is hashed once.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-use tokio::task::yield_now;
+use futures_util::{StreamExt, stream};
 
-use crate::address::{PackageId, Platform, ProviderAddr, Tool};
-use crate::cache::PackageCache;
-use crate::configuration::RootModule;
-use crate::diagnostic::{Diagnostic, ExitCode, hint};
-use crate::fs;
-use crate::fs::{RootedPath, run_blocking};
+use crate::address::{PackageId, Platform, ProviderAddr};
+use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::hash::{HashScheme, PackageHash};
-use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
 use crate::project::lock::hasher::{HashLookup, HashedPackage, PackageHasher};
-use crate::project::lock::module_selector::ModuleSelector;
-use crate::project::lock::modules::{LockedModules, ModuleLocker};
-use crate::project::lock::provider_diff::diff_provider_locks;
-use crate::project::lock::request::LockRequest;
-use crate::project::roots::{
-    DependencyScope, LOCK_VERB, RootContext, RootOptions, RootRequirements, RootState,
-    RootsSummary, WriteOutcome, configuration_requirements, hashes_after_install,
-    requirements_from_walk, select_all_versions, unlocked_unit_error, warn_about_lost_platforms,
-    write_if_changed,
-};
+use crate::project::lock::plan::LockPlan;
+use crate::project::lock::platforms::LockedPlatforms;
+use crate::project::lock::request::LockOptions;
+use crate::project::roots::{LOCK_VERB, RootState, SourceId, hashes_after_install};
 use crate::provider::{
-    CachedFetcher, MissingPlatformPolicy, PackageError, PackageMeta, Prepared, ProviderFetcher,
-    UnpackMode, WorkerSlot, run_largest_first,
+    MirrorUse, MissingPlatformPolicy, PackageError, PackageMeta, Prepared, ProviderFetcher,
+    WorkerSlot, run_largest_first,
 };
-use crate::report::{
-    Action, PackageOutcome, Reporter, Summary, Warnings, WriteMode, package_error, package_span,
-};
+use crate::report::{Action, PackageOutcome, WriteMode, package_error, package_span};
 use crate::signature::Verdict;
 use crate::version::Version;
 
-/// The packages from each tool's source, with the root modules that need them.
-type LockResolution<'a> = BTreeMap<(Tool, PackageId), Vec<&'a RootState<'a>>>;
+const MISSING_IN_MIRROR_HINT: &str = "on this machine the provider comes only from a mirror; add the package there, or pass `--from registry` to ask its registry";
 
-/// Locks the modules that the root modules call, and the providers that they require.
-pub(crate) async fn lock_roots(
+/// The packages from each source, with the root modules that need them.
+type NeededPackages<'a> = BTreeMap<(SourceId, PackageId), Vec<&'a RootState<'a>>>;
+
+/// Records the hashes of all selected providers, or the failures, in `plans`. Writes nothing in the
+/// checkout.
+pub(crate) async fn hash_providers<'a>(
+    plans: &[&'a LockPlan<'a>],
     fetcher: &ProviderFetcher<'_>,
-    request: &LockRequest<'_>,
-) -> RootsSummary {
-    remove_stale_temps(request.temp_dir.clone()).await;
-    let locker = ModuleLocker::new(request, fetcher);
-    let mut states = Vec::new();
-    for (index, root) in request.roots.iter().enumerate() {
-        fetcher.reporter.on_root_start(index, request.roots.len());
-        let modules = locker.lock(root).await;
-        let open = |modules| open_root(root, request, modules, fetcher.reporter);
-        states.push(modules.and_then(open));
-        // Reading blocks, so this gives the runtime a chance to notice an interruption.
-        yield_now().await;
-    }
-    reject_unknown_selectors(&mut states, request);
-    let readable = states.iter().filter_map(|state| state.as_ref().ok());
-    let readable: Vec<_> = readable.filter(|state| !request.skips(state)).collect();
-    let resolution = resolve_packages(&readable, fetcher, request).await;
-    fetcher.reporter.on_plan(resolution.values().map(Vec::len).sum());
+    options: &LockOptions,
+    locked_platforms: &LockedPlatforms<'_>,
+) {
+    let packages = needed_packages(plans, options, locked_platforms).await;
+    fetcher.reporter.on_plan(packages.values().map(Vec::len).sum());
+
     let run = LockRun {
         fetcher,
-        temp_dir: &request.temp_dir,
-        write_mode: request.write_mode,
-        missing_platform: request.missing_platform,
-        platforms: &request.platforms,
+        temp_dir: &options.temp_dir,
+        write_mode: options.write_mode,
+        missing_platform: options.missing_platform,
     };
     let prepare = |((_, id), states)| run.prepare(id, states);
     let hash = |package, slot| run.hash(package, slot);
-    run_largest_first(resolution, request.jobs, |((_, id), _)| package_span(id), prepare, hash)
-        .await;
-    for state in &readable {
-        write_lock_file(state, request.write_mode).await;
-    }
-    warn_about_lost_platforms(&readable);
-    let results = states.into_iter().map(|state| state.map(RootState::into_summary));
-    RootsSummary::new(LOCK_VERB, &request.roots, results.collect())
+    run_largest_first(packages, options.jobs, |((_, id), _)| package_span(id), prepare, hash).await;
 }
 
-/// Reads the requirements and locks of `root`. `modules` is its module tree, if modules are locked,
-/// too.
-fn open_root<'r>(
-    root: &'r RootContext<'r>,
-    request: &LockRequest<'_>,
-    modules: Option<LockedModules>,
-    reporter: &'r dyn Reporter,
-) -> Result<RootState<'r>, Diagnostic> {
-    let mut results = Summary::default();
-    let mut required = match modules {
-        None => configuration_requirements(&root.module)?,
-        Some(LockedModules { walk, completeness, outcomes, failure, is_written, .. }) => {
-            results.modules = outcomes;
-            results.failures.extend(failure);
-            results.written_lock_files.extend(is_written.then_some(MODULE_LOCK_NAME));
-            requirements_from_walk(walk, completeness, &root.module, Warnings::Show)?
+async fn needed_packages<'a>(
+    plans: &[&'a LockPlan<'a>],
+    options: &LockOptions,
+    locked_platforms: &LockedPlatforms<'_>,
+) -> NeededPackages<'a> {
+    let mut selected = Vec::new();
+    for state in plans.iter().map(|&plan| &plan.state) {
+        for (addr, version) in state.selected_versions() {
+            selected.push((state, addr, version));
         }
-    };
-    if let Some(error) = required.missing_module_error(&root.module) {
-        return Err(error);
     }
-    if !request.only_providers.is_empty() {
-        required.requirements.retain(|addr, _| request.only_providers.contains(addr));
-    } else if !ModuleSelector::any_matches(&request.only_modules, &results.modules) {
-        required.requirements.clear();
-    }
-    if request.write_mode == WriteMode::DryRun && results.exit_code().is_none() {
-        results.failures.extend(check_unit_is_locked(&root.module, &required, request.scope));
-    }
-    let versions = request.provider_versions();
-    let options = RootOptions { verb: LOCK_VERB, scope: request.scope, versions, reporter };
-    let mut state = RootState::open(root, options, required, results)?;
-    if root.module.is_unit() && !state.required.is_complete && request.only_providers.is_empty() {
-        // An unread part may reject the version that would be selected, and `init` would then fail.
-        let locked = &state.old_locks.providers;
-        state.required.requirements.retain(|addr, _| locked.contains_key(addr));
-    }
-    Ok(state)
-}
 
-/// The error of `--check` for a unit that has only its lock file to stand in for the parts that
-/// cannot be read, and lacks it.
-fn check_unit_is_locked(
-    root: &RootModule,
-    required: &RootRequirements,
-    scope: DependencyScope,
-) -> Option<Diagnostic> {
-    let has_lock = required.lock_path.exists()
-        || (scope == DependencyScope::Modules && root.dir.join(MODULE_LOCK_NAME).exists());
-    if required.is_complete || has_lock {
-        return None;
-    }
-    let Ok(Some(unit)) = root.read_unit() else { return None };
-    Some(unlocked_unit_error(&unit.unknown))
-}
+    let lookups = stream::iter(&selected)
+        .map(|&(state, addr, version)| kept_platforms(state, addr, version, locked_platforms));
+    let kept: Vec<_> = lookups.buffered(options.jobs).collect().await;
 
-/// Removes leftovers of killed runs.
-async fn remove_stale_temps(dir: PathBuf) {
-    if let Err(error) = run_blocking(move || fs::remove_stale_temps(&RootedPath::new(dir))).await {
-        tracing::info!("{error}: {}", error.source);
-    }
-}
+    let mut packages = NeededPackages::new();
+    for ((state, addr, version), mut platforms) in selected.into_iter().zip(kept) {
+        platforms.extend(state.root.platforms.iter().cloned());
 
-/// Fails if no root module requires a provider or calls a module that the user named, since the
-/// name is probably misspelled.
-fn reject_unknown_selectors(
-    states: &mut [Result<RootState<'_>, Diagnostic>],
-    request: &LockRequest<'_>,
-) {
-    let readable: Vec<_> = states.iter().filter_map(|state| state.as_ref().ok()).collect();
-    let requires = |addr| {
-        readable
-            .iter()
-            .any(|state| state.has_failed_modules || state.required.requirements.contains_key(addr))
-    };
-    let calls =
-        |name: &ModuleSelector| readable.iter().any(|it| it.has_call(|it| name.matches_call(it)));
-    let provider =
-        request.only_providers.iter().find(|addr| !requires(addr)).map(ToString::to_string);
-    let module = request.only_modules.iter().find(|name| !calls(name)).map(ToString::to_string);
-    if let Some(name) = provider.or(module)
-        && let Some(state) = states.first_mut()
-        && state.is_ok()
-    {
-        let error =
-            ExitCode::NotFound.error(format!("the configuration does not require `{name}`"));
-        *state = Err(error.hint(hint!(
-            "run ",
-            ["lock"],
-            " without addresses to lock all that is required"
-        )));
-    }
-}
-
-/// Selects the packages, each with the root modules that need it.
-async fn resolve_packages<'a>(
-    states: &[&'a RootState<'a>],
-    fetcher: &ProviderFetcher<'_>,
-    request: &LockRequest<'_>,
-) -> LockResolution<'a> {
-    let mut resolution = LockResolution::new();
-    for (index, addr, version) in select_all_versions(states, request.jobs).await {
-        let state = states[index];
-        let mut platforms =
-            previously_locked_platforms(state, &addr, &version, fetcher.cache).await;
-        platforms.extend(request.platforms.iter().cloned());
         for platform in platforms.into_iter().take_while(|_| state.add_pending_package()) {
             let id = PackageId { addr: addr.clone(), version: version.clone(), platform };
-            resolution.entry((state.tool(), id)).or_default().push(state);
+            packages.entry((state.root.source_id, id)).or_default().push(state);
         }
     }
-    resolution
+    packages
 }
 
-/// The platforms for which an earlier version is locked, as far as the package cache knows.
-async fn previously_locked_platforms(
+/// The platforms of the entry that `version` replaces, if it replaces one.
+async fn kept_platforms(
     state: &RootState<'_>,
     addr: &ProviderAddr,
     version: &Version,
-    cache: Option<&PackageCache>,
+    locked_platforms: &LockedPlatforms<'_>,
 ) -> BTreeSet<Platform> {
-    let previous = state.old_locks.providers.get(addr).filter(|lock| lock.version != *version);
-    let (Some(previous), Some(cache)) = (previous.cloned(), cache.cloned()) else {
-        return BTreeSet::new();
-    };
-    let addr = addr.clone();
-    let lookup = move || cache.locked_platforms(&addr, &previous.version, &previous.hashes);
-    run_blocking(lookup).await.unwrap_or_else(|error| {
-        tracing::info!("cannot find the locked platforms: {error}");
-        BTreeSet::new()
-    })
+    match state.resolved.locks.usable.providers.get(addr) {
+        Some(old) if old.version != *version => locked_platforms.find(state.root, addr, old).await,
+        Some(_) | None => BTreeSet::new(),
+    }
 }
 
 /// The state that all package tasks share.
@@ -223,8 +100,6 @@ struct LockRun<'a> {
     temp_dir: &'a Path,
     write_mode: WriteMode,
     missing_platform: MissingPlatformPolicy,
-    /// The requested platforms. Others are only kept where a new version is published for them.
-    platforms: &'a BTreeSet<Platform>,
 }
 
 /// A package whose hashes are needed, and the root modules that need them.
@@ -244,7 +119,10 @@ impl LockRun<'_> {
         let locked = states.iter().flat_map(|state| state.existing_hashes(&id));
         let locked: Vec<PackageHash> = locked.cloned().collect();
         let first = states[0];
-        let hashed = match self.hasher(first).lookup(first.tool(), &id, &locked).await {
+        let fetcher = first.root.fetcher(self.fetcher);
+        let hasher = PackageHasher::new(first.root.source, &fetcher, self.temp_dir);
+
+        let hashed = match hasher.lookup(first.tool(), &id, &locked).await {
             Ok(HashLookup::Unknown(meta)) => {
                 let size = self.fetcher.estimated_size(&meta);
                 return Prepared::Work { size, work: UnhashedPackage { id, states, meta } };
@@ -252,39 +130,74 @@ impl LockRun<'_> {
             Ok(HashLookup::Known(hashed)) => Ok(hashed),
             Err(failure) => Err(failure),
         };
-        self.record(&states, &id, hashed);
+        self.record(&states, &id, hashed).await;
         Prepared::Done(())
     }
 
     async fn hash(&self, package: UnhashedPackage<'_>, slot: WorkerSlot) {
         let UnhashedPackage { id, states, meta } = package;
-        let hashed = self.hasher(states[0]).hash(meta, &slot).await;
-        self.record(&states, &id, hashed);
-    }
+        let root = states[0].root;
+        let fetcher = root.fetcher(self.fetcher);
 
-    /// The hasher for root modules with the same source as this one.
-    fn hasher<'h>(&'h self, state: &'h RootState<'_>) -> PackageHasher<'h> {
-        PackageHasher {
-            cached_fetcher: CachedFetcher {
-                source: state.root.source,
-                fetcher: self.fetcher,
-                unpack_mode: UnpackMode::HashesOnly,
-            },
-            temp_dir: self.temp_dir,
-        }
+        let hashed =
+            PackageHasher::new(root.source, &fetcher, self.temp_dir).hash(meta, &slot).await;
+        self.record(&states, &id, hashed).await;
     }
 
     /// Records the result in all `states`.
-    fn record(
+    async fn record(
         &self,
         states: &[&RootState<'_>],
         id: &PackageId,
         hashed: Result<HashedPackage, PackageError>,
     ) {
-        let failed = |failure| package_error(LOCK_VERB, id, failure);
-        match hashed.map_err(failed) {
-            Ok(hashed) => states.iter().for_each(|state| self.record_hashes(state, id, &hashed)),
-            Err(error) => states.iter().for_each(|state| self.record_error(state, id, &error)),
+        let mirror_use = states[0].root.source.mirror_use(&id.addr).await;
+
+        match hashed.map_err(|failure| package_error(LOCK_VERB, id, failure)) {
+            Ok(hashed) => {
+                for state in states {
+                    // Only a source that the user names may add such a package. An installation
+                    // method can be a directory of the checkout (promise 3).
+                    if mirror_use != MirrorUse::Never && contradicts_lock_file(state, id, &hashed) {
+                        state.record_failure(id, contradiction_error(id));
+                    } else {
+                        self.record_hashes(state, id, &hashed);
+                    }
+                }
+
+                if mirror_use != MirrorUse::Never {
+                    self.note_unlocked_platforms(states, id, &hashed);
+                }
+            }
+            Err(mut error) => {
+                if mirror_use == MirrorUse::InsteadOfRegistry
+                    && error.exit_code() == ExitCode::NotFound
+                {
+                    error = error.hint(MISSING_IN_MIRROR_HINT);
+                }
+
+                for state in states {
+                    self.record_error(state, id, &error);
+                }
+            }
+        }
+    }
+
+    /// Says so if a new entry lacks the `zh:` hashes of a signed list.
+    fn note_unlocked_platforms(
+        &self,
+        states: &[&RootState<'_>],
+        id: &PackageId,
+        hashed: &HashedPackage,
+    ) {
+        let has_all = !(hashed.published.signed.is_empty() && hashed.published.trusted.is_empty());
+        let is_new = states.iter().any(|state| state.existing_hashes(id).is_empty());
+
+        if self.write_mode == WriteMode::Write && !has_all && is_new {
+            self.fetcher.reporter.note(&format!(
+                "note: `{}` comes from a mirror, so only the requested platforms are locked; if a registry has it, `provender lock --from registry` adds the others",
+                id.addr
+            ));
         }
     }
 
@@ -316,10 +229,6 @@ impl LockRun<'_> {
         let verdict = Some(hashed.verdict.clone());
         let outcome = PackageOutcome::new(id.clone(), action, verdict, hashed.size);
         state.record(outcome, Some(state.new_lock(id, new)));
-        // After a switch from the other tool, this tool's own `init` would reject the old entry.
-        let old = id.addr.with_default_registry(state.tool().other());
-        let old = old.filter(|old| !state.required.requirements.contains_key(old));
-        state.retain_locks(|addr| old.as_ref() != Some(addr));
     }
 
     /// If a package is just not published, the other hashes are still written.
@@ -329,7 +238,7 @@ impl LockRun<'_> {
         if !is_missing {
             state.record_failure(id, error);
         } else if self.missing_platform == MissingPlatformPolicy::Skip
-            || !self.platforms.contains(&id.platform)
+            || !state.root.platforms.contains(&id.platform)
         {
             let skipped = PackageOutcome::new(id.clone(), Action::Skipped, None, None);
             state.record(skipped, None);
@@ -351,13 +260,23 @@ fn detect_replaced_release(
         hash.scheme() == HashScheme::Zh && hash.is_well_formed() && !signed.contains(hash)
     };
     let unpublished = state.existing_hashes(id).iter().filter(is_unpublished).count();
-    (signed.len() > 1 && unpublished > 0).then(|| {
-let PackageId { addr, version, .. } = id;
-let error = ExitCode::Verification.error(format!(
-"`{addr}` {version} was replaced after it was locked: its signed list of packages lacks {unpublished} of the locked hashes"
-));
-error.hint("ask the publisher whether the release was replaced, before anyone installs it")
-})
+    if signed.len() <= 1 || unpublished == 0 {
+        return None;
+    }
+
+    let PackageId { addr, version, .. } = id;
+    let error = ExitCode::Verification.error(format!(
+        "`{addr}` {version} was replaced after it was locked: its signed list of packages lacks {unpublished} of the locked hashes"
+    ));
+    Some(
+        error.hint("ask the publisher whether the release was replaced, before anyone installs it"),
+    )
+}
+
+fn contradiction_error(id: &PackageId) -> Diagnostic {
+    let message = "the mirror's package is unsigned, and not one of the archives in the lock file";
+    let hint = "pass `--from registry`, or `--from MIRROR` if you trust the mirror";
+    package_error(LOCK_VERB, id, ExitCode::Verification.error(message).hint(hint))
 }
 
 /// Whether an unsigned package is not among the archives that the lock file has hashes of, as from
@@ -368,42 +287,4 @@ fn contradicts_lock_file(state: &RootState<'_>, id: &PackageId, hashed: &HashedP
     let is_signed = matches!(hashed.verdict, Verdict::Signed { .. });
     let mut package_hashes = hashed.archive.iter().chain([&hashed.h1]);
     has_archive_hashes && !is_signed && !package_hashes.any(|hash| previous.contains(hash))
-}
-
-/// Writes or compares the lock file, unless something failed or only modules are locked.
-async fn write_lock_file(state: &RootState<'_>, write_mode: WriteMode) {
-    let new = state.take_locks().filter(|_| state.options.scope != DependencyScope::Modules);
-    let Some(new) = new else {
-        state.revert_locked_outcomes();
-        return;
-    };
-    let path = &state.required.lock_path;
-    // `init` writes no file if nothing is required. After a failure, an empty one would be wrong.
-    let needs_nothing = state.required.is_complete && state.required.requirements.is_empty();
-    let may_be_absent = write_mode == WriteMode::DryRun || !needs_nothing;
-    if new.providers.is_empty() && !path.exists() && may_be_absent {
-        return;
-    }
-    let (file, text) = (path.clone(), state.render(&new));
-    match run_blocking(move || write_if_changed(&file, &text, write_mode)).await {
-        Ok(WriteOutcome::Unchanged) => {}
-        Ok(WriteOutcome::Written) => {
-            state.mark_written();
-            state.detect_lost_platforms(&new);
-        }
-        Ok(WriteOutcome::WouldChange) => {
-            let changes = diff_provider_locks(state, &new).join("; ");
-            let message = format!("the lock file `{LOCK_FILE_NAME}` would change: {changes}");
-            let hint = hint!(
-                "run ",
-                retry["lock"],
-                " with the same arguments but without `--check`, then commit the lock file"
-            );
-            state.fail(ExitCode::Difference.error(message).hint(hint));
-        }
-        Err(error) => {
-            state.revert_locked_outcomes();
-            state.fail(error.into());
-        }
-    }
 }

@@ -3,24 +3,31 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use crate::address::{Platform, ProviderAddr};
-use crate::project::lock::module_selector::ModuleSelector;
-use crate::project::roots::{DependencyScope, RootContext, RootState, UpgradePolicy};
+use crate::address::ProviderAddr;
+use crate::project::resolve::{ModuleSelector, Pins, Unpinned, UnusedEntries};
+use crate::project::roots::{DependencyScope, RootContext};
 use crate::provider::MissingPlatformPolicy;
 use crate::report::WriteMode;
 
-/// The root modules to lock, and the options for all of them.
-#[derive(Debug, Clone)]
+/// The root modules to lock, and which of their dependencies.
+#[derive(Debug)]
 pub(crate) struct LockRequest<'s> {
     /// The root modules, in the order of reports.
     pub roots: Vec<RootContext<'s>>,
-    pub platforms: BTreeSet<Platform>,
-    /// Only these providers; all required ones if empty.
+    /// The providers that the user names. If nothing is named, everything is locked.
     pub only_providers: BTreeSet<ProviderAddr>,
-    /// With `--upgrade`, only these modules; all if empty.
+    /// The modules that the user names, which needs `--upgrade`.
     pub only_modules: Vec<ModuleSelector>,
     pub scope: DependencyScope,
-    pub versions: UpgradePolicy,
+    /// `--upgrade`: selects the newest versions that the constraints allow.
+    pub is_upgrade: bool,
+    pub unused_entries: UnusedEntries,
+    pub options: LockOptions,
+}
+
+/// How `lock` and `upgrade` hash packages and write lock files.
+#[derive(Debug, Clone)]
+pub(crate) struct LockOptions {
     pub write_mode: WriteMode,
     pub missing_platform: MissingPlatformPolicy,
     /// How many packages are processed at once.
@@ -30,21 +37,20 @@ pub(crate) struct LockRequest<'s> {
 }
 
 impl LockRequest<'_> {
-    /// If only providers are named, modules are read for their requirements, but not locked.
-    pub(crate) fn locks_modules(&self) -> bool {
-        self.only_providers.is_empty() || !self.only_modules.is_empty()
+    /// Whether the user names providers or modules.
+    pub(super) fn has_names(&self) -> bool {
+        !self.only_providers.is_empty() || !self.only_modules.is_empty()
     }
 
-    /// Whether to skip a root module: the user named providers or modules, and it has
-    /// none of them.
-    pub(super) fn skips(&self, state: &RootState<'_>) -> bool {
-        let has_selectors = !self.only_providers.is_empty() || !self.only_modules.is_empty();
-        has_selectors && state.required.requirements.is_empty()
-    }
-
-    /// If only modules are named, providers keep their versions.
-    pub(super) fn provider_versions(&self) -> UpgradePolicy {
-        let selects_modules_only = self.only_providers.is_empty() && !self.only_modules.is_empty();
-        if selects_modules_only { UpgradePolicy::KeepLocked } else { self.versions }
+    pub(super) fn pins(&self) -> Pins {
+        match (self.is_upgrade, self.has_names()) {
+            (false, _) => Pins::default(),
+            (true, false) => Pins::none(),
+            (true, true) => Pins {
+                unpinned_providers: Unpinned::Only(self.only_providers.iter().cloned().collect()),
+                unpinned_modules: Unpinned::Only(self.only_modules.clone()),
+                ..Pins::default()
+            },
+        }
     }
 }

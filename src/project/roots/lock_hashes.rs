@@ -2,12 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::address::{ProviderAddr, Tool};
+use crate::address::Tool;
 use crate::hash::{HashScheme, PackageHash};
-use crate::lockfile::Locks;
 use crate::package::PublishedHashes;
-use crate::project::roots::requirements::RootRequirements;
-use crate::version::Prereleases;
 
 /// The hashes to lock for a package that was just installed. `archive` contains the hashes of its
 /// archive, if there was one.
@@ -50,58 +47,12 @@ fn known_hashes<'h>(hashes: impl IntoIterator<Item = &'h PackageHash>) -> BTreeS
     hashes.into_iter().filter(has_known_scheme).cloned().collect()
 }
 
-/// Why the selections in a lock file have to change, for `--locked`, and the providers for which
-/// another version has to be selected.
-pub(crate) fn required_changes<'r>(
-    locks: &Locks,
-    root: &'r RootRequirements,
-) -> (Vec<String>, Vec<&'r ProviderAddr>) {
-    let (mut changes, mut outdated) = (Vec::new(), Vec::new());
-    for (addr, constraints) in &root.requirements {
-        match locks.providers.get(addr).map(|lock| &lock.version) {
-            None => changes.push(format!("`{addr}` is not locked")),
-            Some(version) if !constraints.allows(version, Prereleases::ExactOnly) => {
-                outdated.push(addr);
-                changes.push(format!(
-                    "`{addr}` is locked at {version}, but `{constraints}` is required"
-                ));
-            }
-            Some(_) => {}
-        }
-    }
-    // Unread modules may require what seems unused.
-    let unused = |addr: &&ProviderAddr| root.is_complete && !root.requirements.contains_key(*addr);
-    let obsolete = locks.providers.keys().filter(unused);
-    changes.extend(obsolete.map(|addr| format!("`{addr}` is locked but no longer required")));
-    (changes, outdated)
-}
-
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeMap;
-    use std::sync::Arc;
-
     use super::*;
-    use crate::lockfile::ProviderLock;
     use crate::provider::{
         ExpectedChecksums, HashTrust, PackageLocation, PackageMeta, SourceTrust,
     };
-    use crate::version::VersionConstraints;
-
-    fn locks(entries: &[(&str, &str, &[&str])]) -> Locks {
-        let mut locks = Locks::default();
-        for (addr, version, hashes) in entries {
-            locks.providers.insert(
-                ProviderAddr::parse_canonical(addr).unwrap(),
-                Arc::new(ProviderLock {
-                    version: version.parse().unwrap(),
-                    constraints: VersionConstraints::default(),
-                    hashes: hashes.iter().map(|hash| hash.parse().unwrap()).collect(),
-                }),
-            );
-        }
-        locks
-    }
 
     #[test]
     fn only_tofu_locks_matching_hashes_from_a_mirror() {
@@ -138,36 +89,5 @@ mod tests {
         assert_eq!(locked(Tool::Tofu, other, HashTrust::All), matched);
         let all = ["h1:dir", "h1:old", "zh:other", "zh:own"];
         assert_eq!(locked(Tool::Tofu, own, HashTrust::All), all);
-    }
-
-    #[test]
-    fn required_changes_list_each_mismatch() {
-        let addr = |text| ProviderAddr::parse_canonical(text).unwrap();
-        let locks = locks(&[("example.com/a/b", "1.0.0", &[]), ("example.com/a/d", "1.0.0", &[])]);
-        let mut root = RootRequirements {
-            graph: crate::configuration::DependencyGraph::default(),
-            requirements: [
-                (addr("example.com/a/b"), "> 1.0.0".parse().unwrap()),
-                (addr("example.com/a/c"), VersionConstraints::default()),
-            ]
-            .into(),
-            lock_path: "x".into(),
-            is_complete: true,
-            failures: Vec::new(),
-            not_installed: Vec::new(),
-            state_only: BTreeSet::new(),
-            third_party_hosts: BTreeSet::new(),
-            locations: BTreeMap::new(),
-        };
-        let expected = [
-            "`example.com/a/b` is locked at 1.0.0, but `> 1.0.0` is required",
-            "`example.com/a/c` is not locked",
-            "`example.com/a/d` is locked but no longer required",
-        ];
-        let (changes, outdated) = required_changes(&locks, &root);
-        assert_eq!(changes, expected);
-        assert_eq!(outdated, [&addr("example.com/a/b")]);
-        root.is_complete = false;
-        assert_eq!(required_changes(&locks, &root).0, expected[..2]);
     }
 }

@@ -16,15 +16,16 @@ use crate::configuration::{
     UnresolvedCall, read_state_providers, state_files,
 };
 use crate::diagnostic::{Diagnostic, ExitCode, Location, ResultExt, hint, with_causes};
-use crate::lockfile::LOCK_FILE_NAME;
+use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME, NonCanonicalConstraints};
 use crate::module::{ModulesDir, start_walk};
-use crate::project::roots::lock_file::{adopt_terraform_locks, read_locks};
-use crate::project::roots::units::require_locked_providers;
+use crate::project::roots::lock_file::{adopt_terraform_locks, lock_file_to_read, read_locks_with};
+use crate::project::roots::units::{require_locked_providers, unreadable_unit_error};
+use crate::project::roots::unread::Unread;
 use crate::report::Warnings;
-use crate::version::{ModuleVersion, VersionConstraints};
+use crate::version::VersionConstraints;
 
 /// The providers that a root module requires, and how complete that list is.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct RootRequirements {
     /// Every required provider, with the constraints of all modules.
     pub requirements: BTreeMap<ProviderAddr, VersionConstraints>,
@@ -34,19 +35,134 @@ pub(crate) struct RootRequirements {
     pub graph: DependencyGraph,
     /// The providers that only the state needs.
     pub state_only: BTreeSet<ProviderAddr>,
+    /// The providers that are only taken from the lock file, since an unread part may need them.
+    pub lock_only: BTreeSet<ProviderAddr>,
     /// The hosts of registries that only third-party modules need.
     pub third_party_hosts: BTreeSet<Hostname>,
     /// The root module's lock file; may not exist.
     pub lock_path: PathBuf,
+    /// The backend that is declared or may be generated; `None` for the default local state.
+    pub backend: Option<StateLocation>,
+    /// The parts of the configuration that were not read.
+    pub unread: Unread,
     /// Whether every module and the state were read; otherwise there may be more requirements.
     pub is_complete: bool,
-    /// Module calls whose source or version cannot be evaluated.
+    /// Module calls whose source or version cannot be evaluated, unless a lock file stands in.
     pub failures: Vec<Diagnostic>,
     /// The calls of modules that are not installed, if only installed modules were read.
     pub not_installed: Vec<UnresolvedCall>,
 }
 
 impl RootRequirements {
+    /// The requirements of the modules in a finished `walk` from `root`, without the state.
+    ///
+    /// Fails if a module is invalid, or if nothing was read and no lock file stands in for it.
+    pub(crate) fn from_walk(
+        walk: ModuleWalk,
+        root: &RootModule,
+        warnings: Warnings,
+    ) -> Result<Self, Diagnostic> {
+        let graph = walk.graph();
+        let unread = Unread::new(&walk, &graph);
+
+        // The backends of units and stacks are not in their configuration files.
+        let backend = if root.is_cache_only() {
+            Some(StateLocation::Remote)
+        } else {
+            walk.modules.get("").and_then(|root| root.scan.declarations.state.clone())
+        };
+
+        let mut required = Self {
+            requirements: walk.requirements(),
+            locations: walk.locations(),
+            third_party_hosts: walk.third_party_hosts(),
+            lock_path: root.dir.join(LOCK_FILE_NAME),
+            is_complete: unread.is_empty(),
+            graph,
+            backend,
+            unread,
+            ..Self::default()
+        };
+
+        let mut hosts = required.requirements.keys().map(ProviderAddr::hostname);
+        if let Some(text) = hosts.find_map(|host| root.tool_choice().default_tool_note(host)) {
+            warnings.log(&text);
+        }
+
+        for failure in walk.failures {
+            required.add_failure(failure, root, warnings)?;
+        }
+
+        if root.is_cache_only() && !required.is_complete {
+            required.reject_unreadable_unit(root)?;
+            require_locked_providers(&mut required, root)?;
+        }
+        Ok(required)
+    }
+
+    /// Records a call whose source cannot be computed. Any other `failure` is returned.
+    fn add_failure(
+        &mut self,
+        failure: ModuleCallError,
+        root: &RootModule,
+        warnings: Warnings,
+    ) -> Result<(), Diagnostic> {
+        if let ModuleCallErrorKind::Scan(error) = failure.problem {
+            return Err(error.into());
+        }
+        if !failure.problem.is_evaluation_error() {
+            return Err(failure.into());
+        }
+
+        let error = Diagnostic::from(failure);
+        if root.is_unit() {
+            warnings.log(&format!("using the unit's lock file: {}", with_causes(&error)));
+        } else {
+            self.failures.push(error.clone());
+        }
+        self.unread.unknown_sources.push(error);
+        Ok(())
+    }
+
+    fn reject_unreadable_unit(&self, root: &RootModule) -> Result<(), Diagnostic> {
+        // A source that is known but not available has its own error.
+        let is_unreadable = self.unread.is_everything && self.unread.calls.is_empty();
+        if is_unreadable
+            && !lock_file_to_read(root).exists()
+            && !root.dir.join(MODULE_LOCK_NAME).exists()
+        {
+            return Err(unreadable_unit_error(&self.unread.unit_parts));
+        }
+        Ok(())
+    }
+
+    /// Adds the providers in the local state of the selected workspace, as `init` does. Fails if a
+    /// state file is unreadable or invalid. Blocks.
+    pub(crate) fn add_state(
+        &mut self,
+        root: &RootModule,
+        warnings: Warnings,
+    ) -> Result<(), Diagnostic> {
+        if self.backend == Some(StateLocation::Unknown) {
+            warnings.log("the path of the local backend is not a plain string, so the providers in its state are unknown");
+        }
+
+        for state in state_files(root, self.backend.as_ref())? {
+            add_state_file(self, state, root, warnings)?;
+        }
+        allow_locked_prereleases(self, root)
+    }
+
+    /// Whether a part that was read requires the provider.
+    pub(crate) fn is_known_to_require(&self, addr: &ProviderAddr) -> bool {
+        self.requirements.contains_key(addr) && !self.lock_only.contains(addr)
+    }
+
+    /// Whether a module is missing that may have further constraints.
+    pub(crate) fn lacks_constraints(&self) -> bool {
+        !self.unread.calls.is_empty()
+    }
+
     /// The error for commands that need the providers of all modules, as the tools' `providers`
     /// commands do.
     pub(crate) fn missing_module_error(&self, root: &RootModule) -> Option<Diagnostic> {
@@ -62,126 +178,72 @@ impl RootRequirements {
     }
 }
 
-/// Reads the requirements of `root`, including those of installed modules.
+/// The requirements of `root`, its installed modules and its local state. Makes no requests.
 pub(crate) fn root_requirements(
     root: &RootModule,
     warnings: Warnings,
 ) -> Result<RootRequirements, Diagnostic> {
-    let InstalledTree { walk, completeness, not_installed, .. } = InstalledTree::walk(root)?;
-    let required = requirements_with_state(walk, completeness, root, warnings)?;
-    Ok(RootRequirements { not_installed, ..required })
+    let mut required = installed_requirements(root, warnings)?;
+    required.add_state(root, warnings)?;
+    Ok(required)
 }
 
 /// Like [`root_requirements`], but without the state.
-pub(crate) fn configuration_requirements(
+pub(crate) fn installed_requirements(
     root: &RootModule,
+    warnings: Warnings,
 ) -> Result<RootRequirements, Diagnostic> {
-    Ok(requirements_and_calls(root)?.0)
+    let (walk, mut not_installed) = walk_installed(root)?;
+    if root.is_cache_only() && root.dir.join(LOCK_FILE_NAME).exists() {
+        // Modules are never installed there, so the lock file stands in for them.
+        not_installed.clear();
+    }
+
+    Ok(RootRequirements { not_installed, ..RootRequirements::from_walk(walk, root, warnings)? })
 }
 
-/// Whether the configuration of `root` requires any provider, which means that it needs a lock
+/// Whether the configuration of `root` may require a provider, which means that it needs a lock
 /// file.
 pub(crate) fn requires_providers(root: &RootModule) -> Result<bool, Diagnostic> {
-    let InstalledTree { walk, completeness, .. } = InstalledTree::walk(root)?;
-    let required = requirements_from_walk(walk, completeness, root, Warnings::Hide)?;
-    Ok(!required.requirements.is_empty())
+    let required = installed_requirements(root, Warnings::Hide)?;
+
+    // Without any lock file, nothing shows what the remote source of a unit requires.
+    let is_unknown = required.unread.is_everything && !root.dir.join(MODULE_LOCK_NAME).exists();
+    Ok(is_unknown || !required.requirements.is_empty())
 }
 
 /// The hosts of the registries that the user's own modules need.
 pub(crate) fn trusted_hosts(root: &RootModule) -> Result<BTreeSet<Hostname>, Diagnostic> {
-    Ok(InstalledTree::walk(root)?.walk.first_party_hosts().into_iter().cloned().collect())
+    let (walk, _) = walk_installed(root)?;
+    Ok(walk.first_party_hosts().into_iter().cloned().collect())
 }
 
-/// Like [`configuration_requirements`], and returns the calls of modules that are not local.
-pub(crate) fn requirements_and_calls(
-    root: &RootModule,
-) -> Result<(RootRequirements, Vec<CalledModule>), Diagnostic> {
-    let InstalledTree { walk, completeness, not_installed, calls } = InstalledTree::walk(root)?;
-    let required = requirements_from_walk(walk, completeness, root, Warnings::Show)?;
-    Ok((RootRequirements { not_installed, ..required }, calls))
-}
+/// Reads the modules that are installed, and returns the calls of the others, too.
+fn walk_installed(root: &RootModule) -> Result<(ModuleWalk, Vec<UnresolvedCall>), Diagnostic> {
+    let modules_dir = ModulesDir::for_root(root);
+    let manifest = modules_dir.read_manifest(root.tool)?;
 
-/// A call of a module that is not local.
-pub(crate) struct CalledModule {
-    pub(crate) call: UnresolvedCall,
-    /// The version that is installed from the same source, even if the call no longer allows it.
-    pub(crate) installed: Option<ModuleVersion>,
-}
-
-/// The installed modules of a root module.
-struct InstalledTree {
-    walk: ModuleWalk,
-    completeness: Completeness,
-    not_installed: Vec<UnresolvedCall>,
-    calls: Vec<CalledModule>,
-}
-
-impl InstalledTree {
-    fn walk(root: &RootModule) -> Result<Self, Diagnostic> {
-        let modules_dir = ModulesDir::for_root(root);
-        let manifest = modules_dir.read_manifest(root.tool)?;
-        let mut walk = start_walk(root)?;
-        let mut not_installed = Vec::new();
-        let mut calls = Vec::new();
-        walk.run(|call| {
-            let record = manifest.records.get(&call.key);
-            let record =
-                record.filter(|it| modules_dir.is_trusted_dir(&call.key, &it.dir, &it.source));
-            let record = record.filter(|it| it.source == call.source.to_string());
-            calls.push(CalledModule {
-                call: call.clone(),
-                installed: record.and_then(|it| it.version.clone()),
-            });
-            let record = record.filter(|it| it.satisfies(&call.source, call.constraints.as_ref()));
-            if record.is_none() {
-                not_installed.push(call.clone());
-            }
-            let record = record?;
-            let package = modules_dir.own_package(&call.key, &record.dir);
-            Some((package, record.dir.clone(), record.version.clone()))
-        });
-        let completeness = if not_installed.is_empty() {
-            Completeness::Complete
-        } else {
-            Completeness::ModulesMissing
+    let mut walk = start_walk(root)?;
+    let mut not_installed = Vec::new();
+    walk.run(|call| {
+        let Some(record) = modules_dir.installed_record(&manifest, call) else {
+            not_installed.push(call.clone());
+            return None;
         };
-        if root.is_cache_only() && root.dir.join(LOCK_FILE_NAME).exists() {
-            // Modules are never installed there, so the lock file stands in for them.
-            not_installed.clear();
-        }
-        Ok(Self { walk, completeness, not_installed, calls })
-    }
+
+        let package = modules_dir.own_package(&call.key, &record.dir);
+        Some((package, record.dir.clone(), record.version.clone()))
+    });
+
+    Ok((walk, not_installed))
 }
 
-/// Whether all modules of a tree are installed.
+/// Whether all modules of a tree are available.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Completeness {
     Complete,
     /// Some are missing; the caller reports which.
     ModulesMissing,
-}
-
-/// The requirements of the modules in `walk` and of the local state. Fails if a module or a state
-/// file cannot be read.
-pub(crate) fn requirements_with_state(
-    walk: ModuleWalk,
-    completeness: Completeness,
-    root: &RootModule,
-    warnings: Warnings,
-) -> Result<RootRequirements, Diagnostic> {
-    let root_scan = walk.modules.get("").map(|root| &root.scan);
-    let state_location = root_scan.and_then(|scan| scan.declarations.state.clone());
-    let mut required = requirements_from_walk(walk, completeness, root, warnings)?;
-    // A unit's `remote_state` is not read.
-    let state_location = if root.is_unit() { Some(StateLocation::Remote) } else { state_location };
-    if state_location == Some(StateLocation::Unknown) {
-        warnings.log("the path of the local backend is not a plain string, so the providers in its state are unknown");
-    }
-    for state in state_files(root, state_location.as_ref())? {
-        add_state(&mut required, state, root, warnings)?;
-    }
-    allow_locked_prereleases(&mut required, root)?;
-    Ok(required)
 }
 
 /// Only an exact constraint selects a prerelease, and a state has no constraints. So a provider
@@ -193,9 +255,9 @@ fn allow_locked_prereleases(
     if required.state_only.is_empty() {
         return Ok(());
     }
-    for (addr, lock) in
-        adopt_terraform_locks(read_locks(root)?, root.tool, Warnings::Hide).providers
-    {
+
+    let locks = read_locks_with(root, NonCanonicalConstraints::Accept)?;
+    for (addr, lock) in adopt_terraform_locks(locks, root.tool, Warnings::Hide).providers {
         if lock.version.is_prerelease() && required.state_only.contains(&addr) {
             required.requirements.insert(addr, VersionConstraints::exactly(&lock.version));
         }
@@ -203,53 +265,8 @@ fn allow_locked_prereleases(
     Ok(())
 }
 
-/// Like [`requirements_with_state`], but without the state.
-pub(crate) fn requirements_from_walk(
-    walk: ModuleWalk,
-    completeness: Completeness,
-    root: &RootModule,
-    warnings: Warnings,
-) -> Result<RootRequirements, Diagnostic> {
-    let mut required = RootRequirements {
-        requirements: walk.requirements(),
-        locations: walk.locations(),
-        graph: walk.graph(),
-        state_only: BTreeSet::new(),
-        third_party_hosts: walk.third_party_hosts(),
-        lock_path: root.dir.join(LOCK_FILE_NAME),
-        is_complete: completeness == Completeness::Complete && !walk.has_unknown_parts(),
-        failures: Vec::new(),
-        not_installed: Vec::new(),
-    };
-    let hosts = required.requirements.keys().map(ProviderAddr::hostname);
-    let assumption = hosts.into_iter().find_map(|host| root.tool_choice().default_tool_note(host));
-    if let Some(text) = assumption {
-        warnings.log(&text);
-    }
-    for failure in walk.failures {
-        if let ModuleCallErrorKind::Scan(error) = failure.problem {
-            return Err(error.into());
-        }
-        let is_unevaluated = failure.problem.is_evaluation_error();
-        let error = Diagnostic::from(failure);
-        if !is_unevaluated {
-            return Err(error);
-        }
-        required.is_complete = false;
-        if root.is_unit() {
-            warnings.log(&format!("using the unit's lock file: {}", with_causes(&error)));
-        } else {
-            required.failures.push(error);
-        }
-    }
-    if root.is_cache_only() && !required.is_complete {
-        require_locked_providers(&mut required, root)?;
-    }
-    Ok(required)
-}
-
 /// State in a remote backend is not read, so the providers that only it uses stay unknown.
-fn add_state(
+fn add_state_file(
     required: &mut RootRequirements,
     path: Option<PathBuf>,
     root: &RootModule,

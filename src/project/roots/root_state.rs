@@ -13,14 +13,11 @@ use crate::configuration::RootKind;
 use crate::diagnostic::{Diagnostic, RootOption, Scope, hint};
 use crate::hash::{HashScheme, PackageHash};
 use crate::lockfile::{LOCK_FILE_NAME, Locks, NonCanonicalConstraints, ProviderLock};
-use crate::project::roots::lock_file::{adopt_terraform_locks, read_locks_with};
-use crate::project::roots::requirements::RootRequirements;
+use crate::project::resolve::ResolvedRoot;
+use crate::project::roots::lock_file::read_locks_with;
 use crate::project::roots::root_context::RootContext;
-use crate::project::roots::version_queries::{
-    UpgradePolicy, VersionQuery, locked_version, select_versions,
-};
-use crate::report::{Action, ModuleOutcome, PackageOutcome, Reporter, Summary, Warnings};
-use crate::version::{Version, VersionConstraints};
+use crate::report::{Action, ModuleOutcome, PackageOutcome, Reporter, Summary, WriteMode};
+use crate::version::Version;
 
 /// The verb in errors of `lock`, which have other hints than those of `install`.
 pub(crate) const LOCK_VERB: &str = "lock";
@@ -52,8 +49,6 @@ impl DependencyScope {
 pub(crate) struct RootOptions<'r> {
     /// For error messages.
     pub(crate) verb: &'static str,
-    pub(crate) scope: DependencyScope,
-    pub(crate) versions: UpgradePolicy,
     pub(crate) reporter: &'r dyn Reporter,
 }
 
@@ -62,15 +57,7 @@ pub(crate) struct RootOptions<'r> {
 pub(crate) struct RootState<'r> {
     pub(crate) root: &'r RootContext<'r>,
     pub(crate) options: RootOptions<'r>,
-    /// The providers to install or lock. The failures are in the results.
-    pub(crate) required: RootRequirements,
-    /// The locks as they are in the file.
-    pub(crate) locks_on_disk: Locks,
-    /// The locks to use: those in the file, and those adopted from Terraform.
-    pub(crate) old_locks: Locks,
-    /// Whether a module failed. Since it may have constraints of its own, locked versions stay
-    /// then.
-    pub(crate) has_failed_modules: bool,
+    pub(crate) resolved: ResolvedRoot,
     results: RefCell<RootResults>,
 }
 
@@ -88,94 +75,62 @@ struct RootResults {
 }
 
 impl<'r> RootState<'r> {
-    /// Reads the lock file of `root`. `modules` are the results for its modules. If the package
-    /// of a module has failed, only providers that are already locked remain required.
-    pub(crate) fn open(
+    /// `modules` are the results for its modules so far. If the package of one has failed, only the
+    /// providers that are already locked remain required.
+    pub(crate) fn new(
         root: &'r RootContext<'r>,
         options: RootOptions<'r>,
-        mut required: RootRequirements,
+        mut resolved: ResolvedRoot,
         mut modules: Summary,
-    ) -> Result<Self, Diagnostic> {
-        root.module_resolver.register_third_party_hosts(&required.third_party_hosts);
-        modules.failures.append(&mut required.failures);
-        if options.scope == DependencyScope::Modules {
-            required.requirements.clear();
-            required.is_complete = false;
-        }
-        if options.versions == UpgradePolicy::Upgrade {
-            // Their only constraint is a locked prerelease.
-            let state_only =
-                required.requirements.iter_mut().filter(|it| required.state_only.contains(it.0));
-            state_only.for_each(|(_, constraints)| *constraints = VersionConstraints::default());
-        }
-        let tool = root.module.tool;
-        // `lock` rewrites the constraints, which repairs them.
-        let constraint_policy = if options.verb == LOCK_VERB {
-            NonCanonicalConstraints::Accept
-        } else {
-            NonCanonicalConstraints::Reject
-        };
-        let locks_on_disk = read_locks_with(&root.module, constraint_policy)?;
-        let old_locks = adopt_terraform_locks(locks_on_disk.clone(), tool, Warnings::Show);
-        for (addr, lock) in old_locks.providers.iter().filter(|_| root.module.is_first_party) {
-            root.source.policy().record_locked(addr, &lock.version, &lock.hashes);
-        }
+    ) -> Self {
+        modules.failures.extend(resolved.required.failures.iter().cloned());
 
         // The missing module may exclude the version that would be locked now, and the next run
         // would then fail.
         if modules.modules.iter().any(|module| module.error.is_some()) {
-            required.requirements.retain(|addr, _| old_locks.providers.contains_key(addr));
+            let locked = &resolved.locks.usable.providers;
+            resolved.required.requirements.retain(|addr, _| locked.contains_key(addr));
+            resolved
+                .providers
+                .retain(|addr, version| locked.contains_key(addr) || version.is_err());
         }
 
-        let has_failed_modules = modules.exit_code().is_some();
         let results = RootResults {
             summary: label_with_root(modules, options.verb, root.name.as_deref()),
-            locks: old_locks.clone(),
+            locks: resolved.locks.usable.clone(),
             pending: 0,
             has_failed: false,
-
             has_lost_platforms: false,
         };
-        let results = RefCell::new(results);
-        Ok(Self { root, options, required, locks_on_disk, old_locks, has_failed_modules, results })
+        Self { root, options, resolved, results: RefCell::new(results) }
+    }
+
+    /// Adds further results for its modules.
+    pub(crate) fn add_modules(&self, modules: Summary) {
+        let summary = &mut self.results.borrow_mut().summary;
+        summary.merge(label_with_root(modules, self.options.verb, self.root.name.as_deref()));
+        summary.modules.sort_by(|a, b| a.key.cmp(&b.key));
     }
 
     pub(crate) fn tool(&self) -> Tool {
         self.root.module.tool
     }
 
-    /// The versions to select. `root_index` identifies this root module.
-    pub(crate) fn version_queries(
-        &self,
-        root_index: usize,
-    ) -> impl Iterator<Item = VersionQuery<'_>> {
-        let may_change =
-            self.options.versions == UpgradePolicy::Upgrade && !self.has_failed_modules;
-        self.required.requirements.iter().map(move |(addr, constraints)| {
-            let previous = self.old_locks.providers.get(addr).map(|lock| &lock.version);
-            let locked = self.root.chosen.providers.get(addr).or(previous.filter(|_| !may_change));
-            VersionQuery {
-                root_index,
-                root: self.root,
-                addr,
-                constraints,
-                locations: &self.required.locations,
-                graph: &self.required.graph,
-                locked: locked_version(
-                    addr,
-                    constraints,
-                    locked,
-                    &self.root.source.policy().rules,
-                    self.tool(),
-                ),
-                previous,
+    /// The providers that have a version. Records a failure for each of the others.
+    pub(crate) fn selected_versions(&self) -> Vec<(&ProviderAddr, &Version)> {
+        let mut selected = Vec::new();
+        for (addr, version) in &self.resolved.providers {
+            match version {
+                Ok(version) => selected.push((addr, version)),
+                Err(error) => self.fail(error.clone()),
             }
-        })
+        }
+        selected
     }
 
     /// The existing lock, if it has the same version.
     pub(crate) fn existing_lock(&self, id: &PackageId) -> Option<&Arc<ProviderLock>> {
-        let lock = self.old_locks.providers.get(&id.addr);
+        let lock = self.resolved.locks.usable.providers.get(&id.addr);
         lock.filter(|lock| lock.version == id.version)
     }
 
@@ -185,12 +140,13 @@ impl<'r> RootState<'r> {
 
     /// The new lock of a package with these hashes.
     pub(crate) fn new_lock(&self, id: &PackageId, hashes: Vec<PackageHash>) -> Arc<ProviderLock> {
-        let existing = self.existing_lock(id).filter(|_| self.has_failed_modules);
-        let constraints = match existing {
-            Some(existing) => Some(&existing.constraints),
-            None => self.required.requirements.get(&id.addr),
+        let required = &self.resolved.required;
+        let constraints = match self.existing_lock(id) {
+            _ if self.root.module.kind == RootKind::Stack => None,
+            Some(existing) if required.lacks_constraints() => Some(&existing.constraints),
+            Some(_) | None => required.requirements.get(&id.addr),
         };
-        let constraints = constraints.filter(|_| self.root.module.kind != RootKind::Stack);
+
         let constraints = constraints.cloned().unwrap_or_default();
         Arc::new(ProviderLock { version: id.version.clone(), constraints, hashes })
     }
@@ -227,7 +183,8 @@ impl<'r> RootState<'r> {
 
     /// Records the result for an expected package, with its new lock.
     pub(crate) fn record(&self, outcome: PackageOutcome, lock: Option<Arc<ProviderLock>>) {
-        let previous = self.old_locks.providers.get(&outcome.id.addr).map(|lock| &lock.version);
+        let previous =
+            self.resolved.locks.usable.providers.get(&outcome.id.addr).map(|lock| &lock.version);
         let previous = previous.filter(|version| **version != outcome.id.version).cloned();
         let outcome = PackageOutcome { previous, root: self.root.name.clone(), ..outcome };
         self.options.reporter.on_finish(&outcome);
@@ -274,19 +231,17 @@ impl<'r> RootState<'r> {
         error.in_root(self.options.verb, self.root.name.as_deref())
     }
 
-    /// Whether `predicate` holds for any called module that is not local.
-    pub(crate) fn has_call(&self, predicate: impl Fn(&ModuleOutcome) -> bool) -> bool {
-        self.results.borrow().summary.modules.iter().any(predicate)
-    }
-
     /// Removes and returns the new locks, unless something failed or is unfinished.
-    pub(crate) fn take_locks(&self) -> Option<Locks> {
+    pub(crate) fn take_locks(&self, write_mode: WriteMode) -> Option<Locks> {
         let mut results = self.results.borrow_mut();
         if results.pending > 0 || results.has_failed {
             return None;
         }
-        for (addr, lock) in self.concurrently_added_locks() {
-            results.merge_if_same_version(&addr, lock);
+
+        if write_mode == WriteMode::Write {
+            for (addr, lock) in self.concurrently_added_locks() {
+                results.merge_if_same_version(&addr, lock);
+            }
         }
         Some(std::mem::take(&mut results.locks))
     }
@@ -301,11 +256,17 @@ impl<'r> RootState<'r> {
         let mut current = current.providers;
         for (addr, lock) in &mut current {
             let old_hashes =
-                self.locks_on_disk.providers.get(addr).map_or(&[][..], |old| &old.hashes);
+                self.resolved.locks.on_disk.providers.get(addr).map_or(&[][..], |old| &old.hashes);
             Arc::make_mut(lock).hashes.retain(|hash| !old_hashes.contains(hash));
         }
         current.retain(|_, lock| !lock.hashes.is_empty());
         current
+    }
+
+    /// The packages that have failed so far, with their errors.
+    pub(crate) fn failed_packages(&self) -> Vec<(PackageId, Diagnostic)> {
+        let packages = &self.results.borrow().summary.packages;
+        packages.iter().filter_map(|one| Some((one.id.clone(), one.error.clone()?))).collect()
     }
 
     /// The packages that `--check` would lock.
@@ -326,7 +287,12 @@ impl<'r> RootState<'r> {
             lock.hashes.iter().filter(|hash| hash.scheme() == HashScheme::H1).count()
         };
         let has_lost_any = new.providers.iter().any(|(addr, new)| {
-            self.old_locks.providers.get(addr).is_some_and(|old| platforms(old) > platforms(new))
+            self.resolved
+                .locks
+                .usable
+                .providers
+                .get(addr)
+                .is_some_and(|old| platforms(old) > platforms(new))
         });
         self.results.borrow_mut().has_lost_platforms |= has_lost_any;
     }
@@ -394,22 +360,4 @@ pub(crate) fn warn_about_lost_platforms(states: &[&RootState<'_>]) {
         let hint = if is_recursive { hint.for_roots(&RootOption::Recursive) } else { hint };
         tracing::warn!("hashes for other platforms were removed with the old versions; {hint}");
     }
-}
-
-/// Selects the versions of all providers, each with the index of its root module in `states`. A
-/// failure is recorded in that root module's state.
-pub(crate) async fn select_all_versions(
-    states: &[&RootState<'_>],
-    jobs: usize,
-) -> Vec<(usize, ProviderAddr, Version)> {
-    let queries = states.iter().enumerate();
-    let queries = queries.flat_map(|(root_index, state)| state.version_queries(root_index));
-    let mut selected = Vec::new();
-    for ((root_index, addr), version) in select_versions(queries, jobs).await {
-        match version {
-            Ok(version) => selected.push((root_index, addr.clone(), version)),
-            Err(error) => states[root_index].fail(error),
-        }
-    }
-    selected
 }

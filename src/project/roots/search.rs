@@ -8,7 +8,7 @@ use crate::configuration::{
     data_dir, find_root_modules,
 };
 use crate::fs::run_blocking;
-use crate::settings::Environment;
+use crate::settings::{Environment, ProjectFiles};
 
 /// Finds the root modules in `search_dir` and below, except in excluded directories, for `tool` or
 /// for the tool that is detected.
@@ -18,6 +18,7 @@ pub(crate) async fn discover_root_modules(
     environment: &Environment,
     excluded: &[DirPattern],
     unit_environment: &UnitEnvironment,
+    project_files: &ProjectFiles,
 ) -> Result<DiscoveredRootModules, RootModulesError> {
     let search = RootModuleSearch {
         top: search_dir.to_owned(),
@@ -26,6 +27,7 @@ pub(crate) async fn discover_root_modules(
         excluded: excluded.to_vec(),
         environment: environment.clone(),
         unit_environment: unit_environment.clone(),
+        project_files: project_files.clone(),
     };
     run_blocking(move || find_root_modules(&search)).await
 }

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use crate::configuration::{RootModule, UnknownPart};
-use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::configuration::{RootModule, UnitSource, UnknownPart};
+use crate::diagnostic::{CommandLine, Diagnostic, ExitCode, hint};
 use crate::fs::normalize_path;
-use crate::lockfile::{LOCK_FILE_NAME, NonCanonicalConstraints};
+use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME, NonCanonicalConstraints};
 use crate::project::roots::lock_file::{adopt_terraform_locks, lock_file_to_read, read_locks_with};
 use crate::project::roots::requirements::RootRequirements;
 use crate::report::{Warnings, pluralize};
@@ -39,6 +39,10 @@ pub(super) fn require_locked_providers(
             // A module may have added it, and is not trusted more for being unread (promise 6).
             required.third_party_hosts.insert(addr.hostname().clone());
         }
+        if !required.requirements.contains_key(&addr) {
+            required.lock_only.insert(addr.clone());
+        }
+
         let constraints = required.requirements.entry(addr).or_default();
         if constraints.allows(&lock.version, Prereleases::Included) {
             constraints.add(&lock.constraints);
@@ -47,10 +51,26 @@ pub(super) fn require_locked_providers(
     Ok(())
 }
 
-/// The error of `lock --check` for a unit that cannot be read completely and has no lock file.
-pub(crate) fn unlocked_unit_error(parts: &[UnknownPart]) -> Diagnostic {
-    let message = format!("the unit cannot be read completely and has no `{LOCK_FILE_NAME}`");
+/// The error for a unit of which nothing can be read, and that has no lock file.
+pub(super) fn unreadable_unit_error(parts: &[UnknownPart]) -> Diagnostic {
+    let reason = parts.first().map(|part| format!("; cannot compute {part}")).unwrap_or_default();
+    let message = format!("the unit cannot be read and has no `{LOCK_FILE_NAME}`{reason}");
     ExitCode::Difference.error(message).hint(missing_lock_hint(parts))
+}
+
+/// The error of `lock` for a unit that cannot be read completely, and whose lock file is missing or
+/// lacks the providers `unlocked`.
+pub(crate) fn unlocked_unit_error(parts: &[UnknownPart], unlocked: Vec<String>) -> Diagnostic {
+    let problem = if unlocked.is_empty() { "has no" } else { "requires providers that are not in" };
+    let message = format!("the unit cannot be read completely and {problem} `{LOCK_FILE_NAME}`");
+    let error = ExitCode::Difference.error(message).hint(missing_lock_hint(parts));
+    if unlocked.is_empty() {
+        return error;
+    }
+
+    let mut lock = CommandLine::new("lock");
+    lock.args.extend(unlocked);
+    error.hint(hint!("if the unread parts have no version constraints, run ").command(lock))
 }
 
 /// The error of `verify --registry` for a locked module whose call may be in one of the unknown
@@ -65,9 +85,10 @@ pub(crate) fn unverifiable_module_error(key: &str, parts: &[UnknownPart]) -> Opt
     Some(error.context(format!("cannot compare the locked module `{key}` with the unit")))
 }
 
+/// Names an option and not a command, so that the user keeps the other options and variables.
 fn missing_lock_hint(parts: &[UnknownPart]) -> String {
     match sufficient_allow_env(parts) {
-        Some(option) => format!("write it with `provender lock {option}`"),
+        Some(option) => format!("add `{option}`"),
         None => TERRAGRUNT_LOCK_HINT.to_owned(),
     }
 }
@@ -92,6 +113,13 @@ pub(crate) fn warn_about_unknown_parts<'r>(roots: impl IntoIterator<Item = &'r R
         // The command itself reports a unit that cannot be read.
         let Ok(Some(unit)) = root.read_unit() else { continue };
         let has_lock_file = lock_file_to_read(root).exists();
+        if unit.source == UnitSource::Unknown
+            && !has_lock_file
+            && !root.dir.join(MODULE_LOCK_NAME).exists()
+        {
+            continue;
+        }
+
         let units = if has_lock_file { &mut locked } else { &mut unlocked };
         units.add(&unit.file, unit.unknown);
     }

@@ -93,12 +93,15 @@ impl Dependency {
     }
 }
 
-/// All edges of `graph`.
+/// The edges of `graph`, down to `depth` levels below the root module.
 pub(super) fn all_dependencies(
     graph: &DependencyGraph,
     versions: &ProviderVersions,
+    depth: usize,
 ) -> Vec<Dependency> {
     let providers = graph.providers().map(|(key, it)| Dependency::from_provider(key, it, versions));
     let calls = graph.calls().map(|(key, module, call)| Dependency::from_call(key, module, call));
-    providers.chain(calls).collect()
+
+    let is_shown = |edge: &Dependency| graph.calls_leading_to(&edge.required_by).len() < depth;
+    providers.chain(calls).filter(is_shown).collect()
 }

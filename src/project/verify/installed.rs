@@ -28,8 +28,7 @@ use crate::project::verify::lock_file::{
 use crate::project::verify::modules::verify_modules;
 use crate::project::verify::registry_hashes::hash_package;
 use crate::provider::{
-    CachedFetcher, PackageError, Prepared, ProviderFetcher, ProvidersDir, UnpackMode, WorkerSlot,
-    run_largest_first,
+    PackageError, Prepared, ProviderFetcher, ProvidersDir, WorkerSlot, run_largest_first,
 };
 use crate::report::{
     CheckedDetails, CheckedPackage, Finding, FindingKind, FindingSubject, VerifyReport, Warnings,
@@ -164,6 +163,7 @@ fn plan_checks(
     // `install` neither writes the lock file of a unit or a stack nor installs its packages.
     let is_cache_only = root.module.is_cache_only();
     if !location.path.exists() && (needs_nothing || is_cache_only) {
+        location.reject_unreadable_unit()?;
         return Ok(CheckPlan::default());
     }
     let lock = ParsedLockFile::read(&location)?;
@@ -328,9 +328,10 @@ async fn compare_by_archive(
     h1: &PackageHash,
     slot: &WorkerSlot,
 ) -> Option<Finding> {
-    let source = request.roots[check.root_index].source;
-    let cached_fetcher = CachedFetcher { source, fetcher, unpack_mode: UnpackMode::HashesOnly };
-    let hasher = PackageHasher { cached_fetcher, temp_dir: &request.temp_dir };
+    let root = &request.roots[check.root_index];
+    let fetcher = root.fetcher(fetcher);
+    let hasher = PackageHasher::new(root.source, &fetcher, &request.temp_dir);
+
     let locked = comparable_hashes(&check.lock, |hash| hash.scheme() == HashScheme::H1);
     let mismatch =
         check.finding(FindingKind::Mismatch).actual(h1).expected(&format_hashes(&locked));

@@ -10,8 +10,8 @@ use crate::fs::ReadRoot;
 use crate::hash::PackageHash;
 use crate::hcl::HclProblem;
 use crate::lockfile::{LOCK_FILE_NAME, LockFileError, Locks, ProviderLock, no_lock_file};
-use crate::project::roots::read_lock_file;
-use crate::report::{Finding, FindingKind, FindingSubject};
+use crate::project::roots::{installed_requirements, read_lock_file};
+use crate::report::{Finding, FindingKind, FindingSubject, Warnings};
 
 /// The location of a lock file, and the tool whose rules apply.
 #[derive(Debug, Clone)]
@@ -38,6 +38,14 @@ impl LockFileLocation {
             read_root: Some(root.repository.clone()),
         }
     }
+
+    /// Fails if it belongs to a unit or a stack that cannot be read, as other commands do. Blocks.
+    pub(super) fn reject_unreadable_unit(&self) -> Result<(), Diagnostic> {
+        if let Some(root) = self.root.as_ref().filter(|root| root.is_cache_only()) {
+            installed_requirements(root, Warnings::Hide)?;
+        }
+        Ok(())
+    }
 }
 
 /// A lock file, and the problems in its text.
@@ -53,6 +61,7 @@ impl ParsedLockFile {
     /// Reads a lock file. A missing file is an error; invalid syntax yields findings. Blocks.
     pub(crate) fn read(location: &LockFileLocation) -> Result<Self, Diagnostic> {
         if !location.path.exists() {
+            location.reject_unreadable_unit()?;
             return Err(no_lock_file(&location.path));
         }
         let (locks, findings) =

@@ -2,6 +2,7 @@
 //! each package.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 
 use crate::address::{PackageId, Platform};
 use crate::diagnostic::Diagnostic;
@@ -13,8 +14,8 @@ use crate::report::Finding;
 #[derive(Debug, Clone)]
 pub(crate) struct VerifyLocksRequest {
     pub locks: Vec<LockFileLocation>,
-    /// The platforms for which each locked provider has to be available.
-    pub platforms: BTreeSet<Platform>,
+    /// The platforms for which each locked provider has to be available, by lock file.
+    pub platforms: BTreeMap<PathBuf, BTreeSet<Platform>>,
     /// How many packages are processed at once.
     pub jobs: usize,
 }
@@ -40,6 +41,9 @@ impl LockFileSet {
                     findings.extend(lock.findings.iter().cloned().chain(lock.lint()));
                     locks.push(lock);
                 }
+                Err(error) if location.root.is_some() => {
+                    failures.push(error.in_root("verify", location.name.as_deref()));
+                }
                 Err(error) => failures.push(error),
             }
         }
@@ -49,11 +53,11 @@ impl LockFileSet {
     /// Every locked package, with its locks.
     pub(crate) fn locked_packages(
         &self,
-        platforms: &BTreeSet<Platform>,
+        platforms: &BTreeMap<PathBuf, BTreeSet<Platform>>,
     ) -> BTreeMap<PackageId, PackageLocks<'_>> {
         let mut packages: BTreeMap<PackageId, PackageLocks<'_>> = BTreeMap::new();
         for lock in &self.locks {
-            for (id, locked) in lock.packages(platforms) {
+            for (id, locked) in lock.packages(&platforms[&lock.location.path]) {
                 packages.entry(id).or_default().push((lock, locked));
             }
         }

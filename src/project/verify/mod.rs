@@ -17,5 +17,5 @@ mod results;
 pub(crate) use installed::{VerifyInstalledRequest, verify_installed};
 pub(crate) use lock_file::{LockFileLocation, ParsedLockFile, comparable_hashes, format_hashes};
 pub(crate) use lock_file_set::{LockFileSet, PackageLocks, VerifyLocksRequest};
-pub(crate) use registry::{VerifyPublishedRequest, verify_published};
+pub(crate) use registry::{PublishedProviders, VerifyPublishedRequest, verify_published};
 pub(crate) use results::{VerifyResults, finding_kind};

@@ -99,10 +99,9 @@ fn verify_local_calls(root: &RootModule) -> Result<ModuleVerification, Diagnosti
         manifest: &manifest,
         modules_dir: &modules_dir,
     };
-    let mut walk = start_walk(root)?;
-    let has_unchecked = walk.advance().iter().any(|call| manifest.records.contains_key(&call.key));
-    let findings =
-        walk.modules.iter().filter_map(|(key, it)| installed.check_local_call(key, it)).collect();
+
+    // Without a lock, a call that cannot be followed leaves nothing unverified.
+    let WalkResult { findings, has_unlocked: has_unchecked, .. } = installed.walk()?;
     Ok(ModuleVerification { findings, has_unchecked, ..ModuleVerification::default() })
 }
 

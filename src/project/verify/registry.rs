@@ -22,7 +22,7 @@ use crate::project::verify::registry_modules::verify_published_modules;
 use crate::project::verify::results::{VerifyResults, finding_kind};
 use crate::provider::{
     CachedFetcher, PackageError, PackageMeta, PackageSource, Prepared, ProviderFetcher,
-    SourceError, UnpackMode, run_largest_first,
+    SourceError, run_largest_first,
 };
 use crate::report::{
     CheckedDetails, Finding, FindingKind, FindingSubject, PackageOutcome, VerifyReport,
@@ -31,28 +31,40 @@ use crate::report::{
 use crate::version::Version;
 
 /// The lock files and module locks for `verify --registry`.
-#[derive(Debug)]
 pub(crate) struct VerifyPublishedRequest<'s> {
-    pub providers: VerifyLocksRequest,
+    pub providers: Vec<PublishedProviders<'s>>,
     /// The root modules that have a module lock.
     pub modules: Vec<RootContext<'s>>,
+    /// How many modules are fetched at once.
+    pub jobs: usize,
     /// Directory for packages that no cache stores.
     pub temp_dir: PathBuf,
 }
 
-/// Compares the hashes in lock files with those of the packages that `source` publishes, and module
-/// locks with the sources of their modules.
-pub(crate) async fn verify_published(
-    source: &dyn PackageSource,
-    fetcher: &ProviderFetcher<'_>,
-    request: VerifyPublishedRequest<'_>,
-) -> VerifyReport {
-    let VerifyPublishedRequest { providers, modules, temp_dir } = request;
-    let cached_fetcher = CachedFetcher { source, fetcher, unpack_mode: UnpackMode::HashesOnly };
-    let mut results =
-        verify_providers(PackageHasher { cached_fetcher, temp_dir: &temp_dir }, &providers).await;
+/// The lock files of one tool, and the registries as that tool sees them.
+pub(crate) struct PublishedProviders<'s> {
+    pub source: &'s dyn PackageSource,
+    pub fetcher: ProviderFetcher<'s>,
+    pub request: VerifyLocksRequest,
+}
+
+/// Compares the hashes in lock files with those of the published packages, and module locks with
+/// the sources of their modules.
+pub(crate) async fn verify_published(request: VerifyPublishedRequest<'_>) -> VerifyReport {
+    let VerifyPublishedRequest { providers, modules, jobs, temp_dir } = request;
+
+    let mut results = VerifyResults::default();
+    for PublishedProviders { source, fetcher, request } in &providers {
+        let hasher = PackageHasher::new(*source, fetcher, &temp_dir);
+
+        let verified = verify_providers(hasher, request).await;
+        results.checked.extend(verified.checked);
+        results.findings.extend(verified.findings);
+        results.failures.extend(verified.failures);
+    }
+
     let mut outcomes = Vec::new();
-    for verified in verify_published_modules(fetcher, modules, providers.jobs, temp_dir).await {
+    for verified in verify_published_modules(&modules, jobs, &temp_dir).await {
         results.findings.extend(verified.findings);
         results.failures.extend(verified.failures);
         outcomes.extend(verified.outcomes);

@@ -11,15 +11,11 @@ use crate::diagnostic::Diagnostic;
 use crate::hash::{HashScheme, PackageHash};
 use crate::lockfile::ProviderLock;
 use crate::package::PackageExpectation;
-use crate::project::lock::{HashedPackage, PackageHasher};
+use crate::project::lock::{HashedPackage, PackageHasher, likely_platforms};
 use crate::project::verify::lock_file::{comparable_hashes, format_hashes};
 use crate::project::verify::lock_file_set::PackageLocks;
 use crate::provider::{PackageError, PackageMeta, ProviderFetcher, WorkerSlot};
 use crate::report::{Action, Finding, FindingKind, FindingSubject, PackageOutcome, package_error};
-
-/// The platforms that lock files usually have, most frequent first.
-const COMMON_PLATFORMS: [&str; 5] =
-    ["linux_amd64", "darwin_arm64", "darwin_amd64", "linux_arm64", "windows_amd64"];
 
 /// A provider version and its locks.
 pub(crate) struct LockedRelease<'l> {
@@ -125,18 +121,18 @@ impl HashSearch<'_> {
 
     /// The platforms that are not searched yet. Registries need not list theirs.
     async fn other_platforms(&mut self, id: &PackageId) -> Vec<Platform> {
-        let mut platforms: Vec<Platform> =
-            COMMON_PLATFORMS.iter().filter_map(|name| name.parse().ok()).collect();
+        let mut listed = Vec::new();
         match self.hasher.cached_fetcher.source.available_versions(&id.addr).await {
             Ok(available) => {
-                let listed = available.get(&id.version).map_or(&[][..], |it| &it.platforms);
-                platforms.retain(|it| listed.is_empty() || listed.contains(it));
-                platforms.extend(listed.iter().cloned());
+                if let Some(entry) = available.get(&id.version) {
+                    listed.clone_from(&entry.platforms);
+                }
             }
             Err(error) => self.record_failure(id, Err(error.into())),
         }
-        let mut seen: BTreeSet<Platform> = self.by_platform.keys().cloned().collect();
-        platforms.retain(|it| seen.insert(it.clone()));
+
+        let mut platforms = likely_platforms(&BTreeSet::new(), &listed);
+        platforms.retain(|platform| !self.by_platform.contains_key(platform));
         platforms
     }
 

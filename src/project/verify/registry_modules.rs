@@ -1,55 +1,46 @@
 //! Compares module locks with what their sources publish today (promise 3).
 //!
-//! This is a dry run of `lock` without the package cache, so every locked module is downloaded, and
-//! calls are read from the downloaded files. Installed modules play no part.
+//! The root modules are resolved without the package cache, so every locked module is downloaded,
+//! and calls are read from the downloaded files. Installed modules play no part.
 
-use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::collections::BTreeMap;
+use std::path::Path;
 
-use crate::diagnostic::Diagnostic;
-use crate::project::lock::{LockRequest, LockedModules, ModuleLocker};
-use crate::project::roots::{
-    DependencyScope, RootContext, UpgradePolicy, unverifiable_module_error,
+use crate::project::resolve::{
+    CallPackage, LockDiff, ModuleChange, ModuleFiles, ResolveOptions, ResolvedRoot, Resolver,
+    UnusedEntries,
 };
+use crate::project::roots::{DependencyScope, RootContext, unverifiable_module_error};
 use crate::project::verify::modules::ModuleVerification;
-use crate::provider::{MissingPlatformPolicy, ProviderFetcher};
 use crate::report::{
     Action, Finding, FindingKind, FindingSubject, ModuleOutcome, ModuleSubject, SilentReporter,
-    WriteMode,
 };
 
 /// Verifies the module lock of each root module.
 pub(crate) async fn verify_published_modules(
-    fetcher: &ProviderFetcher<'_>,
-    roots: Vec<RootContext<'_>>,
+    roots: &[RootContext<'_>],
     jobs: usize,
-    temp_dir: PathBuf,
+    temp_dir: &Path,
 ) -> Vec<ModuleVerification> {
-    let request = LockRequest {
-        roots,
-        platforms: BTreeSet::new(),
-        only_providers: BTreeSet::new(),
-        only_modules: Vec::new(),
+    let options = ResolveOptions {
+        verb: "verify",
         scope: DependencyScope::Modules,
-        versions: UpgradePolicy::KeepLocked,
-        write_mode: WriteMode::DryRun,
-        missing_platform: MissingPlatformPolicy::Error,
+        files: ModuleFiles::Published,
+        cache: None,
+        reporter: &SilentReporter,
         jobs,
         temp_dir,
     };
-    let fetcher = ProviderFetcher {
-        cache: None,
-        reporter: &SilentReporter,
-        sizes: fetcher.sizes.clone(),
-        signers: fetcher.signers.clone(),
-        ..*fetcher
-    };
-    let locker = ModuleLocker::new(&request, &fetcher).strict("verify");
+    let results = Resolver::new(roots, options).resolve_locked(roots).await;
+
     let mut all = Vec::new();
-    for root in &request.roots {
+    for (root, result) in roots.iter().zip(results) {
         let mut verified = ModuleVerification::default();
-        match locker.lock(root).await {
-            Ok(tree) => tree.into_iter().for_each(|tree| add_tree(&mut verified, tree)),
+        match result {
+            Ok(resolved) => {
+                compare_calls(&mut verified, &resolved);
+                reject_unread_parts(&mut verified, &resolved);
+            }
             Err(error) => verified.failures.push(error),
         }
         all.push(verified.label(root.name.as_deref()));
@@ -57,50 +48,59 @@ pub(crate) async fn verify_published_modules(
     all
 }
 
-fn add_tree(verified: &mut ModuleVerification, tree: LockedModules) {
-    // `lock` keeps the entries of calls that it cannot evaluate, without comparing them.
-    let unevaluated: Vec<String> =
-        tree.walk.failures.iter().map(|it| format!("{}.", it.key)).collect();
-    let unknown_parts = tree.walk.unknown_parts().to_vec();
-    let failures = tree.walk.failures.into_iter();
-    verified.failures.extend(failures.map(Diagnostic::from));
-    for mut outcome in tree.outcomes {
-        let key = format!("{}.", outcome.key);
-        if unevaluated.iter().any(|prefix| key.starts_with(prefix)) {
-            continue;
+/// Adds an outcome for each call that was read, and for each entry that is no longer called.
+fn compare_calls(verified: &mut ModuleVerification, resolved: &ResolvedRoot) {
+    let mut outcomes = BTreeMap::new();
+    for (key, called) in &resolved.calls {
+        let mut outcome =
+            ModuleOutcome::for_call(&called.call, called.version.as_ref(), Action::Failed);
+        match &called.package {
+            CallPackage::Hashed(_) if called.call.needs_lock_entry() => {
+                outcome.action = Action::Verified;
+            }
+            CallPackage::Failed { mismatch: Some(mismatch), .. } => {
+                let finding = finding(FindingKind::UnpublishedHash, &outcome);
+                verified.findings.push(finding.because(mismatch));
+            }
+            CallPackage::Failed { error, mismatch: None } => outcome.error = Some(error.clone()),
+            CallPackage::Hashed(_) | CallPackage::Installed | CallPackage::NotCached => continue,
         }
-        if outcome.action == Action::WouldRemove
-            && let Some(error) = unverifiable_module_error(&outcome.key, &unknown_parts)
-        {
-            verified.failures.push(error);
-            continue;
+        outcomes.insert(key.clone(), outcome);
+    }
+
+    for (key, change) in LockDiff::new(resolved, UnusedEntries::Ignore).modules {
+        let outcome = ModuleOutcome::for_entry(&key, change.entry(), Action::Failed);
+        verified.findings.push(match change {
+            ModuleChange::Add(_) | ModuleChange::Replace { .. } => {
+                finding(FindingKind::Unlocked, &outcome)
+                    .because("the module lock has no complete entry that matches the call")
+            }
+            ModuleChange::Remove(_) => finding(FindingKind::Incomparable, &outcome)
+                .because("it is locked but no longer called, so its source is unknown"),
+        });
+        outcomes.insert(key, outcome);
+    }
+
+    verified.outcomes.extend(outcomes.into_values());
+}
+
+/// Fails for the calls that cannot be computed. Their lock entries do not stand in for them.
+fn reject_unread_parts(verified: &mut ModuleVerification, resolved: &ResolvedRoot) {
+    let unread = &resolved.required.unread;
+    verified.failures.extend(unread.unknown_sources.iter().cloned());
+
+    for key in resolved.locks.modules.iter().flat_map(|lock| lock.calls.keys()) {
+        if !resolved.calls.contains_key(key) && !unread.is_in_unread_call(key) {
+            verified.failures.extend(unverifiable_module_error(key, &unread.unit_parts));
         }
-        let finding = to_finding(&outcome, tree.mismatches.get(&outcome.key));
-        if finding.is_some() {
-            outcome.error = None;
-        }
-        let is_ok = finding.is_none() && outcome.error.is_none();
-        outcome.action = if is_ok { Action::Verified } else { Action::Failed };
-        verified.findings.extend(finding);
-        verified.outcomes.push(outcome);
     }
 }
 
-fn to_finding(outcome: &ModuleOutcome, mismatch: Option<&String>) -> Option<Finding> {
-    let ModuleOutcome { key, source, version, .. } = outcome;
-    let module =
-        ModuleSubject { key: key.clone(), source: source.clone(), version: version.clone() };
-    let new = |kind| {
-        Finding::new(kind, FindingSubject { module: Some(module), ..FindingSubject::default() })
+fn finding(kind: FindingKind, outcome: &ModuleOutcome) -> Finding {
+    let module = ModuleSubject {
+        key: outcome.key.clone(),
+        source: outcome.source.clone(),
+        version: outcome.version.clone(),
     };
-    if let Some(mismatch) = mismatch {
-        return Some(new(FindingKind::UnpublishedHash).because(mismatch));
-    }
-    if outcome.action == Action::WouldLock {
-        let explanation = "the module lock has no complete entry that matches the call";
-        return Some(new(FindingKind::Unlocked).because(explanation));
-    }
-    let explanation = "it is locked but no longer called, so its source is unknown";
-    (outcome.action == Action::WouldRemove)
-        .then(|| new(FindingKind::Incomparable).because(explanation))
+    Finding::new(kind, FindingSubject { module: Some(module), ..FindingSubject::default() })
 }

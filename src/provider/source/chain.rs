@@ -18,9 +18,9 @@ use crate::package::TrustSource;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::filesystem_mirror::{AcceptedLayouts, FilesystemMirrorSource};
 use crate::provider::source::package_meta::{PackageMeta, SourceTrust};
-use crate::provider::source::package_source::PackageSource;
+use crate::provider::source::package_source::{MirrorUse, PackageSource};
 use crate::registry::{AvailableVersion, AvailableVersions};
-use crate::settings::InstallationMethod;
+use crate::settings::{InstallationMethod, InstallationMethodKind};
 use crate::signature::Verdict;
 use crate::version::Version;
 
@@ -100,6 +100,29 @@ impl SourceChain {
         let is_registry =
             |source: &ChainedSource| matches!(source.filter, SourceFilter::NotInLocalMirrors(_));
         self.sources.iter().any(is_registry) && !matching.iter().any(|source| is_registry(source))
+    }
+
+    async fn find_mirror_use(&self, addr: &ProviderAddr) -> MirrorUse {
+        let mut has_registry = false;
+        let mut has_mirror = false;
+        for source in self.matching_sources(addr).await.unwrap_or_default() {
+            match &source.filter {
+                // The registry matches only if no implied mirror has the provider.
+                SourceFilter::NotInLocalMirrors(_) => return MirrorUse::Never,
+                SourceFilter::Patterns(method) if method.kind == InstallationMethodKind::Direct => {
+                    has_registry = true;
+                }
+                SourceFilter::Patterns(_) | SourceFilter::All | SourceFilter::PluginDir => {
+                    has_mirror = true;
+                }
+            }
+        }
+
+        match (has_mirror, has_registry) {
+            (false, _) => MirrorUse::Never,
+            (true, true) => MirrorUse::BesideRegistry,
+            (true, false) => MirrorUse::InsteadOfRegistry,
+        }
     }
 
     async fn versions(&self, addr: &ProviderAddr) -> Result<Arc<AvailableVersions>, SourceError> {
@@ -227,6 +250,12 @@ struct MergedVersions {
 
 impl MergedVersions {
     fn add(&mut self, available: &AvailableVersions) {
+        self.diagnostics.mirror = match (&self.diagnostics.mirror, &available.mirror) {
+            (_, first) if self.versions.is_empty() => first.clone(),
+            (Some(earlier), Some(next)) => Some(format!("{earlier} or {next}")),
+            (None, _) | (_, None) => None,
+        };
+
         for entry in &available.versions {
             let existing = self.versions.get_mut(&entry.version);
             let Some(existing) = existing else {
@@ -336,6 +365,10 @@ impl PackageSource for SourceChain {
         version: &'a Version,
     ) -> BoxFuture<'a, Result<Option<Timestamp>, SourceError>> {
         self.latest_release_date(addr, version).boxed()
+    }
+
+    fn mirror_use<'a>(&'a self, addr: &'a ProviderAddr) -> BoxFuture<'a, MirrorUse> {
+        self.find_mirror_use(addr).boxed()
     }
 
     /// Ignores the rules that search local mirrors. Any source that may serve the provider may have

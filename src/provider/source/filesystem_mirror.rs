@@ -49,6 +49,15 @@ impl FilesystemMirrorSource {
         packages.is_ok_and(|packages| !packages.is_empty())
     }
 
+    /// The versions of `addr` in the directory, which may be none. Blocks.
+    pub(crate) fn read_versions(
+        &self,
+        addr: &ProviderAddr,
+    ) -> Result<AvailableVersions, SourceError> {
+        let packages = find_packages(&self.root, addr)?;
+        Ok(packages.into_iter().map(|package| (package.version, package.platform)).collect())
+    }
+
     async fn packages(&self, addr: &ProviderAddr) -> Result<Vec<LocalPackage>, SourceError> {
         let (root, addr) = (self.root.clone(), addr.clone());
         Ok(run_blocking(move || find_packages(&root, &addr)).await?)

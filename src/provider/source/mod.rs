@@ -28,6 +28,6 @@ pub use offline::OfflineSource;
 pub use origin::{OriginPolicy, OriginSource};
 pub(crate) use package_meta::{ExpectedChecksums, PackageMeta};
 pub use package_meta::{HashTrust, PackageLocation, SourceTrust, StoredArchive};
-pub use package_source::PackageSource;
+pub use package_source::{MirrorUse, PackageSource};
 pub(crate) use policy_source::PolicySource;
 pub(crate) use release_checksums::ReleaseChecksums;

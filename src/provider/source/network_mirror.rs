@@ -42,6 +42,7 @@ impl NetworkMirrorSource {
             versions: index.versions.iter().cloned().map(entry).collect(),
             unparsable: unparsable().take(MAX_REPORTED_VERSIONS).cloned().collect(),
             unparsable_count: unparsable().count(),
+            mirror: Some("the network mirror".to_owned()),
             ..AvailableVersions::default()
         }))
     }

@@ -65,6 +65,7 @@ impl OciMirrorSource {
         };
         Ok(AvailableVersions {
             versions: versions.into_iter().map(entry).collect(),
+            mirror: Some("the OCI mirror".to_owned()),
             ..AvailableVersions::default()
         })
     }

@@ -16,6 +16,14 @@ use crate::settings::BlockedRelease;
 use crate::signature::Verdict;
 use crate::version::Version;
 
+/// Whether the installation methods take a provider from a mirror.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum MirrorUse {
+    Never,
+    BesideRegistry,
+    InsteadOfRegistry,
+}
+
 /// Lists the versions of providers and describes their packages. Does not download packages.
 pub trait PackageSource: Send + Sync + fmt::Debug {
     /// The versions of a provider, oldest first.
@@ -57,6 +65,11 @@ pub trait PackageSource: Send + Sync + fmt::Debug {
         verdict: &Verdict,
         trust_source: &TrustSource,
     ) -> bool;
+
+    /// What the installation methods say about `addr`, if this source consists of them.
+    fn mirror_use<'a>(&'a self, _addr: &'a ProviderAddr) -> BoxFuture<'a, MirrorUse> {
+        async { MirrorUse::Never }.boxed()
+    }
 
     /// The rules for which releases may be selected; by default, all.
     fn policy(&self) -> &ReleasePolicy {

@@ -14,7 +14,7 @@ use crate::package::TrustSource;
 use crate::provider::release_policy::ReleasePolicy;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::package_meta::PackageMeta;
-use crate::provider::source::package_source::PackageSource;
+use crate::provider::source::package_source::{MirrorUse, PackageSource};
 use crate::registry::AvailableVersions;
 use crate::settings::BlockedRelease;
 use crate::signature::Verdict;
@@ -76,6 +76,10 @@ impl PackageSource for PolicySource {
         trust_source: &TrustSource,
     ) -> bool {
         self.source.accepts_cached_verdict(id, verdict, trust_source)
+    }
+
+    fn mirror_use<'a>(&'a self, addr: &'a ProviderAddr) -> BoxFuture<'a, MirrorUse> {
+        self.source.mirror_use(addr)
     }
 
     fn policy(&self) -> &ReleasePolicy {

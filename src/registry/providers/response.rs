@@ -91,6 +91,8 @@ pub struct AvailableVersions {
     pub warning_count: usize,
     /// The local directories that were used instead of the registry, formatted for messages.
     pub shadowed_by: Vec<String>,
+    /// The mirror that lists these versions, formatted for messages; `None` if a registry does.
+    pub mirror: Option<String>,
     /// The versions that a mirror does not offer, and why. The text completes "version 1.2.3 is".
     pub unlisted: BTreeMap<Version, String>,
 }

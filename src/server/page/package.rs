@@ -286,7 +286,7 @@ impl<'a> PackagePage<'a> {
             CatalogId::Repository(_) | CatalogId::Archive(_) => false,
         };
         let current = self.policy.current();
-        let rules: Vec<_> = current.releases.rules.iter().filter(applies).collect();
+        let rules: Vec<_> = current.releases.blocks().filter(applies).collect();
         html! {
             @if !rules.is_empty() {
                 section {

@@ -8,7 +8,7 @@ use crate::diagnostic::{Diagnostic, with_causes};
 use crate::fs::run_blocking;
 use crate::mirror::trust::{SignerFiles, TrustPolicy};
 use crate::server::policy::{LivePolicy, Rules};
-use crate::settings::{LoadedProjectFile, ReleaseRules};
+use crate::settings::{LoadedProjectFile, ProjectSettings};
 use crate::signature::KnownSignersFile;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -16,7 +16,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// Where the rules come from.
 #[derive(Debug)]
 pub(crate) struct PolicyFiles {
-    pub(crate) project_file: PathBuf,
+    /// The outermost first.
+    pub(crate) project_files: Vec<PathBuf>,
     /// Otherwise the project file may appear later.
     pub(crate) has_project_file: bool,
     /// The user's home directory.
@@ -35,19 +36,23 @@ impl PolicyFiles {
     /// Blocks.
     pub(super) fn stamps(&self) -> Stamps {
         let lists = self.signers.remembered.iter().chain(&self.signers.named);
-        let paths = lists.map(KnownSignersFile::path).chain([&*self.project_file]);
+        let paths = lists
+            .map(KnownSignersFile::path)
+            .chain(self.project_files.iter().map(PathBuf::as_path));
         let metadata = paths.map(|path| path.metadata().ok());
         metadata.map(|it| it.and_then(|it| Some((it.len(), it.modified().ok()?)))).collect()
     }
 
     /// Blocks.
     pub(super) fn read(&self) -> Result<Rules, Diagnostic> {
-        let mut releases = if self.has_project_file || self.project_file.exists() {
-            LoadedProjectFile::read(self.project_file.clone(), self.home.as_deref())?.file.rules
-        } else {
-            ReleaseRules::none()
-        };
-        releases.age.min_age = self.min_age.or(releases.age.min_age);
+        let mut project = ProjectSettings::default();
+        for path in &self.project_files {
+            if self.has_project_file || path.exists() {
+                project.push(LoadedProjectFile::read(path.clone(), self.home.as_deref())?);
+            }
+        }
+        let releases = project.rules(self.min_age, &project);
+
         let SignerFiles { remembered, named } = &self.signers;
         let remembered = remembered.as_ref().map(KnownSignersFile::read).transpose()?;
         let named = named.as_ref().map(KnownSignersFile::read_existing).transpose()?;

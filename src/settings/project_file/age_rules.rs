@@ -42,6 +42,14 @@ impl AgeRules {
 }
 
 impl AgeLimit {
+    /// The limit that accepts only the releases that both accept.
+    pub(super) fn strictest(self, other: Self) -> Self {
+        let longest = if other.min_age > self.min_age { other } else { self };
+        let not_after = self.not_after.into_iter().chain(other.not_after).min();
+
+        Self { not_after, ..longest }
+    }
+
     /// Why a release of this date is too new; `None` if it is not.
     pub fn block_reason(self, released: Timestamp, now: Timestamp) -> Option<BlockReason> {
         if let Some(not_after) = self.not_after.filter(|not_after| released > *not_after) {

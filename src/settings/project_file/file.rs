@@ -14,6 +14,8 @@ pub struct ProjectFile {
     pub tool: Option<Tool>,
     /// Empty if not set.
     pub platforms: BTreeSet<Platform>,
+    /// Whether commands for root modules act as with `--recursive`.
+    pub recursive: Option<bool>,
     /// Directories that `--recursive` skips, relative to that of the file.
     pub exclude: Vec<DirPattern>,
     /// A URL, or a directory relative to that of the file.

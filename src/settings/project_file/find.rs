@@ -11,15 +11,103 @@
 //! - *A `tool` that makes other rules apply*: it is trusted no more than other tool hints in the
 //!   repository (`ChosenBy::ProjectFile`).
 
+use std::collections::HashMap;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs::{LinkedFile, ReadRoot};
 use crate::settings::checkout::find_repository_root;
 use crate::settings::project_file::file::{PROJECT_FILE_NAME, ProjectFile};
+use crate::settings::project_file::nested::ProjectSettings;
 
 /// Enough for more than a thousand rules.
 const MAX_BYTES: u64 = 128 << 10;
+
+/// The project files of a run. Each is read once, also by clones. The default has none.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct ProjectFiles {
+    run: ProjectSettings,
+    /// The highest directory that is searched; `None` if no other file is read.
+    top: Option<PathBuf>,
+    /// By canonical directory.
+    known: Arc<Mutex<HashMap<PathBuf, ProjectSettings>>>,
+}
+
+impl ProjectFiles {
+    /// Only the file that the user named. `home` is the user's home directory.
+    pub(crate) fn named(path: PathBuf, home: Option<&Path>) -> Result<Self, Diagnostic> {
+        let mut files = Self::default();
+        files.run.push(LoadedProjectFile::read(path, home)?);
+        Ok(files)
+    }
+
+    /// The files of the repository around `dir`. Outside of a repository, those in `dir` and below.
+    pub(crate) fn discover(dir: &Path, home: Option<&Path>) -> Result<Self, Diagnostic> {
+        let top = find_repository_root(dir, home).unwrap_or_else(|| canonical(dir));
+        let files = Self { top: Some(top), ..Self::default() };
+
+        Ok(Self { run: files.for_dir(dir)?, ..files })
+    }
+
+    /// Whether the files came with the checkout, so that a pull request can change them.
+    pub(crate) fn is_in_checkout(&self) -> bool {
+        self.top.is_some()
+    }
+
+    /// The settings of the directory in which the command runs.
+    pub(crate) fn for_run(&self) -> &ProjectSettings {
+        &self.run
+    }
+
+    /// The settings of `dir`, or those of the run if `dir` is outside of the repository. Fails if a
+    /// file in `dir` or above is invalid. Blocks.
+    pub(crate) fn for_dir(&self, dir: &Path) -> Result<ProjectSettings, Diagnostic> {
+        let dir = canonical(dir);
+        let Some(top) = self.top.as_ref().filter(|top| dir.starts_with(top)) else {
+            return Ok(self.run.clone());
+        };
+        let ancestors: Vec<_> = dir.ancestors().take_while(|dir| dir.starts_with(top)).collect();
+
+        let mut known = self.known.lock();
+        let mut settings = ProjectSettings::default();
+        for dir in ancestors.into_iter().rev() {
+            if let Some(found) = known.get(dir) {
+                settings = found.clone();
+                continue;
+            }
+
+            let path = dir.join(PROJECT_FILE_NAME);
+            if path.symlink_metadata().is_ok() {
+                let loaded = LoadedProjectFile::read_in_repository(&path, top)?;
+                warn_about_ignored_mirror(&settings, &loaded);
+                settings.push(loaded);
+            }
+            known.insert(dir.to_owned(), settings.clone());
+        }
+
+        Ok(settings)
+    }
+}
+
+fn warn_about_ignored_mirror(outer: &ProjectSettings, nested: &LoadedProjectFile) {
+    if let Some((_, file)) = outer.mirror()
+        && nested.file.mirror.is_some()
+    {
+        tracing::warn!(
+            "ignoring `mirror` in `{}`, because `{}` sets it",
+            nested.path.display(),
+            file.display()
+        );
+    }
+}
+
+/// The path without links, if it exists.
+pub(super) fn canonical(path: &Path) -> PathBuf {
+    crate::fs::canonicalize(path).unwrap_or_else(|_| path.to_owned())
+}
 
 /// A parsed project file and its path.
 #[derive(Debug)]
@@ -39,19 +127,6 @@ impl LoadedProjectFile {
         }
         let bytes = crate::fs::read_capped(&path, MAX_BYTES)?;
         Self::parse(path, &bytes)
-    }
-
-    /// Reads the nearest file in `dir` or above, up to the top of the repository. Outside of a
-    /// repository, only `dir` counts. `home` is the user's home directory.
-    pub(crate) fn discover(dir: &Path, home: Option<&Path>) -> Result<Option<Self>, Diagnostic> {
-        let dir = crate::fs::canonicalize(dir).unwrap_or_else(|_| dir.to_owned());
-        let repository_root = find_repository_root(&dir, home).unwrap_or_else(|| dir.clone());
-        let ancestors = dir.ancestors().take_while(|dir| dir.starts_with(&repository_root));
-        let mut files = ancestors.map(|dir| dir.join(PROJECT_FILE_NAME));
-        let Some(path) = files.find(|file| file.symlink_metadata().is_ok()) else {
-            return Ok(None);
-        };
-        Self::read_in_repository(&path, &repository_root).map(Some)
     }
 
     fn read_in_repository(path: &Path, repository_root: &Path) -> Result<Self, Diagnostic> {
@@ -100,9 +175,8 @@ mod tests {
             fs::create_dir_all(file.parent().unwrap()).unwrap();
             fs::write(file, "").unwrap();
         }
-        let loaded =
-            LoadedProjectFile::discover(&root.join(dir), Some(&root.join("home"))).unwrap()?;
-        Some(loaded.path.strip_prefix(&root).unwrap().display().to_string())
+        let loaded = ProjectFiles::discover(&root.join(dir), Some(&root.join("home"))).unwrap();
+        Some(loaded.for_run().path()?.strip_prefix(&root).unwrap().display().to_string())
     }
 
     #[test]
@@ -130,7 +204,7 @@ mod tests {
         let path = root.path().join(PROJECT_FILE_NAME);
         for (count, is_read) in [(1000, true), (100_000, false)] {
             fs::write(&path, format!("exclude = [{}]", "\"a/**\",".repeat(count))).unwrap();
-            assert_eq!(LoadedProjectFile::discover(root.path(), None).is_ok(), is_read, "{count}");
+            assert_eq!(ProjectFiles::discover(root.path(), None).is_ok(), is_read, "{count}");
             assert_eq!(LoadedProjectFile::read(path.clone(), None).is_ok(), is_read, "{count}");
         }
     }
@@ -143,10 +217,10 @@ mod tests {
         fs::create_dir_all(repository.join(".git")).unwrap();
         fs::write(root.path().join("secret"), "password = 1\n").unwrap();
         std::os::unix::fs::symlink("../secret", repository.join("provender.hcl")).unwrap();
-        let error = LoadedProjectFile::discover(&repository, None).unwrap_err();
+        let error = ProjectFiles::discover(&repository, None).unwrap_err();
         assert!(error.to_string().ends_with("is invalid"), "{error}");
         assert!(!format!("{error:?}").contains("password"), "{error:?}");
         fs::write(root.path().join("secret"), "tool = \"tofu\"\n").unwrap();
-        assert!(LoadedProjectFile::discover(&repository, None).unwrap().is_some());
+        assert!(ProjectFiles::discover(&repository, None).unwrap().for_run().tool().is_some());
     }
 }

@@ -29,7 +29,8 @@ use crate::version::{LatestVersions, VersionGrouping};
 /// The maximum number of `exclude` patterns. Each directory is matched against all of them.
 const MAX_EXCLUSIONS: usize = 1000;
 
-const ARGUMENTS: [&str; 6] = ["tool", "platforms", "exclude", "mirror", "min_age", "not_after"];
+const ARGUMENTS: [&str; 7] =
+    ["tool", "platforms", "recursive", "exclude", "mirror", "min_age", "not_after"];
 const BLOCKS: [&str; 4] = ["provider", "module", "allow", "deny"];
 const PACKAGE_ARGUMENTS: [&str; 4] = ["versions", "latest", "per", "min_age"];
 
@@ -96,6 +97,7 @@ impl Reader<'_> {
             "platforms" => {
                 file.platforms = problems.decode_values(argument, parse).into_iter().collect();
             }
+            "recursive" => file.recursive = problems.decode_value(argument, read_recursive),
             "exclude" => {
                 file.exclude = problems.decode_values(argument, read_exclusion);
                 if file.exclude.len() > MAX_EXCLUSIONS {
@@ -269,6 +271,10 @@ fn read_reason(text: &str) -> Result<String, HclMessage> {
         return Err(format!("the reason has more than {MAX_LEN} bytes").into());
     }
     Ok(text.to_owned())
+}
+
+fn read_recursive(text: &str) -> Result<bool, HclMessage> {
+    text.parse().map_err(|_| "expected `true` or `false` in `recursive`".into())
 }
 
 fn read_mirror(text: &str) -> Result<String, HclMessage> {

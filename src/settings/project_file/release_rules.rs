@@ -1,6 +1,6 @@
 //! The `allow` and `deny` rules of a project file, and their precedence over its age rules.
 
-use std::fmt;
+use std::{fmt, iter};
 
 use crate::address::{ModuleAddr, ProviderAddr};
 use crate::settings::project_file::age_rules::{AgeLimit, AgeRules};
@@ -17,8 +17,12 @@ pub struct ReleaseRules {
     /// The path of the project file, for messages.
     pub(super) file: String,
     /// In the order of the file. The last one that matches a release counts.
-    pub rules: Vec<Rule>,
+    pub(super) rules: Vec<Rule>,
     pub age: AgeRules,
+    /// Whether the blocks of this file leave the status of versions in a mirror alone.
+    pub(super) is_selection_only: bool,
+    /// The rules of the project files below this one. Each has to accept a release, too.
+    pub(super) nested: Vec<Self>,
 }
 
 /// An `allow` or `deny` block.
@@ -35,7 +39,7 @@ pub struct Rule {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RuleAction {
-    /// Overrides earlier `deny` blocks and all age rules.
+    /// Overrides earlier `deny` blocks and all age rules of its own file.
     Allow,
     Deny,
 }
@@ -43,7 +47,23 @@ pub enum RuleAction {
 impl ReleaseRules {
     /// Rules that allow all releases.
     pub const fn none() -> Self {
-        Self { file: String::new(), rules: Vec::new(), age: AgeRules::none() }
+        Self {
+            file: String::new(),
+            rules: Vec::new(),
+            age: AgeRules::none(),
+            is_selection_only: false,
+            nested: Vec::new(),
+        }
+    }
+
+    /// Whether this file has no rule of any kind.
+    pub(super) fn is_empty(&self) -> bool {
+        self.rules.is_empty() && self.age == AgeRules::none()
+    }
+
+    /// The `allow` and `deny` blocks of all files.
+    pub fn blocks(&self) -> impl Iterator<Item = &Rule> {
+        self.files().flat_map(|file| &file.rules)
     }
 
     /// Whether any release could be denied or too new.
@@ -53,12 +73,14 @@ impl ReleaseRules {
         self.rules.iter().any(|rule| rule.action == RuleAction::Deny)
             || self.age.not_after.is_some()
             || overrides.chain(&self.age.min_age).any(|min_age| !min_age.is_zero())
+            || self.nested.iter().any(Self::can_block)
     }
 
     /// Only the `allow` and `deny` blocks.
     #[must_use]
     pub fn without_age_limits(&self) -> Self {
-        Self { age: AgeRules::none(), ..self.clone() }
+        let nested = self.nested.iter().map(Self::without_age_limits).collect();
+        Self { age: AgeRules::none(), nested, ..self.clone() }
     }
 
     /// Fails if a version of a provider is denied.
@@ -87,17 +109,17 @@ impl ReleaseRules {
             let typo = releases.likely_typo(label, known)?;
             Some(format!("{}:{line}: `{label}` matches no {typo}", self.file))
         });
-        typos.collect()
+        typos.chain(self.nested.iter().flat_map(|file| file.likely_typos(known))).collect()
     }
 
-    /// The last rule that matches a version of a provider.
+    /// The rule that decides the status of a provider's version in a mirror.
     pub fn provider_rule(&self, addr: &ProviderAddr, version: &Version) -> Option<&Rule> {
-        self.find_rule(|releases| releases.matches_provider(addr, version))
+        self.mirror_rule(|releases| releases.matches_provider(addr, version))
     }
 
-    /// The last rule that matches a version of a module.
+    /// The rule that decides the status of a module's version in a mirror.
     pub fn module_rule(&self, addr: &ModuleAddr, version: &ModuleVersion) -> Option<&Rule> {
-        self.find_rule(|releases| releases.matches_module(addr, version))
+        self.mirror_rule(|releases| releases.matches_module(addr, version))
     }
 
     /// The limit for the age of a provider's version; `None` if it may have any age.
@@ -116,20 +138,41 @@ impl ReleaseRules {
         version: &dyn fmt::Display,
         is_match: impl Fn(&ReleasePattern) -> bool,
     ) -> Result<(), Box<BlockedRelease>> {
-        match self.find_rule(is_match) {
-            Some(Rule { action: RuleAction::Deny, reason, .. }) => {
-                let (reason, file) = (reason.clone(), self.file.clone());
-                Err(BlockedRelease::new(addr, version, BlockReason::Denied { reason, file }))
+        for rules in self.files() {
+            if let Some(rule) = rules.find_denial(&is_match) {
+                let reason =
+                    BlockReason::Denied { reason: rule.reason.clone(), file: rules.file.clone() };
+                return Err(BlockedRelease::new(addr, version, reason));
             }
-            Some(Rule { action: RuleAction::Allow, .. }) | None => Ok(()),
         }
+        Ok(())
     }
 
     fn age_limit(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> Option<AgeLimit> {
-        match self.find_rule(&is_match) {
+        let limits = self.files().filter_map(|rules| match rules.find_rule(&is_match) {
             Some(Rule { action: RuleAction::Allow, .. }) => None,
-            Some(Rule { action: RuleAction::Deny, .. }) | None => self.age.limit(is_match),
+            Some(Rule { action: RuleAction::Deny, .. }) | None => rules.age.limit(&is_match),
+        });
+        limits.reduce(AgeLimit::strictest)
+    }
+
+    /// Only the outermost file can allow what a mirror denies.
+    fn mirror_rule(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> Option<&Rule> {
+        if self.is_selection_only {
+            return None;
         }
+
+        let mut files = self.files().filter(|rules| !rules.is_selection_only);
+        files.find_map(|rules| rules.find_denial(&is_match)).or_else(|| self.find_rule(&is_match))
+    }
+
+    /// The rules of each file, the outermost first.
+    fn files(&self) -> impl Iterator<Item = &Self> {
+        iter::once(self).chain(&self.nested)
+    }
+
+    fn find_denial(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> Option<&Rule> {
+        self.find_rule(is_match).filter(|rule| rule.action == RuleAction::Deny)
     }
 
     fn find_rule(&self, is_match: impl Fn(&ReleasePattern) -> bool) -> Option<&Rule> {

@@ -344,3 +344,18 @@ fn command_gets_each_signal_once() {
     assert_eq!(String::from_utf8_lossy(&output.stdout), "term\nusr1\nterm\n");
     assert_eq!(output.status.signal(), Some(15));
 }
+
+#[test]
+fn init_gets_the_locked_commit_of_a_branch_that_has_moved() {
+    let modules = ModuleFixture::new();
+    write_program(&modules.fixture, "bin/terraform", PRINT_ARGS);
+    let net = modules.repository("net");
+    net.commit([("main.tf", "# one")], "v1");
+    modules.root("a", [("x", &net.url)]);
+    modules.fixture.run(["--no-cache", "-C", "a", "lock"]).expect_code(0);
+
+    net.commit([("main.tf", "# two")], "v2");
+    exec(&modules.fixture, "terraform -chdir=a init -upgrade").expect_code(0);
+
+    assert_eq!(modules.content("a", "x/main.tf"), "# one");
+}

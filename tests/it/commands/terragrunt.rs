@@ -146,6 +146,7 @@ fn lock_file_stands_in_for_what_cannot_be_computed() {
     kept 1 package (1.3 KiB)
     --- stderr
     warning: using the lock file for 1 Terragrunt unit that cannot be read completely; in `unit/terragrunt.hcl`, cannot compute `generate "p"`: it depends on the environment variable `PINS`; allow variables with `--allow-env PINS`
+    note: `registry.example.test/acme/net` stays locked, as an unread part may need it
     "#);
     assert_eq!(fixture.cx.read(LOCK), before);
     run(&fixture, &["mirror", "--root", ".", "--to", "../mirror"]).expect_code(0);
@@ -157,7 +158,7 @@ fn no_version_is_guessed_for_a_unit_that_cannot_be_read_completely() {
     let fixture = Fixture::standard();
     fixture.root_in("app", [("acme/net", "")]);
     write_unit(&fixture, "../app", UNKNOWN);
-    run(&fixture, &["lock"]).expect_code(0);
+    run(&fixture, &["lock"]).expect_code(11);
     assert_eq!(names(&fixture, "unit"), ["terragrunt.hcl"]);
 
     write_unit(&fixture, "${run_cmd(\"source\")}", "");
@@ -175,13 +176,11 @@ fn source_that_needs_a_variable_is_neither_passed_over_nor_believed() {
     --- stdout
     1 failure
     --- stderr
-    warning: no lock file for 1 Terragrunt unit that cannot be read completely; in `unit/terragrunt.hcl`, cannot compute the source: it depends on the environment variable `FAR`; write it with `provender lock --allow-env FAR`
-    error: the unit cannot be read completely and has no `.terraform.lock.hcl`
+    error: the unit cannot be read and has no `.terraform.lock.hcl`; cannot compute the source: it depends on the environment variable `FAR`
 
-    hint: write it with `provender lock --allow-env FAR`
+    hint: add `--allow-env FAR`
     ");
     let mirror = || run(&fixture, &["mirror", "--root", ".", "--to", "../mirror"]).expect_code(0);
-    assert!(mirror().stderr.contains("the source of `unit` is not mirrored"));
 
     run(&fixture, &["lock", "--allow-env", "FAR"]).expect_code(0);
     run(&fixture, &["lock", "--check"]).expect_code(0);
@@ -244,4 +243,75 @@ fn verify_reads_the_packages_in_the_working_copy() {
     run(&fixture, &["verify"]).expect_code(10);
     run(&fixture, &["verify", "--fix"]).expect_code(0);
     assert!(!fixture.installed_in(dir, "1.0.0", "added").exists());
+}
+
+#[test]
+fn unreadable_unit_without_a_lock_file_fails_every_command() {
+    let fixture = Fixture::standard();
+    write_unit(&fixture, "${get_env(\"WHERE\")}", "");
+    fixture.cx.write("second/terragrunt.hcl", fixture.cx.read("unit/terragrunt.hcl"));
+
+    for command in [
+        "install",
+        "install --locked",
+        "install --modules-only",
+        "install --providers-only",
+        "lock",
+        "lock --modules-only",
+        "mirror --to mirror",
+        "verify",
+        "verify --registry",
+        "tree",
+        "outdated",
+        "upgrade",
+        "list --format cyclonedx",
+    ] {
+        let outcome = fixture.cx.run(command.split(' ').chain(["--recursive"]));
+        assert_eq!(outcome.stderr.matches("--allow-env WHERE").count(), 1, "{command}: {outcome}");
+        outcome.expect_code(11);
+    }
+}
+
+#[test]
+fn registry_check_fails_for_a_remote_source_without_lock_files() {
+    let fixture = scene();
+    write_unit(&fixture, &format!("tfr://{HOST}/acme/far/any?version=1.0.0"), "");
+
+    let outcome = run(&fixture, &["verify", "--registry"]);
+    assert!(outcome.stderr.contains("`unit/.terraform.lock.hcl` does not exist"), "{outcome}");
+}
+
+#[cfg(unix)]
+#[test]
+fn directory_of_only_snippets_is_not_a_root_module() {
+    let fixture = Fixture::standard();
+    for file in ["linked/p.tf", "locked/p.tf", "partly/p.tf", "partly/q.tf", "template/p.tf"] {
+        fixture.cx.write(file, "provider \"net\" {}\n");
+    }
+    fixture.cx.write("locked/.terraform.lock.hcl", "");
+
+    let blocks = [
+        ("a", "file(\"../locked/p.tf\")"),
+        ("b", "file(\"../partly/p.tf\")"),
+        ("c", "templatefile(\"../template/p.tf\", { id = dependency.vpc.outputs.id })"),
+    ];
+    let blocks = blocks.map(|(name, contents)| {
+        format!("generate \"{name}\" {{\n  path = \"{name}.tf\"\n  contents = {contents}\n}}\n")
+    });
+    write_unit(&fixture, ".", &blocks.concat());
+    std::os::unix::fs::symlink("../linked/p.tf", fixture.cx.work_dir().join("unit/p.tf")).unwrap();
+
+    assert_snapshot!(fixture.run(["list", "--recursive"]), @"
+    code: 0
+    --- stdout
+    nothing is locked or installed
+
+    directory  role      reason
+    linked     snippets  read by `unit`
+    locked     root      has a lock file
+    partly     root      has a `provider` block
+    template   snippets  read by `unit`
+    unit       unit      has a Terragrunt file
+    --- stderr
+    ");
 }

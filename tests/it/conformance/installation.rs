@@ -12,7 +12,7 @@ use provender::http::{Client, ClientOptions, RetryPolicy};
 use provender::lockfile::Locks;
 use provender::module::ModuleResolver;
 use provender::project::{
-    ChosenVersions, DependencyScope, InstallRequest, RootContext, UnusedLocks, install_roots,
+    DependencyScope, InstallRequest, RootContext, UnusedLocks, install_roots,
 };
 use provender::provider::{
     LockMode, PackageSizes, PackageSource, ProviderFetcher, SeenSigners, SignaturePolicy,
@@ -121,7 +121,10 @@ pub(super) async fn install_root(
         module_resolver: modules,
         dev_overrides: &overridden,
         plugin_cache,
-        chosen: ChosenVersions::default(),
+        platforms: [platform.parse().expect("a platform")].into(),
+        source_id: provender::project::SourceId::default(),
+        http: fetcher.http,
+        expired_keys: fetcher.expired_keys,
     };
     let request = InstallRequest {
         roots: vec![root],

@@ -88,7 +88,7 @@ fn lock_by_terraform(fixture: &Fixture, dir: &str, platforms: &[String]) {
 fn our_lock(fixture: &Fixture, dir: &str, platforms: &[String]) -> crate::support::Outcome {
     let options: Vec<String> =
         options(platforms).iter().map(|option| format!("-{option}")).collect();
-    let mut arguments = vec!["-C", dir, "lock"];
+    let mut arguments = vec!["-C", dir, "providers", "lock"];
     arguments.extend(options.iter().map(String::as_str));
     fixture.context.run(arguments)
 }

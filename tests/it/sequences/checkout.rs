@@ -14,7 +14,8 @@ use crate::support::terraform::RealTool;
 use crate::support::{Outcome, TestContext, symlink, tree};
 
 pub(super) const LOCK_FILE: &str = ".terraform.lock.hcl";
-const COMMITTED_FILES: [&str; 3] = ["main.tf", LOCK_FILE, ".provender.lock.hcl"];
+pub(super) const MODULE_LOCK: &str = ".provender.lock.hcl";
+pub(super) const COMMITTED_FILES: [&str; 3] = ["main.tf", LOCK_FILE, MODULE_LOCK];
 
 pub(super) struct Checkout {
     pub(super) context: TestContext,
@@ -73,6 +74,19 @@ impl Checkout {
 
     pub(super) fn write(&self, root: Root, relative: &str, content: &str) {
         self.context.write(&format!("{}/{relative}", root.name()), content);
+    }
+
+    pub(super) fn read(&self, root: Root, relative: &str) -> Option<String> {
+        fs::read_to_string(self.path(root, relative)).ok()
+    }
+
+    /// Takes those of these files that `other` has.
+    pub(super) fn copy_from(&self, other: &Self, root: Root, files: &[&str]) {
+        for relative in files {
+            if let Some(content) = other.read(root, relative) {
+                self.write(root, relative, &content);
+            }
+        }
     }
 
     /// Leaves only new copies of the committed files.
@@ -172,6 +186,18 @@ impl Transcript {
 
     pub(super) fn stderr_contains(&self, text: &str) -> bool {
         self.0.iter().any(|(_, outcome)| outcome.stderr.contains(text))
+    }
+
+    pub(super) fn stdout_contains(&self, text: &str) -> bool {
+        self.0.iter().any(|(_, outcome)| outcome.stdout.contains(text))
+    }
+
+    /// A list in the JSON that the last command has printed; empty if there is no such list.
+    pub(super) fn json_list(&self, field: &str) -> Vec<Value> {
+        let (_, outcome) = self.0.last().unwrap();
+        let document: Value = serde_json::from_str(&outcome.stdout).unwrap();
+
+        document[field].as_array().cloned().unwrap_or_default()
     }
 
     pub(super) fn append(&mut self, other: Self) {

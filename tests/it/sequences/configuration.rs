@@ -22,7 +22,17 @@ impl Constraint {
             Self::Oldest => "= 1.0.0",
             Self::NotOldest => ">= 1.1.0",
             Self::Unreleased => ">= 1.2.0",
+            Self::Upgraded(text) => text,
         }
+    }
+
+    /// What `upgrade` may make of it, beginning with itself. Ranges stay as they are.
+    pub(super) fn upgrades(self) -> Vec<Self> {
+        let mut upgrades = vec![self];
+        if matches!(self, Self::Oldest | Self::Upgraded(_)) {
+            upgrades.extend(["= 1.1.0", "= 1.2.0"].map(Self::Upgraded));
+        }
+        upgrades
     }
 
     pub(super) fn allows(self, version: &str) -> bool {
@@ -43,6 +53,21 @@ pub(super) fn initial_dependencies(root: Root) -> Dependencies {
 
     let all = dependencies.into_iter().chain([Dependency::SharedModule]);
     all.map(|dependency| (dependency, Constraint::Any)).collect()
+}
+
+/// Everything that `upgrade` may make of `dependencies`.
+pub(super) fn possible_upgrades(dependencies: &Dependencies) -> Vec<Dependencies> {
+    let mut combinations = vec![Dependencies::new()];
+    for (&dependency, constraint) in dependencies {
+        for combination in std::mem::take(&mut combinations) {
+            for upgraded in constraint.upgrades() {
+                let mut extended = combination.clone();
+                extended.insert(dependency, upgraded);
+                combinations.push(extended);
+            }
+        }
+    }
+    combinations
 }
 
 /// The `main.tf` of a root module. `module_version` replaces the registry module's constraint.

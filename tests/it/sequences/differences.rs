@@ -11,12 +11,16 @@
 //!    the providers are installed with that option.
 //! 5. **`init -get=false` fails if a module is not installed**, but `install --providers-only` only
 //!    warns, and `exec` installs the locked version. In these cases, both copies run the tool alone.
+//! 6. **`lock` removes the entry of a provider that nothing requires**, which `providers lock` keeps.
+//!    The reference copy loses the entries that the tool did not lock.
 
-use super::checkout::{Checkout, RootState, Transcript};
+use super::checkout::{Checkout, LOCK_FILE, RootState, Transcript};
 use super::configuration::{Dependencies, REGISTRY_CALLS};
+use super::origins::TAGS;
 use super::step::{Dependency, Root};
 
-/// What the module lock should hold. It comes from the reference copy, not from our file.
+/// What the module lock should hold. It comes from the reference copy, not from our file,
+/// except after `upgrade`.
 pub(super) struct ModuleLock {
     version: Option<String>,
     tag: Option<&'static str>,
@@ -32,6 +36,22 @@ impl ModuleLock {
         };
 
         Self { version, tag }
+    }
+
+    /// Reads the text of our module lock.
+    pub(super) fn parse(text: &str) -> Self {
+        let body = hcl_edit::parser::parse_body(text).unwrap();
+
+        let mut lock = Self { version: None, tag: None };
+        for block in body.get_blocks("module") {
+            let field = |name: &str| block.body.get_attribute(name)?.value.as_str();
+            if let Some(version) = field("version") {
+                lock.version = Some(version.to_owned());
+            } else {
+                lock.tag = TAGS.into_iter().find(|tag| field("source").unwrap().ends_with(tag));
+            }
+        }
+        lock
     }
 
     /// Difference 1: the locked version of the registry module, while its constraint allows it.
@@ -94,4 +114,17 @@ pub(super) fn revert_moved_change(
 /// Difference 5: whether the tool has failed because a module is missing or outdated.
 pub(super) fn lacks_a_module(reference: &Transcript) -> bool {
     reference.stderr_contains("Error: Module ")
+}
+
+/// Difference 6, given the output of `providers lock`, which names all required providers.
+pub(super) fn remove_unused_providers(reference: &Checkout, root: Root, output: &Transcript) {
+    let Some(text) = reference.read(root, LOCK_FILE) else { return };
+
+    let mut body = hcl_edit::parser::parse_body(&text).unwrap();
+    for block in body.remove_blocks("provider") {
+        if output.stdout_contains(block.labels[0].as_str()) {
+            body.push(block);
+        }
+    }
+    reference.write(root, LOCK_FILE, &body.to_string());
 }

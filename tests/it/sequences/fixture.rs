@@ -2,21 +2,27 @@
 
 use std::collections::BTreeMap;
 
-use super::checkout::{Checkout, LOCK_FILE, Transcript, remove};
-use super::configuration::{Dependencies, initial_dependencies, required_providers, root_module};
+use super::checkout::{COMMITTED_FILES, Checkout, LOCK_FILE, MODULE_LOCK, Transcript, remove};
+use super::configuration::{
+    Dependencies, initial_dependencies, possible_upgrades, required_providers, root_module,
+};
 use super::differences::{self, ModuleLock};
 use super::laws::{LAWS, Transition};
 use super::origins::{FOREIGN_PLATFORM, GitRepository, Registry, platforms};
 use super::step::{Constraint, InitOption, LockScope, Root, Step, Via};
+use super::upgrade_laws::UpgradeRun;
 use crate::support::terraform::RealTool;
 
 const PLAN_FILE: &str = "saved.tfplan";
+const SHARED_FILE: &str = "../shared/main.tf";
 
-pub(super) struct Fixture {
+pub(super) struct Fixture<'a> {
     /// The copy that sees only the real tool.
     pub(super) reference: Checkout,
     pub(super) ours: Checkout,
-    registry: Registry,
+    pub(super) registry: Registry,
+    tool: &'a RealTool,
+    repository: &'a GitRepository,
     dependencies: BTreeMap<Root, Dependencies>,
     module_locks: BTreeMap<Root, ModuleLock>,
 }
@@ -26,17 +32,20 @@ pub(super) struct Fixture {
 pub(super) struct Runs {
     pub(super) reference: Transcript,
     pub(super) ours: Transcript,
+    pub(super) upgrade: Option<UpgradeRun>,
 }
 
-impl Fixture {
+impl<'a> Fixture<'a> {
     /// `dev` starts without a lock file, `prod` with one from this platform, and `stage` with one
     /// from another platform.
-    pub(super) fn new(tool: &RealTool, repository: &GitRepository) -> Self {
+    pub(super) fn new(tool: &'a RealTool, repository: &'a GitRepository) -> Self {
         let registry = Registry::start(tool);
         let fixture = Self {
             reference: Checkout::new(tool, &registry, repository),
             ours: Checkout::new(tool, &registry, repository),
             registry,
+            tool,
+            repository,
             dependencies: Root::ALL.map(|root| (root, initial_dependencies(root))).into(),
             module_locks: BTreeMap::new(),
         };
@@ -62,10 +71,20 @@ impl Fixture {
         match LAWS.iter().try_for_each(|law| law(&transition)) {
             Ok(()) => Ok(runs),
             Err(violation) => Err(format!(
-                "{violation}\n\n=== the tool alone\n{}=== with provender\n{}",
-                runs.reference, runs.ours
+                "{violation}\n\n=== the tool alone\n{}=== with provender\n{}{}",
+                runs.reference,
+                runs.upgrade.as_ref().map(ToString::to_string).unwrap_or_default(),
+                runs.ours
             )),
         }
+    }
+
+    /// A copy of our root module and its local state, with an empty cache.
+    pub(super) fn clone_on_new_machine(&self, root: Root) -> Checkout {
+        let clone = Checkout::new(self.tool, &self.registry, self.repository);
+        clone.copy_from(&self.ours, root, &COMMITTED_FILES);
+        clone.copy_from(&self.ours, root, &[SHARED_FILE, "terraform.tfstate"]);
+        clone
     }
 
     fn perform(&mut self, step: Step, runs: &mut Runs) {
@@ -76,6 +95,7 @@ impl Fixture {
             }
             Step::Apply(root, init) => self.apply(root, init, runs),
             Step::Lock(root, scope) => self.lock(root, scope, runs),
+            Step::Upgrade(root) => self.upgrade(root, runs),
             Step::AddOrRemove(root, dependency) => {
                 let dependencies = self.dependencies.entry(root).or_default();
                 if dependencies.remove(&dependency).is_none() {
@@ -179,6 +199,9 @@ impl Fixture {
         let [current, foreign] = platforms();
         let providers_lock = format!("providers lock -platform={current} -platform={foreign}");
         runs.reference.append(self.reference.tool(root, &providers_lock));
+        if runs.reference.is_success() {
+            differences::remove_unused_providers(&self.reference, root, &runs.reference);
+        }
 
         let flag = if scope == LockScope::Providers { "--providers-only" } else { "" };
         let lock = format!("lock --platform={current},{foreign} {flag}");
@@ -188,6 +211,40 @@ impl Fixture {
             runs.ours.append(self.ours.provender(root, "install --modules-only"));
             self.record_module_lock(root);
         }
+    }
+
+    fn upgrade(&mut self, root: Root, runs: &mut Runs) {
+        runs.upgrade = Some(UpgradeRun::new(&self.ours, root));
+
+        // Even if one dependency fails, the others move.
+        let was_locked = self.held_version(root).is_some();
+        self.merge_upgrade(root);
+
+        runs.reference.append(self.reference.tool(root, "get -no-color"));
+        runs.ours.append(self.ours.provender(root, "install --modules-only"));
+        if runs.is_success()
+            && !was_locked
+            && let Some(version) = self.held_version(root)
+        {
+            differences::revert_moved_change(&self.reference, &self.ours, root, version);
+        }
+    }
+
+    /// Takes the files that `upgrade` has written into the reference copy.
+    fn merge_upgrade(&mut self, root: Root) {
+        let text = self.ours.read(root, "main.tf").unwrap();
+        let dependencies = possible_upgrades(&self.dependencies[&root])
+            .into_iter()
+            .find(|dependencies| root_module(root, dependencies, None) == text)
+            .unwrap_or_else(|| panic!("`upgrade` has edited more than exact versions:\n{text}"));
+        self.dependencies.insert(root, dependencies);
+
+        if let Some(lock) = self.ours.read(root, MODULE_LOCK) {
+            self.module_locks.insert(root, ModuleLock::parse(&lock));
+        }
+
+        self.write_root_module(root);
+        self.reference.copy_from(&self.ours, root, &[LOCK_FILE, SHARED_FILE]);
     }
 
     fn record_module_lock(&mut self, root: Root) {

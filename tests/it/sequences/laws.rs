@@ -6,6 +6,7 @@ use std::fmt::Debug;
 use super::checkout::Snapshot;
 use super::fixture::{Fixture, Runs};
 use super::step::{Root, Step};
+use super::{lock_laws, upgrade_laws};
 
 /// A step that both copies have taken.
 pub(super) struct Transition<'a> {
@@ -14,17 +15,25 @@ pub(super) struct Transition<'a> {
     /// Our root modules before the step.
     pub(super) before: &'a BTreeMap<Root, Snapshot>,
     /// The copies after the step. A law may run commands that leave them unchanged.
-    pub(super) fixture: &'a Fixture,
+    pub(super) fixture: &'a Fixture<'a>,
 }
 
 /// Returns a description of the violation, if there is one.
 type Law = fn(&Transition<'_>) -> Result<(), String>;
 
-pub(super) const LAWS: &[Law] =
-    &[success_agrees, other_root_modules_are_unchanged, versions_and_files_agree];
+pub(super) const LAWS: &[Law] = &[
+    success_agrees,
+    other_root_modules_are_unchanged,
+    versions_and_files_agree,
+    lock_laws::check_passes_after_lock,
+    lock_laws::fresh_clone_installs_after_lock,
+    lock_laws::configured_mirror_replaces_the_registry,
+    upgrade_laws::upgrade_does_what_outdated_shows,
+    upgrade_laws::second_upgrade_changes_nothing,
+];
 
 fn success_agrees(transition: &Transition<'_>) -> Result<(), String> {
-    let Runs { reference, ours } = transition.runs;
+    let Runs { reference, ours, .. } = transition.runs;
     agree("success", &reference.is_success(), &ours.is_success())
 }
 

@@ -5,7 +5,7 @@
 //! |---|---|
 //! | `step` | the steps, and how often each is drawn |
 //! | `fixture` | what each step does to the two copies |
-//! | `laws` | what must hold after a step |
+//! | `laws`, `lock_laws`, `upgrade_laws` | what must hold after a step |
 //! | `differences` | the list of intended differences |
 //! | `configuration`, `checkout` | the repository's `.tf` files; one copy of the repository |
 //! | `origins`, `plugin` | the published packages; the provider that the tools start |
@@ -18,23 +18,53 @@ mod configuration;
 mod differences;
 mod fixture;
 mod laws;
+mod lock_laws;
 mod origins;
 mod plugin;
 mod runner;
 mod step;
+mod upgrade_laws;
 
 use crate::support::terraform;
 
 use fixture::Fixture;
 use origins::GitRepository;
 use runner::Settings;
-use step::{Constraint, Dependency, InitOption, LockScope, Root, Step, Via};
+use step::{Constraint, Dependency, InitOption, LockScope, Package, Root, Step, Via};
 
 #[test]
 fn random_sequences_agree_with_the_tool_alone() {
     let failed_seeds = runner::run(&Settings::from_environment());
 
     assert!(failed_seeds.is_empty(), "these seeds failed, see above: {failed_seeds:?}");
+}
+
+/// The laws of `upgrade` would also hold if it never had anything to do.
+#[test]
+fn upgrade_step_moves_every_kind_of_dependency() {
+    let Some(tool) = terraform::all().pop() else { return };
+    let root = Root::Dev;
+    let steps = [
+        Step::Constrain(root, Dependency::Provider("dns"), Constraint::Oldest),
+        Step::Constrain(root, Dependency::GitModule, Constraint::Oldest),
+        Step::Lock(root, LockScope::ProvidersAndModules),
+        Step::Publish(Package::Module),
+        Step::Publish(Package::Module),
+        Step::Upgrade(root),
+        Step::Init(root, InitOption::ReadonlyLockFile, Via::Install),
+    ];
+    let repository = GitRepository::create();
+
+    let mut fixture = Fixture::new(&tool, &repository);
+    for step in steps {
+        let runs = fixture.check(step).unwrap_or_else(|error| panic!("{step:?}: {error}"));
+        assert!(runs.ours.is_success(), "{step:?}\n{}", runs.ours);
+    }
+
+    let state = fixture.reference.state(root);
+    assert_eq!(state.locked_providers["dns"], "1.1.0");
+    assert_eq!(state.modules["blue"].version.as_deref(), Some("1.2.0"));
+    assert!(state.modules["vpc"].source.ends_with("?ref=v1.1.0"));
 }
 
 /// The copies would also agree if the fixture made every command fail.

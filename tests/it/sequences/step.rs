@@ -14,6 +14,8 @@ pub(super) enum Step {
     Apply(Root, Option<Via>),
     /// Locks for this platform and another one.
     Lock(Root, LockScope),
+    /// Runs `provender upgrade`. The other copy merges the result, as from a pull request.
+    Upgrade(Root),
     AddOrRemove(Root, Dependency),
     /// Also adds the dependency if it is missing.
     Constrain(Root, Dependency, Constraint),
@@ -80,6 +82,8 @@ pub(super) enum Constraint {
     NotOldest,
     /// Matches nothing until a release is published.
     Unreleased,
+    /// The text that `upgrade` has made of `Oldest`.
+    Upgraded(&'static str),
 }
 
 impl Root {
@@ -106,6 +110,7 @@ impl Step {
             | Self::Plan(own, _)
             | Self::Apply(own, _)
             | Self::Lock(own, _)
+            | Self::Upgrade(own)
             | Self::AddOrRemove(own, _)
             | Self::Constrain(own, ..)
             | Self::TakeForeignLockFile(own)
@@ -145,6 +150,7 @@ fn commands() -> impl Strategy<Value = Step> {
         1 => (roots(), init_first()).prop_map(|(root, via)| Step::Plan(root, via)),
         3 => (roots(), init_first()).prop_map(|(root, via)| Step::Apply(root, via)),
         2 => (roots(), scopes).prop_map(|(root, scope)| Step::Lock(root, scope)),
+        2 => roots().prop_map(Step::Upgrade),
     ]
 }
 

@@ -11,7 +11,7 @@ pub(crate) async fn run(
     cache: &CacheDir,
 ) -> Result<Option<ExitCode>, Diagnostic> {
     let verified = match &cache.packages {
-        Some(packages) => verify_cache(packages, session.jobs).await?,
+        Some(packages) => verify_cache(packages, session.settings.jobs).await?,
         None => CacheVerification { contents: CacheContents::default(), findings: Vec::new() },
     };
     let failure = verified.failure();

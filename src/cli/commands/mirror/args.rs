@@ -5,15 +5,15 @@ use std::path::PathBuf;
 use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, Subcommand, ValueEnum};
 
-use crate::cli::args::{ExcludeArgs, KeyArgs, VariableArgs, has_file_access};
+use crate::cli::args::{ExcludeArgs, KeyArgs, VariableArgs};
 use crate::cli::commands::mirror::export::ExportArgs;
 use crate::cli::commands::mirror::import::ImportArgs;
 use crate::cli::commands::mirror::receipt::ReceiptArgs;
 use crate::cli::commands::mirror::settings::SettingsArgs;
 use crate::cli::commands::mirror::targets::TargetArgs;
-use crate::cli::session::CommandOptions;
-use crate::mirror::Overwrite;
+use crate::cli::session::{CommandOptions, Recursion, Session};
 use crate::mirror::providers::PresentCheck;
+use crate::mirror::{MirrorLocation, Overwrite};
 use crate::provider::{MissingPlatformPolicy, SignaturePolicy};
 use crate::report::WriteMode;
 use crate::version::Prereleases;
@@ -164,8 +164,9 @@ impl MirrorArgs {
             None => CommandOptions {
                 variables: &self.variables.variables,
                 allowed_env: &self.variables.allowed_env,
-                is_recursive: self.targets.recursive
-                    || (self.targets.is_empty() && self.mirror_to_copy().is_none()),
+                from: self.from.as_deref(),
+                platforms: if self.has_all_platforms() { &[] } else { &self.platform },
+                recursion: Recursion::on_if(self.targets.recursive || self.targets.is_empty()),
                 excluded: &self.exclude.exclude,
                 keys: self.keys,
                 root_module: self.targets.root.first().map(PathBuf::as_path),
@@ -182,8 +183,16 @@ impl MirrorArgs {
     }
 
     /// The mirror of `--from`, if everything in it is requested.
-    pub(super) fn mirror_to_copy(&self) -> Option<&str> {
-        self.from.as_deref().filter(|from| self.targets.is_empty() && has_file_access(from))
+    pub(super) fn mirror_to_copy<'s>(
+        &self,
+        session: &'s Session<'_>,
+    ) -> Option<&'s MirrorLocation> {
+        let from = session.settings.source_mirror();
+        from.filter(|from| self.targets.is_empty() && from.has_file_access())
+    }
+
+    pub(super) fn has_all_platforms(&self) -> bool {
+        self.platform.iter().any(|text| text == "all")
     }
 
     pub(super) fn prereleases(&self) -> Prereleases {

@@ -44,7 +44,7 @@ impl ExportArgs {
             mirror_misses(session, &mirror, receipt).await?;
         }
         let target = RootedPath::from_file(&session.resolve_path(&self.file));
-        let export = export(&mirror, since.as_ref(), target, session.jobs).await?;
+        let export = export(&mirror, since.as_ref(), target, session.settings.jobs).await?;
         if session.printer.is_json() {
             session.printer.json(&JsonReport::from_export(&export));
         } else {

@@ -51,7 +51,7 @@ pub(crate) struct ImportArgs {
 
 impl ImportArgs {
     pub(crate) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
-        if session.project.has_min_age_option {
+        if session.settings.has_min_age_option() {
             return Err(ExitCode::Usage
                 .error("`--min-age` cannot be used with `mirror import`")
                 .hint("pass it to the `provender mirror` that fills the exported mirror"));
@@ -64,7 +64,7 @@ impl ImportArgs {
         let trust = session.trust_policy(session.tool, &session.signer_files(None))?;
         let trust = TrustPolicy { new_keys: NewKeyPolicy::Accept, ..trust };
         let temporary = TempDir::create_scratch_in(&temp_dir(session.environment))?;
-        let policy = session.project.policy();
+        let policy = session.policy();
         let importer = Importer {
             mirror: &mirror,
             trust: &trust,
@@ -73,7 +73,7 @@ impl ImportArgs {
             reporter: &session.reporter(),
             overwrite: if self.replace { Overwrite::Replace } else { Overwrite::Refuse },
             mode: WriteMode::Write,
-            jobs: session.jobs,
+            jobs: session.settings.jobs,
         };
         let mut summary = importer.import(export, temporary.path()).await;
         if summary.exit_code().is_none() {

@@ -6,9 +6,9 @@
 use std::collections::BTreeSet;
 
 use crate::address::{ModuleRequest, Platform, RemoteModule, Tool};
-use crate::cli::session::{Clients, Session, SourceSelection};
+use crate::cli::session::{Clients, Purpose, Session};
 use crate::diagnostic::{Diagnostic, with_causes};
-use crate::http::{DownloadPurpose, SpecifiedBy};
+use crate::http::SpecifiedBy;
 use crate::mirror::Mirror;
 use crate::mirror::misses::Miss;
 use crate::mirror::modules::{
@@ -40,12 +40,11 @@ pub(super) async fn mirror_misses(
     mirror: &Mirror,
     receipt: &Receipt,
 ) -> Result<(), Diagnostic> {
-    let (purpose, from) = (DownloadPurpose::PublishOnRequest, SourceSelection::Registries);
-    let clients = session.clients_for_purpose(purpose, from, None)?;
+    let clients = session.clients(Purpose::PublishOnRequest)?;
     let trust = session.trust_policy(session.tool, &session.signer_files(None))?;
     let mut platforms = receipt.platforms();
     if platforms.is_empty() {
-        platforms = session.platforms(&[])?;
+        platforms = session.platforms();
     }
     let trust = TrustPolicy { is_strict: true, ..trust };
     let run = MissRun { session, mirror, clients, trust, platforms };
@@ -70,7 +69,7 @@ fn is_allowed(session: &Session<'_>, miss: &Miss) -> bool {
         }
         Miss::Repository(..) => origin.authority() == PUBLIC_GIT_HOST,
     };
-    is_public || session.allowed_hosts.contains(&origin)
+    is_public || session.settings.allowed_hosts.contains(&origin)
 }
 
 impl MissRun<'_> {
@@ -78,7 +77,8 @@ impl MissRun<'_> {
     async fn mirror(&self, miss: &Miss) -> Result<Summary, Diagnostic> {
         let Self { session, mirror, clients, .. } = self;
         let temp_dir = temp_dir(session.environment);
-        let mut request = MirrorModulesRequest::empty(session.tool, session.jobs, temp_dir);
+        let mut request =
+            MirrorModulesRequest::empty(session.tool, session.settings.jobs, temp_dir);
         match miss {
             Miss::Provider(addr, release) => {
                 let (version, platform) = release.clone().unzip();
@@ -129,7 +129,7 @@ impl MissRun<'_> {
                 Some(_) => MissingPlatformPolicy::Error,
                 None => MissingPlatformPolicy::Skip,
             },
-            jobs: session.jobs,
+            jobs: session.settings.jobs,
             tool: session.tool,
             ..ProviderOptions::default()
         };

@@ -28,7 +28,7 @@ impl ReceiptArgs {
         let location =
             session.required_mirror(self.mirror.as_deref(), MirrorAccess::Read, "--mirror")?;
         let mirror = session.open_mirror(&location).await?;
-        let receipt = Receipt::from_mirror(&mirror, session.jobs).await?;
+        let receipt = Receipt::from_mirror(&mirror, session.settings.jobs).await?;
         let Some(file) = &self.file else {
             session.printer.document(&receipt.render());
             return Ok(None);

@@ -4,12 +4,11 @@ use std::mem;
 
 use crate::address::Tool;
 use crate::cli::commands::mirror::{MirrorArgs, MirrorTargets, MissingPlatform};
-use crate::cli::output::plan_lines;
+use crate::cli::output::{ProgressReporter, plan_lines};
 use crate::cli::print_summary::report;
-use crate::cli::session::{Clients, MirrorAccess, Session, SourceSelection};
+use crate::cli::session::{Clients, MirrorAccess, Purpose, Session};
 use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::http::{DownloadPurpose, SpecifiedBy};
-use crate::mirror::Mirror;
+use crate::http::SpecifiedBy;
 use crate::mirror::modules::{Dependencies, MirrorModulesRequest, mirror_modules};
 use crate::mirror::policy::PolicyRun;
 use crate::mirror::providers::{
@@ -18,15 +17,16 @@ use crate::mirror::providers::{
 };
 use crate::mirror::transfer::{CopyFilter, Importer};
 use crate::mirror::trust::{NewKeyPolicy, TrustPolicy};
+use crate::mirror::{Mirror, MirrorLocation};
 use crate::provider::{
-    AcceptedLayouts, MissingPlatformPolicy, PlatformChoice, ProviderFetcher, ProviderRequirement,
-    VersionLimit, add_for_new_providers, add_signers,
+    MissingPlatformPolicy, PlatformChoice, ProviderFetcher, ProviderRequirement, VersionLimit,
+    add_for_new_providers, add_signers,
 };
 use crate::report::{Reporter, Summary};
 use crate::settings::{PROJECT_FILE_NAME, temp_dir};
 use crate::signature::{KnownSigners, KnownSignersFile};
 
-/// What the tools of one run share.
+/// The destination of a run, and its platforms.
 struct MirrorRun<'a> {
     args: &'a MirrorArgs,
     mirror: &'a Mirror,
@@ -40,12 +40,12 @@ pub(super) async fn run(
 ) -> Result<Option<ExitCode>, Diagnostic> {
     check_arguments(args, session)?;
     let location = session.required_mirror(args.to.as_deref(), MirrorAccess::Write, "--to")?;
+    session.reject_as_source(&location)?;
+
     let mirror = session.open_mirror(&location).await?;
-    let (platforms, if_missing) = select_platforms(args, session, &mirror).await?;
-    let missing_platform = args.missing_platform.map_or(if_missing, MissingPlatform::policy);
-    let run = MirrorRun { args, mirror: &mirror, platforms, missing_platform };
-    let policy = PolicyRun::start(&mirror, session.project.policy(), args.write_mode()).await?;
-    let mut summary = match args.mirror_to_copy() {
+    let run = MirrorRun::new(args, session, &mirror).await?;
+    let policy = PolicyRun::start(&mirror, session.policy(), args.write_mode()).await?;
+    let mut summary = match args.mirror_to_copy(session) {
         Some(from) => Box::pin(run.copy(session, from)).await?,
         None => Box::pin(run.mirror_targets(session)).await?,
     };
@@ -57,21 +57,21 @@ pub(super) async fn run(
 }
 
 fn check_arguments(args: &MirrorArgs, session: &Session<'_>) -> Result<(), Diagnostic> {
-    let has_default = session.project.file().is_some() || args.mirror_to_copy().is_some();
+    let has_default = session.project.file().is_some() || args.mirror_to_copy(session).is_some();
     if args.targets.is_empty() && !has_default {
         return Err(ExitCode::Usage
             .error("the following required arguments were not provided: <ADDRESS|--root <DIR>...|--recursive|--lock <FILE>...>")
             .hint(format!("name what to mirror, or describe it in `{PROJECT_FILE_NAME}`")));
     }
 
-    if args.mirror_to_copy().is_some() {
+    if args.mirror_to_copy(session).is_some() {
         check_copy_options(args, session)?;
     }
     args.targets.check_limit()?;
 
     args.targets.check_paths(session)?;
     args.targets.warn_if_lock_omits_modules(session);
-    if args.from.is_some()
+    if session.settings.source_mirror().is_some()
         && let Some(file) = session.signer_files(args.known_keys.as_deref()).named
     {
         // Only registries add keys, so a missing file is a mistake.
@@ -88,7 +88,7 @@ fn check_copy_options(args: &MirrorArgs, session: &Session<'_>) -> Result<(), Di
 
     let options = [
         (args.targets.latest.is_some(), "`--latest`", SELECT),
-        (session.project.has_min_age_option, "`--min-age`", SELECT),
+        (session.settings.has_min_age_option(), "`--min-age`", SELECT),
         (
             args.missing_platform == Some(MissingPlatform::Error),
             "`--missing-platform error`",
@@ -97,6 +97,7 @@ fn check_copy_options(args: &MirrorArgs, session: &Session<'_>) -> Result<(), Di
         (args.no_dependencies, "`--no-dependencies`", SELECT),
         (!args.variables.variables.is_empty(), "`--var` and `--var-file`", SELECT),
         (!args.variables.allowed_env.is_empty(), "`--allow-env`", SELECT),
+        (!args.exclude.exclude.is_empty(), "`--exclude`", SELECT),
         (args.check, "`--check`", VERIFY),
     ];
 
@@ -115,8 +116,8 @@ async fn select_platforms(
     session: &Session<'_>,
     mirror: &Mirror,
 ) -> Result<(PlatformChoice, MissingPlatformPolicy), Diagnostic> {
-    let is_full_copy = args.platform.is_empty() && args.mirror_to_copy().is_some();
-    if is_full_copy || args.platform.iter().any(|text| text == "all") {
+    let is_full_copy = args.platform.is_empty() && args.mirror_to_copy(session).is_some();
+    if is_full_copy || args.has_all_platforms() {
         return Ok((PlatformChoice::All, MissingPlatformPolicy::Error));
     }
     if !names_platforms(args, session) {
@@ -125,30 +126,49 @@ async fn select_platforms(
             return Ok((PlatformChoice::Listed(present), MissingPlatformPolicy::Skip));
         }
     }
-    Ok((PlatformChoice::Listed(session.platforms(&args.platform)?), MissingPlatformPolicy::Error))
+    Ok((PlatformChoice::Listed(session.platforms()), MissingPlatformPolicy::Error))
 }
 
 /// Whether an option or the project file names platforms.
 fn names_platforms(args: &MirrorArgs, session: &Session<'_>) -> bool {
-    !(args.platform.is_empty() && session.project.platforms().is_empty())
+    args.has_all_platforms() || session.named_platforms().is_some()
 }
 
-impl MirrorRun<'_> {
+impl<'a> MirrorRun<'a> {
+    async fn new(
+        args: &'a MirrorArgs,
+        session: &Session<'_>,
+        mirror: &'a Mirror,
+    ) -> Result<Self, Diagnostic> {
+        let (platforms, if_missing) = select_platforms(args, session, mirror).await?;
+        let missing_platform = args.missing_platform.map_or(if_missing, MissingPlatform::policy);
+
+        Ok(Self { args, mirror, platforms, missing_platform })
+    }
+
     async fn mirror_targets(&self, session: &Session<'_>) -> Result<Summary, Diagnostic> {
         let mut summary = Summary::default();
         for group in self.args.targets.groups(session).await? {
-            let session = session.with_tool(group.tool);
-            let mut targets = group.targets(&session)?;
-            summary.failures.extend(self.leave_out_modules(&session, &mut targets, group.limit)?);
-            let (clients, trust) = (self.clients(&session)?, self.trust(&session)?);
+            let session = &group.session;
+
+            // A nested project file may name other platforms.
+            let run = if session.named_platforms().is_some() {
+                &Self::new(self.args, session, self.mirror).await?
+            } else {
+                self
+            };
+
+            let mut targets = group.targets()?;
+            summary.failures.extend(self.leave_out_modules(session, &mut targets, group.limit)?);
+            let (clients, trust) = (self.clients(session)?, self.trust(session)?);
             let reporter = session.reporter();
             trust_named_hosts(&clients, &targets);
-            let request = self.modules_request(&session, &mut targets, group.limit);
+            let request = self.modules_request(session, &mut targets, group.limit);
             let modules = mirror_modules(&clients.modules, self.mirror, &reporter, &request).await;
             targets.requirements.extend(modules.providers);
             let requirements = &targets.requirements;
             let providers =
-                self.mirror_providers(&session, &clients, &trust, &reporter, requirements);
+                run.mirror_providers(session, &clients, &trust, &reporter, requirements);
             summary.merge(Summary { modules: modules.outcomes, ..Box::pin(providers).await });
             summary.failures.extend(modules.failures);
         }
@@ -156,19 +176,24 @@ impl MirrorRun<'_> {
     }
 
     /// Copies everything that another mirror has.
-    async fn copy(&self, session: &Session<'_>, from: &str) -> Result<Summary, Diagnostic> {
+    async fn copy(
+        &self,
+        session: &Session<'_>,
+        from: &MirrorLocation,
+    ) -> Result<Summary, Diagnostic> {
         let source = session.existing_mirror(from).await?;
         let uncataloged = requirements_without_catalog(&source).await?;
-        let (trust, reporter) = (self.trust(session)?, session.reporter());
+        let trust = self.trust(session)?;
+        let reporter = ProgressReporter::new(session.printer.clone(), session.tool, false);
         let importer = Importer {
             mirror: self.mirror,
             trust: &trust,
             signatures: self.args.signatures(),
-            rules: &session.project.policy().rules,
+            rules: &session.policy().rules,
             reporter: &reporter,
             overwrite: self.args.overwrite(),
             mode: self.args.write_mode(),
-            jobs: session.jobs,
+            jobs: session.settings.jobs,
         };
         let platforms = match &self.platforms {
             PlatformChoice::All => None,
@@ -193,14 +218,16 @@ impl MirrorRun<'_> {
         targets: &mut MirrorTargets,
         limit: VersionLimit,
     ) -> Result<Vec<Diagnostic>, Diagnostic> {
-        if let Some(module) = targets.modules.first().filter(|_| self.args.from.is_some()) {
+        if let Some(module) =
+            targets.modules.first().filter(|_| session.settings.source_mirror().is_some())
+        {
             let addr = module.request.addr.for_display(session.tool);
             return Err(ExitCode::Usage
                 .error(format!("`--from` can select only providers, and `{addr}` is a module"))
                 .hint("remove `--from` to get modules from their registries, or name nothing to copy the whole mirror"));
         }
         let mut failures = Vec::new();
-        if self.args.from.is_some() || self.args.providers_only {
+        if session.settings.source_mirror().is_some() || self.args.providers_only {
             for root in mem::take(&mut targets.roots) {
                 targets.requirements.extend(requirements_from_root(&root, limit, &mut failures)?);
             }
@@ -228,7 +255,11 @@ impl MirrorRun<'_> {
             present: args.present_check(),
             overwrite: args.overwrite(),
             effect: args.write_mode(),
-            ..MirrorModulesRequest::empty(session.tool, session.jobs, temp_dir(session.environment))
+            ..MirrorModulesRequest::empty(
+                session.tool,
+                session.settings.jobs,
+                temp_dir(session.environment),
+            )
         }
     }
 
@@ -249,8 +280,8 @@ impl MirrorRun<'_> {
             overwrite: args.overwrite(),
             missing_platform,
             mode: args.write_mode(),
-            collects_keys: args.known_keys.is_some() && args.from.is_none(),
-            jobs: session.jobs,
+            collects_keys: args.known_keys.is_some() && session.settings.source_mirror().is_none(),
+            jobs: session.settings.jobs,
             tool: session.tool,
         };
         let providers =
@@ -293,18 +324,14 @@ impl MirrorRun<'_> {
     }
 
     fn clients(&self, session: &Session<'_>) -> Result<Clients, Diagnostic> {
-        let from = match &self.args.from {
-            Some(from) => SourceSelection::Mirror(from, AcceptedLayouts::Archives),
-            None => SourceSelection::Registries,
-        };
-        session.clients_for_purpose(DownloadPurpose::Publish, from, self.args.known_keys.as_deref())
+        session.clients(Purpose::Publish { keys: self.args.known_keys.as_deref() })
     }
 
     fn trust(&self, session: &Session<'_>) -> Result<TrustPolicy, Diagnostic> {
         let args = self.args;
         let files = session.signer_files(args.known_keys.as_deref());
         Ok(TrustPolicy {
-            is_strict: args.from.is_none(),
+            is_strict: session.settings.source_mirror().is_none(),
             new_keys: if args.accept_new_keys {
                 NewKeyPolicy::Accept
             } else {

@@ -2,6 +2,7 @@
 
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use clap::Args;
 
@@ -55,9 +56,9 @@ pub struct TargetArgs {
     pub all_versions: bool,
 }
 
-/// What to mirror for one tool.
+/// What to mirror with one tool, release policy and set of platforms.
 pub(crate) struct ToolGroup<'a> {
-    pub tool: ToolChoice,
+    pub session: Session<'a>,
     pub limit: VersionLimit,
     addresses: &'a [String],
     /// The project file, if it says what to mirror.
@@ -84,39 +85,41 @@ impl TargetArgs {
     }
 
     /// Splits the work by tool, because each tool has its own registry. A root module goes to its
-    /// own tool.
+    /// own tool, and to a group of its own if its project files have other rules or platforms.
     pub(crate) async fn groups<'a>(
         &'a self,
         session: &'a Session<'_>,
     ) -> Result<Vec<ToolGroup<'a>>, Diagnostic> {
         let project = session.project.file().filter(|_| self.is_empty());
-        let roots = self.find_roots(session, project).await?;
+        let mut roots = self.find_roots(session, project).await?;
         let full_group = |tool| ToolGroup {
-            tool,
+            session: session.with_tool(tool),
             limit: self.limit(),
             addresses: &self.addresses,
             project,
             roots: Vec::new(),
             lock_files: &self.lock,
         };
+
         let mut groups = vec![full_group(session.tool_choice())];
-        if let Some(tool) = session.second_tool {
-            groups.push(full_group(ToolChoice::explicit(tool)));
-            for group in &mut groups {
-                group.roots = roots.iter().map(|(dir, _)| (dir.clone(), group.tool)).collect();
-            }
-            return Ok(groups);
+        if let Some(second) = session.settings.second_tool.map(ToolChoice::explicit) {
+            groups.push(full_group(second));
+
+            let for_second: Vec<_> = roots.iter().map(|(dir, _)| (dir.clone(), second)).collect();
+            roots.extend(for_second);
         }
-        for (root, tool) in roots {
-            let roots = vec![(root, tool)];
-            match groups.iter_mut().find(|group| group.tool.tool == tool.tool) {
-                Some(group) => group.roots.extend(roots),
+
+        for (dir, tool) in roots {
+            let session = session.for_root(&dir, tool)?;
+            match groups.iter_mut().find(|group| group.has_settings_of(&session)) {
+                Some(group) => group.roots.push((dir, tool)),
                 None => groups.push(ToolGroup {
+                    session,
+                    limit: self.limit(),
                     addresses: &[],
                     project: None,
-                    roots,
+                    roots: vec![(dir, tool)],
                     lock_files: &[],
-                    ..full_group(tool)
                 }),
             }
         }
@@ -130,9 +133,8 @@ impl TargetArgs {
     ) -> Result<Vec<(PathBuf, ToolChoice)>, Diagnostic> {
         if !self.recursive && project.is_none() {
             let dirs = self.root.iter().map(|root| session.resolve_path(root));
-            let with_tool =
-                |dir: PathBuf| (dir.clone(), session.default_tool.for_root_module(&dir));
-            return Ok(dirs.map(with_tool).collect());
+            let with_tool = |dir: PathBuf| session.settings.tool_for(&dir).map(|tool| (dir, tool));
+            return dirs.map(with_tool).collect();
         }
         match find_root_modules(session, SearchMode::Lenient).await {
             Err(RootModulesError::NotFound { .. })
@@ -196,8 +198,15 @@ impl TargetArgs {
 }
 
 impl ToolGroup<'_> {
-    /// Parses the addresses and reads the lock files. `session` is the one for this tool.
-    pub(crate) fn targets(&self, session: &Session<'_>) -> Result<MirrorTargets, Diagnostic> {
+    fn has_settings_of(&self, other: &Session<'_>) -> bool {
+        self.session.tool == other.tool
+            && self.session.named_platforms() == other.named_platforms()
+            && Arc::ptr_eq(&self.session.policy(), &other.policy())
+    }
+
+    /// Parses the addresses and reads the lock files.
+    pub(crate) fn targets(&self) -> Result<MirrorTargets, Diagnostic> {
+        let session = &self.session;
         let (mut targets, mut requests) = (MirrorTargets::default(), Vec::new());
         for text in self.addresses {
             if ModuleRequest::looks_like_module(text) {
@@ -218,7 +227,7 @@ impl ToolGroup<'_> {
             targets.roots.push(session.root_module(dir.clone(), *tool));
         }
         warn_about_unknown_parts(&targets.roots);
-        let hosts = match session.second_tool {
+        let hosts = match session.settings.second_tool {
             Some(_) => LockedHosts::ToolDefault,
             None => LockedHosts::AsLocked,
         };

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::builder::NonEmptyStringValueParser;
 use clap::{ArgGroup, Args};
 
-use crate::cli::args::{ExcludeArgs, KeyArgs, VariableArgs};
+use crate::cli::args::{KeyArgs, SearchArgs, VariableArgs};
 
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("locks").args(["lock", "recursive"]).multiple(false)))]
@@ -39,9 +39,9 @@ pub struct VerifyArgs {
     #[arg(long)]
     pub recursive: bool,
 
-    /// Directories to skip
+    /// Which root modules to find
     #[command(flatten)]
-    pub exclude: ExcludeArgs,
+    pub search: SearchArgs,
 
     /// Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: the current one, or for
     /// `--mirror` and `--registry` those of the project file]

@@ -1,26 +1,26 @@
 //! Runs the check for each kind of target.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroUsize;
 use std::sync::Arc;
 use std::thread;
 
-use crate::address::Tool;
 use crate::cli::commands::verify::args::VerifyArgs;
-use crate::cli::commands::verify::target::{NamedRoot, VerifyTarget};
+use crate::cli::commands::verify::target::{NamedRoot, VerifyTarget, root_sources};
 use crate::cli::output::ProgressReporter;
-use crate::cli::session::{Clients, Session, SourceSelection, clients_by_tool, parse_platforms};
+use crate::cli::session::{Purpose, Session, parse_platforms};
+use crate::configuration::ToolChoice;
 use crate::diagnostic::Diagnostic;
-use crate::mirror::Mirror;
 use crate::mirror::trust::TrustPolicy;
 use crate::mirror::verify::{
     LockCheck, Repairs, VerifyDepth, VerifyMirrorRequest, verify_mirror, verify_mirrored,
 };
+use crate::mirror::{Mirror, MirrorLocation};
 use crate::project::{
-    LockFileLocation, RootContext, VerifyInstalledRequest, VerifyLocksRequest,
+    LockFileLocation, PublishedProviders, VerifyInstalledRequest, VerifyLocksRequest,
     VerifyPublishedRequest, verify_installed, verify_published,
 };
-use crate::provider::{AcceptedLayouts, SignaturePolicy};
+use crate::provider::SignaturePolicy;
 use crate::report::VerifyReport;
 use crate::settings::temp_dir;
 
@@ -42,7 +42,7 @@ impl VerifyArgs {
                 self.check_locks_against_mirror(session, locks, location, mirror, reporter).await
             }
             VerifyTarget::Published(locks, roots) => {
-                self.check_locks_against_registries(session, locks, roots, reporter).await
+                Self::check_locks_against_registries(session, locks, roots, reporter).await
             }
         };
         Ok((report?, Repairs::default()))
@@ -54,38 +54,30 @@ impl VerifyArgs {
         roots: &[NamedRoot],
         reporter: &ProgressReporter,
     ) -> Result<VerifyReport, Diagnostic> {
-        let tools = roots.iter().map(|(_, root)| root.tool);
-        let tool_clients = clients_by_tool(session, tools, SourceSelection::InstallationMethods)?;
+        let sources = root_sources(session, roots, Purpose::VerifyInstalled)?;
         let request = VerifyInstalledRequest {
-            roots: attach_sources(&tool_clients, roots),
+            roots: sources.attach(roots.iter().cloned()),
             platforms: parse_platforms(&self.platform)?,
             jobs: hashing_jobs(session),
             temp_dir: temp_dir(session.environment),
         };
-        let Some(clients) = tool_clients.values().next() else {
-            return Ok(VerifyReport::default());
-        };
+
         let cache = session.existing_cache();
-        Ok(verify_installed(&clients.fetcher(reporter, cache.as_ref()), &request).await)
+        Ok(verify_installed(&sources.fetcher(reporter, cache.as_ref()), &request).await)
     }
 
     async fn check_locks_against_mirror(
         &self,
         session: &Session<'_>,
         locks: &[LockFileLocation],
-        location: &str,
+        location: &MirrorLocation,
         mirror: Option<&Mirror>,
         reporter: &ProgressReporter,
     ) -> Result<VerifyReport, Diagnostic> {
-        let clients = session.clients(match mirror {
-            Some(_) => SourceSelection::Mirror(location, AcceptedLayouts::Any),
-            None => SourceSelection::NetworkMirror(location),
-        })?;
-        let request = VerifyLocksRequest {
-            locks: locks.to_vec(),
-            platforms: session.platforms(&self.platform)?,
-            jobs: if mirror.is_some() { hashing_jobs(session) } else { session.jobs },
-        };
+        let clients = session.clients(Purpose::VerifyMirror(location))?;
+        let jobs = if mirror.is_some() { hashing_jobs(session) } else { session.settings.jobs };
+        let request = locks_request(session, locks, jobs)?;
+
         let check = LockCheck {
             source: &*clients.source,
             fetcher: &clients.fetcher(reporter, None),
@@ -97,27 +89,38 @@ impl VerifyArgs {
     }
 
     async fn check_locks_against_registries(
-        &self,
         session: &Session<'_>,
         locks: &[LockFileLocation],
         roots: &[NamedRoot],
         reporter: &ProgressReporter,
     ) -> Result<VerifyReport, Diagnostic> {
-        let session = &session.with_untrusted_checkout();
-        let tools = roots.iter().map(|(_, root)| root.tool).chain([session.tool]);
-        let tool_clients = clients_by_tool(session, tools, SourceSelection::Registries)?;
+        let cache = session.writable_cache();
+
+        // Each tool has its own CLI configuration and its own rules for signatures.
+        let mut clients = Vec::new();
+        for tool in locks.iter().map(|lock| lock.tool).collect::<BTreeSet<_>>() {
+            let session = session.with_tool(ToolChoice { tool, ..session.tool_choice() });
+            clients.push((tool, session.clients(Purpose::VerifyRegistry)?));
+        }
+
+        let mut providers = Vec::new();
+        for (tool, clients) in &clients {
+            let locks: Vec<_> = locks.iter().filter(|lock| lock.tool == *tool).cloned().collect();
+            providers.push(PublishedProviders {
+                source: &*clients.source,
+                fetcher: clients.fetcher(reporter, cache.as_ref()),
+                request: locks_request(session, &locks, session.settings.jobs)?,
+            });
+        }
+
+        let sources = root_sources(session, roots, Purpose::VerifyRegistry)?;
         let request = VerifyPublishedRequest {
-            providers: VerifyLocksRequest {
-                locks: locks.to_vec(),
-                platforms: session.platforms(&self.platform)?,
-                jobs: session.jobs,
-            },
-            modules: attach_sources(&tool_clients, roots),
+            providers,
+            modules: sources.attach(roots.iter().cloned()),
+            jobs: session.settings.jobs,
             temp_dir: temp_dir(session.environment),
         };
-        let (clients, cache) = (&tool_clients[&session.tool], session.writable_cache());
-        let fetcher = clients.fetcher(reporter, cache.as_ref());
-        Ok(verify_published(&*clients.source, &fetcher, request).await)
+        Ok(verify_published(request).await)
     }
 
     fn mirror_request(
@@ -151,19 +154,25 @@ impl VerifyArgs {
     }
 }
 
-fn attach_sources<'n>(
-    tool_clients: &'n BTreeMap<Tool, Clients>,
-    roots: &[NamedRoot],
-) -> Vec<RootContext<'n>> {
-    let attach = |(name, root): &NamedRoot| {
-        Some(tool_clients.get(&root.tool)?.attach_sources(name.clone(), root.clone()))
-    };
-    roots.iter().filter_map(attach).collect()
+/// Checks each lock file for the platforms of its own project files.
+fn locks_request(
+    session: &Session<'_>,
+    locks: &[LockFileLocation],
+    jobs: usize,
+) -> Result<VerifyLocksRequest, Diagnostic> {
+    let mut platforms = BTreeMap::new();
+    for lock in locks {
+        let dir = lock.path.parent().unwrap_or(&lock.path);
+        let session = session.for_root(dir, session.tool_choice())?;
+        platforms.insert(lock.path.clone(), session.platforms());
+    }
+
+    Ok(VerifyLocksRequest { locks: locks.to_vec(), platforms, jobs })
 }
 
 /// How many files to read and hash at once: `--jobs`, or else the number of processors, because
 /// more would only wait for each other.
 fn hashing_jobs(session: &Session<'_>) -> usize {
     let processors = || thread::available_parallelism().map_or(1, NonZeroUsize::get);
-    session.explicit_jobs.unwrap_or_else(processors)
+    session.settings.explicit_jobs.unwrap_or_else(processors)
 }

@@ -6,11 +6,10 @@ use crate::address::Platform;
 use crate::cache::remove_damaged_packages;
 use crate::cli::commands::verify::target::NamedRoot;
 use crate::cli::output::ProgressReporter;
-use crate::cli::session::{Clients, Session, SourceSelection, clients_by_tool};
+use crate::cli::session::{Clients, Purpose, RootSources, Session};
 use crate::configuration::RootModule;
 use crate::diagnostic::Diagnostic;
 use crate::fs::run_blocking;
-use crate::http::DownloadPurpose;
 use crate::lockfile::LOCK_FILE_NAME;
 use crate::mirror::Mirror;
 use crate::mirror::providers::{PresentCheck, ProviderMirror, ProviderOptions};
@@ -38,8 +37,8 @@ impl Fixer<'_> {
         mirror: &Mirror,
         repairs: Repairs,
     ) -> Result<Vec<Diagnostic>, Diagnostic> {
-        let (clients, cache) =
-            (self.origins(DownloadPurpose::PublishOnRequest)?, self.session.existing_cache());
+        let clients = self.session.clients(Purpose::PublishOnRequest)?;
+        let cache = self.session.existing_cache();
         let fetcher = clients.fetcher(self.reporter, cache.as_ref());
         let repairer = MirrorRepairer {
             mirror,
@@ -57,8 +56,8 @@ impl Fixer<'_> {
         mirror: &Mirror,
         verification: &VerifyReport,
     ) -> Result<Vec<Diagnostic>, Diagnostic> {
-        let (clients, cache) =
-            (self.origins(DownloadPurpose::Publish)?, self.session.existing_cache());
+        let clients = self.session.clients(Purpose::Publish { keys: None })?;
+        let cache = self.session.existing_cache();
         let fetcher = clients.fetcher(self.reporter, cache.as_ref());
         let fixable =
             verification.remaining().filter(|it| it.fixability() == Fixability::Automatic);
@@ -67,17 +66,13 @@ impl Fixer<'_> {
         Ok(collect_errors(providers.mirror_packages(packages).await))
     }
 
-    fn origins(&self, purpose: DownloadPurpose) -> Result<Clients, Diagnostic> {
-        self.session.clients_for_purpose(purpose, SourceSelection::Registries, None)
-    }
-
     fn provider_mirror<'a>(
         &'a self,
         mirror: &'a Mirror,
         clients: &'a Clients,
         fetcher: &'a ProviderFetcher<'a>,
     ) -> ProviderMirror<'a> {
-        let (check, jobs) = (PresentCheck::Bytes, self.session.jobs);
+        let (check, jobs) = (PresentCheck::Bytes, self.session.settings.jobs);
         let options = ProviderOptions { check, jobs, ..ProviderOptions::default() };
         ProviderMirror { mirror, source: &*clients.source, fetcher, trust: &self.trust, options }
     }
@@ -149,33 +144,32 @@ impl Fixer<'_> {
         scope: DependencyScope,
         lock_mode: LockMode,
     ) -> Result<Vec<Diagnostic>, Diagnostic> {
-        let mut failures = Vec::new();
-        let tools = modules.iter().map(|(_, module)| module.tool);
-        let tool_clients =
-            clients_by_tool(self.session, tools, SourceSelection::InstallationMethods)?;
+        // A unit's settings are those of its own directory, not those of its downloaded source.
+        let mut dirs = Vec::new();
+        let mut roots = Vec::new();
+        for (name, module) in modules {
+            if let Some(working_copy) = module.working_copy() {
+                dirs.push((module.dir.as_path(), module.tool));
+                roots.push((name.clone(), working_copy));
+            }
+        }
+
+        let sources = RootSources::new(self.session, dirs, Purpose::Install)?;
         let cache = self.session.writable_cache();
+        let fetcher = sources.fetcher(self.reporter, cache.as_ref());
+
+        let mut failures = Vec::new();
         for platform in platforms {
-            let roots = modules.iter().filter_map(|(name, module)| {
-                Some(
-                    tool_clients
-                        .get(&module.tool)?
-                        .attach_sources(name.clone(), module.working_copy()?),
-                )
-            });
             let request = InstallRequest {
-                roots: roots.collect(),
+                roots: sources.attach(roots.iter().cloned()),
                 platform: platform.clone(),
                 lock_mode,
                 unused_locks: UnusedLocks::Remove,
                 link_mode: self.session.cache.link_mode,
-                jobs: self.session.jobs,
+                jobs: self.session.settings.jobs,
                 scope,
                 temp_dir: temp_dir(self.session.environment),
             };
-            let Some(clients) = tool_clients.values().next() else {
-                continue;
-            };
-            let fetcher = clients.fetcher(self.reporter, cache.as_ref());
             let results = install_roots(&fetcher, &request).await;
             let tree = RootsSummary::new("install", &request.roots, results);
             failures.extend(tree.roots.into_iter().flat_map(|root| collect_errors(root.summary)));

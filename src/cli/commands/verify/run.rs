@@ -35,7 +35,7 @@ impl VerifyArgs {
         if !target.is_repairable() {
             verification.fix_state = FixState::Unavailable;
         }
-        verification.is_recursive = self.recursive;
+        verification.is_recursive = session.settings.is_recursive;
         drop(reporter);
         let printer = &session.printer;
         let is_brief = !printer.is_json() && printer.verbosity() < Verbosity::Verbose;

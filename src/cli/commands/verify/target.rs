@@ -4,18 +4,32 @@ use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-use crate::cli::args::{has_file_access, truncate_url};
 use crate::cli::commands::verify::args::VerifyArgs;
-use crate::cli::session::{MirrorAccess, SearchMode, Session, find_root_modules};
-use crate::configuration::RootModule;
+use crate::cli::session::{
+    MirrorAccess, Purpose, RootSources, SearchMode, Session, find_root_modules,
+};
+use crate::configuration::{RootModule, ToolChoice};
 use crate::diagnostic::{Diagnostic, ExitCode, hint};
 use crate::fs::real_path;
 use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
-use crate::mirror::Mirror;
+use crate::mirror::{Mirror, MirrorLocation};
 use crate::project::{LockFileLocation, discover_root_modules, requires_providers};
 
 /// A root module, with its name in reports.
 pub(super) type NamedRoot = (Option<String>, RootModule);
+
+/// The sources of `roots`, to be attached in the same order.
+pub(super) fn root_sources(
+    session: &Session<'_>,
+    roots: &[NamedRoot],
+    purpose: Purpose<'_>,
+) -> Result<RootSources, Diagnostic> {
+    RootSources::new(
+        session,
+        roots.iter().map(|(_, root)| (root.dir.as_path(), root.tool)),
+        purpose,
+    )
+}
 
 /// What is verified, and against what.
 pub(super) enum VerifyTarget {
@@ -24,7 +38,7 @@ pub(super) enum VerifyTarget {
     /// A mirror, checked for consistency.
     Mirror(Mirror),
     /// Lock files, compared with the mirror at `location`. A network mirror is not opened.
-    Locks { locks: Vec<LockFileLocation>, location: String, mirror: Option<Mirror> },
+    Locks { locks: Vec<LockFileLocation>, location: MirrorLocation, mirror: Option<Mirror> },
     /// Lock files and the root modules with a module lock, compared with what is published.
     Published(Vec<LockFileLocation>, Vec<NamedRoot>),
 }
@@ -90,12 +104,12 @@ impl VerifyArgs {
     ) -> Result<VerifyTarget, Diagnostic> {
         let access = if self.fix { MirrorAccess::Write } else { MirrorAccess::Read };
         let location = session.required_mirror(given, access, "--mirror")?;
-        let mirror = if has_file_access(&location) {
+        let mirror = if location.has_file_access() {
             Some(session.existing_mirror(&location).await?)
         } else {
             None
         };
-        let url = truncate_url(&location);
+        let url = location.to_string();
         match mirror {
             None if self.fix => Err(ExitCode::Usage
                 .error(format!("`--fix` cannot repair `{url}`, because it is a URL"))
@@ -139,12 +153,16 @@ impl VerifyArgs {
         let location = |file: &PathBuf| LockFileLocation {
             name: self.lock_file_label(file),
             path: session.resolve_path(file),
-            tool: session.tool,
+            tool: lock_file_tool(session, &session.resolve_path(file)).tool,
             root: None,
             // Promise 5: the checkout may have put a link to any file there.
-            read_root: session.checkout.find_untrusted_symlink(&session.resolve_path(file)).map(
-                |_| session.root_module(session.dir.clone(), session.tool_choice()).repository,
-            ),
+            read_root: session
+                .settings
+                .checkout
+                .find_untrusted_symlink(&session.resolve_path(file))
+                .map(|_| {
+                    session.root_module(session.dir.clone(), session.tool_choice()).repository
+                }),
         };
         let is_module_lock = |file: &Path| {
             self.registry && file.ends_with(MODULE_LOCK_NAME) && session.resolve_path(file).exists()
@@ -165,29 +183,37 @@ impl VerifyArgs {
         session: &Session<'_>,
         discovered: &[NamedRoot],
     ) -> Result<Vec<NamedRoot>, Diagnostic> {
-        if !self.recursive {
+        if !session.settings.is_recursive {
             return Ok(Vec::new());
         }
-        let excluded =
-            if session.project.is_explicit { &session.excluded } else { &self.exclude.exclude };
+        let excluded = if session.settings.project_files.is_in_checkout() {
+            &self.search.exclude.exclude
+        } else {
+            &session.settings.excluded
+        };
         let all = discover_root_modules(
             &session.dir,
-            session.default_tool,
+            session.settings.default_tool,
             session.environment,
             excluded,
-            &session.unit_environment,
+            &session.settings.unit_environment,
+            &session.settings.project_files,
         )
         .await?
         .require_complete()?;
 
         let is_inside =
-            |dir: &Path| real_path(dir).is_ok_and(|dir| session.checkout.contains(&dir));
+            |dir: &Path| real_path(dir).is_ok_and(|dir| session.settings.checkout.contains(&dir));
         let indirect = all.indirect.into_iter().filter(|root| is_inside(&root.dir));
         let hidden = all.roots.into_iter().chain(indirect).filter(|root| {
             [LOCK_FILE_NAME, MODULE_LOCK_NAME].iter().any(|lock| has_entry(&root.dir, lock))
                 && discovered.iter().all(|(name, _)| name.as_ref() != Some(&root.name))
         });
-        Ok(hidden.map(|it| (Some(it.name), session.root_module(it.dir, it.tool))).collect())
+        let named = hidden.map(|root| {
+            let tool = root.tool.for_root_module(&root.dir);
+            (Some(root.name), session.root_module(root.dir, tool))
+        });
+        Ok(named.collect())
     }
 
     /// The root modules of `--recursive`, those with the files of `--lock`, or else the one in
@@ -197,7 +223,7 @@ impl VerifyArgs {
         session: &Session<'_>,
         mode: SearchMode,
     ) -> Result<Vec<NamedRoot>, Diagnostic> {
-        if self.recursive {
+        if session.settings.is_recursive {
             let roots = find_root_modules(session, mode).await?.into_iter();
             return Ok(roots
                 .map(|it| (Some(it.name), session.root_module(it.dir, it.tool)))
@@ -211,9 +237,18 @@ impl VerifyArgs {
         if dirs.is_empty() {
             dirs.insert(session.dir.clone(), None);
         }
-        let root = |(dir, name)| (name, session.root_module(dir, session.tool_choice()));
+        let root = |(dir, name): (PathBuf, _)| {
+            let tool = lock_file_tool(session, &dir.join(LOCK_FILE_NAME));
+            (name, session.root_module(dir, tool))
+        };
         Ok(dirs.into_iter().map(root).collect())
     }
+}
+
+/// The tool for a file of `--lock`. An invalid project file is reported when it is checked.
+fn lock_file_tool(session: &Session<'_>, file: &Path) -> ToolChoice {
+    let project = session.settings.project_files.for_dir(file.parent().unwrap_or(file));
+    session.tool_choice().with_project(&project.unwrap_or_default())
 }
 
 /// Whether `dir` may have a file of this name. A broken link counts, because it may lead somewhere

@@ -1,6 +1,6 @@
 //! A software bill of materials in the JSON format of `CycloneDX` 1.6.
 //!
-//! It is a function of the lock files: it has no time, no absolute path and nothing random.
+//! It is a function of the resolved root modules, and has no time and nothing random.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,8 +12,8 @@ use crate::address::{
     CallKey, ModuleSource, PackageDir, ProviderAddr, RemoteModule, Tool, escape_component,
 };
 use crate::hash::{CommitId, PackageIdentity, Sha256Digest};
-use crate::lockfile::{LockedModule, ModuleLock, ProviderLock};
-use crate::project::RootLocks;
+use crate::lockfile::{LockedModule, ModuleLock};
+use crate::project::{Inventory, UsedProvider};
 
 /// The `bom-ref` of what the document describes.
 const SUBJECT: &str = "subject";
@@ -24,7 +24,8 @@ const SUBJECT: &str = "subject";
 pub(crate) struct Sbom {
     components: BTreeMap<String, Component>,
     dependencies: BTreeMap<String, BTreeSet<String>>,
-    modules: BTreeSet<String>,
+    /// The components that may have further dependencies.
+    incomplete: BTreeSet<String>,
 }
 
 #[derive(Debug, Default, Serialize)]
@@ -59,21 +60,48 @@ struct Property {
 }
 
 impl Sbom {
-    /// Adds what a root module has locked. Without a `name`, the document describes only this one.
-    pub(crate) fn add_root(&mut self, name: Option<&str>, locks: &RootLocks) {
+    /// The document for these root modules. One without a name is itself the subject.
+    pub(crate) fn new(inventories: &[Inventory]) -> Self {
+        let mut sbom = Self::default();
+        for inventory in inventories {
+            sbom.add_root(inventory);
+        }
+        sbom
+    }
+
+    fn add_root(&mut self, inventory: &Inventory) {
+        let name = inventory.name.as_deref();
         let root = name.map_or_else(|| SUBJECT.to_owned(), |name| format!("root:{name}"));
         self.dependencies.entry(root.clone()).or_default();
         if let Some(name) = name {
             let component = Component::new(root.clone(), "root-module", name.to_owned());
             self.add(SUBJECT, Component { kind: "application", ..component });
         }
-        for (addr, lock) in &locks.providers.providers {
-            self.add(&root, Component::from_provider(addr, lock));
+
+        let modules = &inventory.modules;
+        let id_or_root =
+            |module: Option<&LockedModule>| module.map_or_else(|| root.clone(), module_id);
+        for (key, locked) in &modules.calls {
+            self.add(&id_or_root(caller(modules, key)), Component::from_module(locked));
         }
-        for (key, locked) in &locks.modules.calls {
-            let caller = caller(&locks.modules, key).map_or_else(|| root.clone(), module_id);
-            self.modules.insert(module_id(locked));
-            self.add(&caller, Component::from_module(locked));
+
+        for (addr, provider) in &inventory.providers {
+            // A local module is part of the package that calls it.
+            let mut dependents: BTreeSet<_> = (provider.required_by.iter())
+                .map(|key| id_or_root(modules.calls.get(key).or_else(|| caller(modules, key))))
+                .collect();
+            if dependents.is_empty() {
+                dependents.insert(root.clone());
+            }
+
+            for dependent in &dependents {
+                self.add(dependent, Component::from_provider(addr, provider));
+            }
+        }
+
+        if !inventory.is_complete {
+            self.incomplete.extend(modules.calls.values().map(module_id));
+            self.incomplete.insert(root);
         }
     }
 
@@ -102,9 +130,13 @@ impl Sbom {
             },
             "components": self.components.values().collect::<Vec<_>>(),
             "dependencies": dependencies.collect::<Vec<_>>(),
-            // Lock files do not say which module requires a provider.
-            "compositions": [{"aggregate": "incomplete", "dependencies": self.modules}],
         });
+
+        if !self.incomplete.is_empty() {
+            document["compositions"] =
+                json!([{"aggregate": "incomplete", "dependencies": self.incomplete}]);
+        }
+
         document["serialNumber"] = serial_number(&document).into();
         document
     }
@@ -117,12 +149,12 @@ impl Component {
         component
     }
 
-    fn from_provider(addr: &ProviderAddr, lock: &ProviderLock) -> Self {
-        let id = format!("{addr}@{}", lock.version);
+    fn from_provider(addr: &ProviderAddr, provider: &UsedProvider) -> Self {
+        let id = format!("{addr}@{}", provider.version);
         let mut component = Self::new(id, "provider", addr.to_string());
-        component.version = Some(lock.version.to_string());
+        component.version = Some(provider.version.to_string());
         component.add_location("distribution", &addr.hostname().url("/"));
-        for hash in &lock.hashes {
+        for hash in &provider.hashes {
             match hash.as_str().strip_prefix("zh:").map(str::parse::<Sha256Digest>) {
                 Some(Ok(digest)) => component.add_archive(digest),
                 Some(Err(_)) | None => component.add_property("hash", hash.as_str()),

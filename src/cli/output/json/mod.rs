@@ -10,6 +10,5 @@ mod tree;
 
 pub use cache::CacheReport;
 pub(crate) use cyclonedx::Sbom;
-pub(crate) use outdated::{HeldBackJson, OutdatedJsonRow};
 pub(crate) use report::{JsonPackage, ListedRow};
 pub use report::{JsonReport, VersionRow};

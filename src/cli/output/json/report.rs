@@ -1,6 +1,7 @@
 //! The result as one JSON document on stdout (`--json`). Fields are never removed.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 
 use jiff::Timestamp;
 use jiff::civil::Date;
@@ -9,7 +10,7 @@ use serde::Serialize;
 use crate::cli::output::error_report::ErrorReport;
 use crate::cli::output::json::cache::{CacheReport, JsonCache};
 use crate::cli::output::json::findings::JsonFindings;
-use crate::cli::output::json::outdated::OutdatedJsonRow;
+use crate::cli::output::json::outdated::{JsonUpgrade, OutdatedJsonRow};
 use crate::cli::output::json::tree::DependencyRow;
 use crate::cli::output::text::{CredentialsRow, ExplanationReport, JsonExplanation};
 use crate::configuration::ClassifiedDirectory;
@@ -17,7 +18,7 @@ use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::mirror::Status;
 use crate::mirror::list::{ListedEntry, Listing};
 use crate::mirror::transfer::Export;
-use crate::project::{RootOutcome, RootTree, RootsSummary, VersionChanges};
+use crate::project::{OutdatedReport, RootOutcome, RootTree, RootsSummary, UpgradeReport};
 use crate::report::{Action, ModuleOutcome, PackageOutcome, PolicyOutcome, Summary, VerifyReport};
 use crate::signature::Verdict;
 
@@ -42,8 +43,8 @@ pub struct JsonReport {
     policy: Vec<PolicyRow>,
     #[serde(skip_serializing_if = "Option::is_none")]
     outdated: Option<Vec<OutdatedJsonRow>>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    upgrades: Option<Vec<UpgradeRow>>,
+    #[serde(flatten)]
+    upgrade: Option<JsonUpgrade>,
     #[serde(skip_serializing_if = "Option::is_none")]
     dependencies: Option<Vec<DependencyRow>>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -84,15 +85,6 @@ struct MirroredRow {
     wanted: Option<Date>,
     /// The root modules, files and modules that require it.
     wanted_by: BTreeSet<String>,
-}
-
-/// An element of `upgrades`.
-#[derive(Debug, Serialize)]
-struct UpgradeRow {
-    address: String,
-    old: Option<String>,
-    new: String,
-    roots: BTreeSet<String>,
 }
 
 /// An element of `policy`: a version that a mirror denies, holds back or allows again.
@@ -247,9 +239,9 @@ impl JsonReport {
         }
     }
 
-    pub fn from_outdated(rows: Vec<OutdatedJsonRow>, failures: &[Diagnostic]) -> Self {
+    pub(crate) fn from_outdated(OutdatedReport { rows, failures, .. }: &OutdatedReport) -> Self {
         Self {
-            outdated: Some(rows),
+            outdated: Some(rows.iter().map(OutdatedJsonRow::new).collect()),
             error: most_serious_error(|| failures.iter()),
             ..Self::empty("outdated")
         }
@@ -263,21 +255,16 @@ impl JsonReport {
         }
     }
 
+    /// Paths are relative to `dir`.
     pub(crate) fn from_upgrade(
-        tree: &RootsSummary,
+        upgraded: &UpgradeReport<'_>,
         is_recursive: bool,
-        changes: &VersionChanges<'_>,
+        dir: &Path,
     ) -> Self {
-        let rows = changes.0.iter().map(|(change, details)| UpgradeRow {
-            address: change.package.to_string(),
-            old: change.old.clone(),
-            new: change.new.clone(),
-            roots: details.roots.clone(),
-        });
-        let report = Self::from_tree("upgrade", tree);
+        let report = Self::from_tree("upgrade", &upgraded.roots);
         Self {
-            upgrades: Some(rows.collect()),
-            roots: report.roots.filter(|_| is_recursive),
+            upgrade: Some(JsonUpgrade::new(upgraded, dir)),
+            roots: if is_recursive { report.roots } else { None },
             ..report
         }
     }
@@ -286,14 +273,19 @@ impl JsonReport {
         Self { versions: Some(versions), ..Self::empty(command) }
     }
 
-    pub(crate) fn from_listed(rows: Vec<ListedRow>, directories: &[ClassifiedDirectory]) -> Self {
+    pub(crate) fn from_listed(
+        rows: Vec<ListedRow>,
+        directories: &[ClassifiedDirectory],
+        failures: &[Diagnostic],
+    ) -> Self {
         let row = |ClassifiedDirectory { name, role }: &ClassifiedDirectory| DirectoryRow {
             directory: name.clone(),
             role: role.name(),
             reason: role.to_string(),
         };
         let directories = directories.iter().map(row).collect();
-        Self { listed: Some(rows), directories, ..Self::empty("list") }
+        let error = most_serious_error(|| failures.iter());
+        Self { listed: Some(rows), directories, error, ..Self::empty("list") }
     }
 
     pub(crate) fn from_mirror(command: &'static str, listing: &Listing) -> Self {
@@ -356,7 +348,7 @@ impl JsonReport {
             mirrored: None,
             policy: Vec::new(),
             outdated: None,
-            upgrades: None,
+            upgrade: None,
             dependencies: None,
             cache: None,
             credentials: None,

@@ -6,6 +6,7 @@ use crate::cache::{CacheContents, CacheFinding, CachedModule, CachedProvider};
 use crate::cli::output::lines::Lines;
 use crate::cli::output::progress::describe_verdict;
 use crate::cli::output::table::Table;
+use crate::cli::output::text::source_order::SourceSortKey;
 use crate::cli::output::{format_bytes, pluralize};
 
 /// Tables of all cached packages. Empty if there are none.
@@ -22,7 +23,7 @@ pub(crate) fn cached_module_lines(modules: &[CachedModule]) -> Lines {
     }
     let mut table = Table::new(&["module source", "package", "files"]);
     let mut rows: Vec<_> = modules.iter().collect();
-    rows.sort_by_key(|module| (&module.source, &module.identity));
+    rows.sort_by_cached_key(|module| (SourceSortKey::new(&module.source), &module.identity));
     for module in rows {
         table.add_row(vec![
             module.source.clone(),

@@ -3,14 +3,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::address::split_subdir;
+use crate::address::{short_repository, split_subdir};
 use crate::cli::output::format_list;
 use crate::cli::output::progress::{action_verb, describe_verdict};
 use crate::cli::output::table::Table;
+use crate::cli::output::text::source_order::git_ref;
 use crate::project::RootsSummary;
 use crate::report::{Action, ModuleOutcome, PackageOutcome};
 use crate::signature::Verdict;
-use crate::version::ModuleVersion;
+use crate::version::VersionSortKey;
 
 /// The length of a full and of an abbreviated commit id.
 const COMMIT_LEN: usize = 40;
@@ -26,11 +27,14 @@ pub(super) struct ModulePackage {
 
 impl ModulePackage {
     pub(super) fn new(outcome: &ModuleOutcome) -> Self {
-        let address = split_subdir(&outcome.source).package;
-        match address.split_once("?ref=").filter(|(_, name)| !name.contains('&')) {
-            Some((url, name)) => Self { address: short_git_url(url), version: name.to_owned() },
-            None => Self { address, version: outcome.version.clone().unwrap_or_default() },
+        let source = &outcome.source;
+        if source.starts_with("git::") {
+            let version = git_ref(source).unwrap_or_default();
+            return Self { address: short_repository(source), version };
         }
+
+        let version = outcome.version.clone().unwrap_or_default();
+        Self { address: split_subdir(source).package, version }
     }
 
     fn short_version(&self) -> String {
@@ -38,14 +42,6 @@ impl ModulePackage {
         let is_commit =
             version.len() == COMMIT_LEN && version.bytes().all(|c| c.is_ascii_hexdigit());
         if is_commit { &version[..SHORT_COMMIT_LEN] } else { version }.to_owned()
-    }
-}
-
-/// A repository on GitHub in the short form that the tools accept, too.
-fn short_git_url(url: &str) -> String {
-    match url.strip_prefix("git::https://github.com/") {
-        Some(path) => format!("github.com/{}", path.strip_suffix(".git").unwrap_or(path)),
-        None => url.to_owned(),
     }
 }
 
@@ -62,7 +58,7 @@ struct RowKey {
 #[derive(Default)]
 struct Row<'t> {
     /// The text of each version, after what it is sorted by.
-    versions: BTreeSet<(Option<ModuleVersion>, String)>,
+    versions: BTreeSet<(VersionSortKey, String)>,
     platforms: BTreeSet<String>,
     roots: BTreeSet<&'t str>,
 }
@@ -95,7 +91,7 @@ impl<'t> Changes<'t> {
         let version = id.version.to_string();
         let text = previous.as_ref().map_or_else(String::new, |it| format!("{it} -> ")) + &version;
         let row = self.0.entry(key).or_default();
-        row.versions.insert((version.parse().ok(), text));
+        row.versions.insert((VersionSortKey::new(&version), text));
         row.platforms.insert(id.platform.to_string());
         row.roots.insert(root);
     }
@@ -110,7 +106,7 @@ impl<'t> Changes<'t> {
             verdict: None,
         };
         let row = self.0.entry(key).or_default();
-        row.versions.insert((version.parse().ok(), version));
+        row.versions.insert((VersionSortKey::new(&version), version));
         row.roots.insert(root);
     }
 

@@ -2,12 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::address::short_source;
 use crate::cli::output::abbreviation::is_verbose;
 use crate::cli::output::json::ListedRow;
 use crate::cli::output::lines::Lines;
 use crate::cli::output::table::Table;
+use crate::cli::output::text::source_order::SourceSortKey;
 use crate::cli::output::{format_list, format_roots};
 use crate::configuration::ClassifiedDirectory;
+use crate::version::VersionSortKey;
 
 /// The packages of one root module, or of several if the rows name them.
 pub(crate) fn package_lines(rows: &[ListedRow]) -> Lines {
@@ -40,7 +43,11 @@ fn call_table(rows: &[ListedRow]) -> Table {
 fn shared_table(rows: &[ListedRow]) -> Table {
     let mut groups: BTreeMap<_, [BTreeSet<String>; 2]> = BTreeMap::new();
     for row in rows {
-        let [roots, keys] = groups.entry((row.key.is_some(), package_cells(row))).or_default();
+        let versions = row.locked.iter().chain(&row.installed);
+        let versions: Vec<_> = versions.map(|version| VersionSortKey::new(version)).collect();
+        let order = (row.key.is_some(), SourceSortKey::new(&row.address), versions);
+
+        let [roots, keys] = groups.entry((order, package_cells(row))).or_default();
         roots.extend(row.root.clone());
         keys.extend(row.key.clone());
     }
@@ -60,5 +67,5 @@ fn shared_table(rows: &[ListedRow]) -> Table {
 fn package_cells(row: &ListedRow) -> [String; 3] {
     let or_dash = |text: String| if text.is_empty() { "-".to_owned() } else { text };
     let locked = or_dash(row.locked.clone().unwrap_or_default());
-    [row.address.clone(), locked, or_dash(format_list(&row.installed))]
+    [short_source(&row.address), locked, or_dash(format_list(&row.installed))]
 }

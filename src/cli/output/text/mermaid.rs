@@ -27,7 +27,12 @@ pub(crate) fn mermaid_lines(trees: &[RootTree]) -> Lines {
     for tree in trees {
         let mut modules = BTreeMap::from([("", chart.node(None, root_label(tree), ROOT))]);
         for dependency in &tree.dependencies {
-            let Some(&from) = modules.get(dependency.required_by.as_str()) else { continue };
+            // In an inverted graph, `--depth` may have left out the call of this module.
+            let key = dependency.required_by.as_str();
+            let from = *modules.entry(key).or_insert_with(|| {
+                chart.node(None, &format!("module {key} of {}", root_label(tree)), MODULE)
+            });
+
             let shape = if dependency.call.is_some() { MODULE } else { PROVIDER };
             let caller = dependency.is_local().then_some(from);
             let to = chart.node(caller, &package_label(dependency), shape);

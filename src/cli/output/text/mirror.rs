@@ -2,6 +2,7 @@
 
 use jiff::tz::Offset;
 
+use crate::address::short_source;
 use crate::cli::output::lines::Lines;
 use crate::cli::output::progress::describe_verdict;
 use crate::cli::output::table::Table;
@@ -56,7 +57,7 @@ fn status_sentence(entry: &ListedEntry) -> String {
         Status::Pruned { at } => format!("pruned since {}", Offset::UTC.to_datetime(*at).date()),
         it @ (Status::Listed | Status::Denied { .. } | Status::HeldBack { .. }) => it.to_string(),
     };
-    format!("`{}`{version} is {status}", entry.name)
+    format!("`{}`{version} is {status}", short_source(&entry.name))
 }
 
 fn or_dash(value: Option<impl ToString>) -> String {

@@ -1,26 +1,21 @@
 //! The table of `outdated`: one row for each provider or module, and one more for root modules that
-//! have another version of it.
+//! have other versions of it. Below it, what is held back and what is not checked.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::cli::output::abbreviation::is_verbose;
 use crate::cli::output::lines::Lines;
-use crate::cli::output::outdated_entry::{DisplayVersion, OutdatedEntry};
 use crate::cli::output::table::Table;
 use crate::cli::output::wrap::message_lines;
 use crate::cli::output::{format_list, format_roots, pluralize, stdout_width};
+use crate::project::{Candidates, HeldBack, Obstacle, OutdatedReport, Release};
 
-/// The entries with the same address and versions.
-struct Row<'l> {
-    entries: &'l [&'l OutdatedEntry],
-    cells: [String; 4],
-    is_outdated: bool,
-    has_new_major: bool,
-}
+/// How many reasons are shown for one release without `-v`.
+const MAX_REASONS: usize = 3;
 
 /// Which rows to show, and how.
 pub(crate) struct OutdatedTable {
-    /// Whether to show what is up to date, too.
+    /// Whether to show what is up to date or not checked, too.
     pub(crate) shows_all: bool,
     /// Whether the run may have several root modules, which are then counted. With `-v`, they and
     /// their module calls are named.
@@ -28,91 +23,129 @@ pub(crate) struct OutdatedTable {
 }
 
 impl OutdatedTable {
-    /// The table and the summary line of `entries`.
-    pub(crate) fn render(&self, entries: &[OutdatedEntry]) -> Lines {
-        let mut entries: Vec<&OutdatedEntry> = entries.iter().collect();
-        entries.sort_by_cached_key(|entry| (cells(entry), entry.root.clone()));
-        let rows = entries.chunk_by(|a, b| cells(a) == cells(b)).map(Row::new);
-        let rows: Vec<Row<'_>> = rows.collect();
-        let is_visible = |row: &&Row<'_>| {
-            self.shows_all || row.is_outdated || row.has_new_major || row.is_pinned()
-        };
-        let visible: Vec<&Row<'_>> = rows.iter().filter(is_visible).collect();
+    pub(crate) fn render(&self, report: &OutdatedReport) -> Lines {
+        let visible: Vec<_> = report.rows.iter().filter(|row| self.shows(row)).collect();
         let mut text = if visible.is_empty() { Lines::default() } else { self.table(&visible) };
-        text.extend(message_lines("", &summary_line(&rows), stdout_width()));
-        text.extend(pinned_line(&rows));
+
+        let mut sentences = held_back_lines(&report.rows);
+        sentences.push(summary_line(&report.rows));
+        sentences.extend(unchecked_lines(&report.rows, report.unknown_sources));
+        for sentence in sentences {
+            text.extend(message_lines("", &sentence, stdout_width()));
+        }
         text
     }
 
-    fn table(&self, rows: &[&Row<'_>]) -> Lines {
-        let has_modules =
-            rows.iter().any(|row| row.is_module()) && (!self.is_recursive || is_verbose());
-        let mut headers = vec!["address", "current", "allowed", "newest"];
-        headers.extend(has_modules.then_some("module"));
-        headers.extend(self.is_recursive.then_some("roots"));
-        let mut table = Table::new(&headers);
+    fn shows(&self, row: &Candidates) -> bool {
+        let is_prerelease = row.current.as_ref().is_some_and(|one| one.version.is_prerelease());
+
+        self.shows_all
+            || row.can_upgrade()
+            || row.is_behind
+            || row.has_new_major()
+            || row.held_back.is_some()
+            || (is_prerelease && row.newer_prerelease > row.current)
+    }
+
+    fn table(&self, rows: &[&Candidates]) -> Lines {
+        let mut groups: BTreeMap<_, Vec<&Candidates>> = BTreeMap::new();
         for row in rows {
-            let mut cells = row.cells.to_vec();
-            if has_modules {
-                cells.push(row.call_names());
+            let versions = [&row.current, &row.allowed, &row.compatible];
+            let key = (row.package.to_string(), versions, newest_cell(row));
+            groups.entry(key).or_default().push(row);
+        }
+
+        let has_modules = rows.iter().any(|row| row.id.key().is_some());
+        let shows_calls = has_modules && (!self.is_recursive || is_verbose());
+        let mut headers = vec!["address", "current", "allowed", "compatible", "newest"];
+        headers.extend(shows_calls.then_some("module"));
+        headers.extend(self.is_recursive.then_some("roots"));
+
+        let mut table = Table::new(&headers);
+        for ((address, versions, newest), group) in groups {
+            let mut cells = vec![address];
+            for version in versions {
+                cells.push(version.as_ref().map_or_else(|| "-".to_owned(), Release::to_string));
             }
-            if self.is_recursive {
-                cells.push(row.roots());
-            }
+            cells.push(newest);
+
+            cells.extend(shows_calls.then(|| calls_cell(&group)));
+            cells.extend(self.is_recursive.then(|| roots_cell(&group)));
             table.add_row(cells);
         }
         table.render()
     }
 }
 
-impl<'l> Row<'l> {
-    fn new(entries: &'l [&'l OutdatedEntry]) -> Self {
-        let is_outdated = entries.iter().any(|entry| entry.is_outdated);
-        let has_new_major = entries.iter().any(|entry| entry.has_new_major());
-        Self { entries, cells: cells(entries[0]), is_outdated, has_new_major }
-    }
-
-    fn is_pinned(&self) -> bool {
-        self.entries.iter().any(|entry| entry.is_pinned())
-    }
-
-    fn is_module(&self) -> bool {
-        self.entries.iter().any(|entry| entry.key.is_some())
-    }
-
-    /// The number of root modules, or with `-v`, their names.
-    fn roots(&self) -> String {
-        let roots: BTreeSet<String> =
-            self.entries.iter().filter_map(|it| it.root.clone()).collect();
-        if is_verbose() { format_roots(&Vec::from_iter(roots)) } else { roots.len().to_string() }
-    }
-
-    /// The names of module calls.
-    fn call_names(&self) -> String {
-        let keys: BTreeSet<String> = self.entries.iter().filter_map(|it| it.key.clone()).collect();
-        format_list(&Vec::from_iter(keys))
+fn newest_cell(row: &Candidates) -> String {
+    match (&row.newest, &row.newer_prerelease) {
+        (Some(newest), Some(prerelease)) => format!("{newest}, {prerelease} (prerelease)"),
+        (Some(newest), None) => newest.to_string(),
+        (None, Some(prerelease)) => format!("{prerelease} (prerelease)"),
+        (None, None) if row.unchecked.is_some() => "not checked".to_owned(),
+        (None, None) => "-".to_owned(),
     }
 }
 
-/// The address, and the current, allowed and newest version.
-fn cells(entry: &OutdatedEntry) -> [String; 4] {
-    let [current, allowed] = [&entry.current, &entry.allowed]
-        .map(|version| version.as_ref().map_or_else(|| "-".to_owned(), DisplayVersion::label));
-    [entry.address.clone(), current, allowed, entry.newest_cell()]
+fn calls_cell(rows: &[&Candidates]) -> String {
+    let keys: BTreeSet<_> = rows.iter().filter_map(|row| row.id.key()).collect();
+    format_list(&keys.into_iter().map(ToString::to_string).collect::<Vec<_>>())
 }
 
-/// The summary line.
-fn summary_line(rows: &[Row<'_>]) -> String {
-    let packages: Vec<&[Row<'_>]> = rows.chunk_by(|a, b| a.cells[0] == b.cells[0]).collect();
-    let (modules, providers): (Vec<&[Row<'_>]>, Vec<_>) =
-        packages.iter().partition(|rows| rows[0].is_module());
-    let count = |packages: &[&[Row<'_>]], is_counted: fn(&Row<'_>) -> bool| {
-        packages.iter().filter(|rows| rows.iter().any(is_counted)).count()
+/// The number of root modules, or with `-v`, their names.
+fn roots_cell(rows: &[&Candidates]) -> String {
+    let roots: BTreeSet<String> = rows.iter().filter_map(|row| row.root.clone()).collect();
+    if is_verbose() { format_roots(&Vec::from_iter(roots)) } else { roots.len().to_string() }
+}
+
+/// A sentence for each release that is held back, and each reason. Releases that are too new have
+/// had a warning.
+pub(crate) fn held_back_lines(rows: &[Candidates]) -> Vec<String> {
+    let mut grouped: BTreeMap<_, BTreeMap<&String, BTreeSet<String>>> = BTreeMap::new();
+    for row in rows {
+        if let Some(HeldBack { release, obstacle: Obstacle::Other(reason) }) = &row.held_back {
+            let reasons = grouped.entry((row.package.to_string(), release)).or_default();
+            reasons.entry(reason).or_default().extend(row.root.clone());
+        }
+    }
+
+    let limit = if is_verbose() { usize::MAX } else { MAX_REASONS };
+    let mut lines = Vec::new();
+    for ((address, release), reasons) in grouped {
+        let version = release.as_ref().map(|release| format!(" {release}")).unwrap_or_default();
+        let subject = format!("`{address}`{version} is held back");
+        let omitted = reasons.len().saturating_sub(limit);
+
+        for (reason, roots) in reasons.into_iter().take(limit) {
+            lines.push(if roots.is_empty() {
+                format!("{subject}: {reason}")
+            } else {
+                format!("{subject} in {}: {reason}", format_roots(&Vec::from_iter(roots)))
+            });
+        }
+        if omitted > 0 {
+            let more = pluralize(omitted, "more reason");
+            lines.push(format!("{subject} for {more}; `-v` shows all"));
+        }
+    }
+    lines
+}
+
+/// Counts packages, however many root modules and calls use them.
+fn summary_line(rows: &[Candidates]) -> String {
+    let count = |rows: &[&Candidates], is_counted: fn(&Candidates) -> bool| {
+        let counted = rows.iter().filter(|row| is_counted(row));
+        counted.map(|row| row.package.to_string()).collect::<BTreeSet<_>>().len()
     };
-    let part = |packages: &[&[Row<'_>]], noun| {
-        let behind = count(packages, |row| row.is_outdated);
-        format!("{behind} of {}", pluralize(packages.len(), noun))
+    let part = |rows: &[&Candidates], noun| {
+        let total = pluralize(count(rows, |_| true), noun);
+        format!("{} of {total}", count(rows, Candidates::can_upgrade))
     };
+
+    let checked: Vec<_> = rows.iter().filter(|row| row.unchecked.is_none()).collect();
+    let (modules, providers): (Vec<&Candidates>, Vec<&Candidates>) =
+        checked.iter().partition(|row| row.id.key().is_some());
+
     let mut parts = Vec::new();
     if !providers.is_empty() || modules.is_empty() {
         parts.push(part(&providers, "provider"));
@@ -120,20 +153,24 @@ fn summary_line(rows: &[Row<'_>]) -> String {
     if !modules.is_empty() {
         parts.push(part(&modules, "module"));
     }
-    let majors = match count(&packages, |row| row.has_new_major) {
+
+    let majors = match count(&checked, Candidates::has_new_major) {
         0 => String::new(),
-        1 => "; 1 has a new major version".to_owned(),
-        majors => format!("; {majors} have new major versions"),
+        1 => "; 1 has a version that needs `--major`".to_owned(),
+        majors => format!("; {majors} have versions that need `--major`"),
     };
-    format!("{} can be upgraded within their constraints{majors}", parts.join(", "))
+    format!("{} can be upgraded{majors}", parts.join(" and "))
 }
 
-/// Counts the packages whose constraints exclude a newer version of the same major version.
-fn pinned_line(rows: &[Row<'_>]) -> Option<String> {
-    let pinned = rows.iter().filter(|row| row.is_pinned()).map(|row| &row.cells[0]);
-    let count = pinned.collect::<BTreeSet<_>>().len();
-    let verb = if count == 1 { "is" } else { "are" };
-    (count > 0).then(|| {
-        format!("{count} {verb} pinned to an older minor or patch version; see `provender upgrade`")
-    })
+/// Counts the module calls that are not compared with anything, by reason.
+pub(crate) fn unchecked_lines(rows: &[Candidates], unknown_sources: usize) -> Vec<String> {
+    let mut counts = BTreeMap::from([("the source cannot be computed", unknown_sources)]);
+    for reason in rows.iter().filter_map(|row| row.unchecked) {
+        *counts.entry(reason).or_default() += 1;
+    }
+
+    let counts = counts.into_iter().filter(|(_, count)| *count > 0);
+    let line =
+        |(reason, count)| format!("{} not checked: {reason}", pluralize(count, "module call"));
+    counts.map(line).collect()
 }

@@ -8,20 +8,29 @@ use similar::TextDiff;
 use crate::cli::output::lines::{Lines, sanitize_line};
 use crate::cli::output::printer::Printer;
 use crate::cli::output::{format_list, pluralize};
-use crate::fs;
 use crate::project::{ChangeDetails, EditedFile, VersionChange, VersionChanges};
+use crate::report::WriteMode;
 
 /// One line for each change.
-pub(crate) fn change_lines(verb: &str, changes: &VersionChanges<'_>) -> Lines {
-    let line = |(change, details): (&VersionChange, &ChangeDetails<'_>)| {
-        let old = change.old.as_ref().map(|old| format!(" from {old}")).unwrap_or_default();
-        let roots = match details.roots.len() {
-            0 => String::new(),
-            count => format!(" in {}", pluralize(count, "root module")),
-        };
-        format!("{verb} `{}`{old} to {}{roots}", change.package, change.new)
+pub(crate) fn change_lines(changes: &VersionChanges<'_>, write_mode: WriteMode) -> Lines {
+    let [upgrade, add, remove] = match write_mode {
+        WriteMode::Write => ["upgraded", "added", "removed"],
+        WriteMode::DryRun => ["would upgrade", "would add", "would remove"],
     };
-    changes.0.iter().map(line).collect()
+
+    let mut lines = Lines::default();
+    for (VersionChange { package, old, new }, details) in &changes.0 {
+        let change = match (old, new) {
+            (Some(old), Some(new)) => format!("{upgrade} `{package}` from {old} to {new}"),
+            (None, Some(new)) => format!("{add} `{package}` {new}"),
+            (_, None) => format!("{remove} `{package}`"),
+        };
+        lines.push(match details.roots.len() {
+            0 => change,
+            count => format!("{change} in {}", pluralize(count, "root module")),
+        });
+    }
+    lines
 }
 
 /// A table of the changes; nothing if there are none.
@@ -34,8 +43,8 @@ pub(crate) fn markdown_lines(changes: &VersionChanges<'_>) -> Lines {
         let roots: Vec<String> = details.roots.iter().map(|root| code(root)).collect();
         let cells = [
             Some(code(&change.package.to_string())),
-            change.old.as_deref().map(code),
-            Some(code(&change.new)),
+            change.old.as_ref().map(|old| code(&old.to_string())),
+            Some(change.new.as_ref().map_or("removed".to_owned(), |new| code(&new.to_string()))),
             days.map(|days| pluralize(days, "day")),
             signers
                 .map(|[old, new]| format!("**changed** from {} to {}", signer(old), signer(new))),
@@ -57,8 +66,7 @@ fn code(text: &str) -> String {
 /// Prints a unified diff with the file's path relative to `dir`. It has no context lines, since
 /// the arguments beside a version may be secrets (promise 5).
 pub(crate) fn print_diff(printer: &Printer, file: &EditedFile, dir: &Path) {
-    let dir = fs::canonicalize(dir).unwrap_or_else(|_| dir.to_owned());
-    let path = sanitize_line(&fs::to_slash_string(&fs::relative_path(&dir, &file.path)));
+    let path = sanitize_line(&file.path_from(dir));
     // `Lines` would escape these prefixes.
     printer.document(&format!("--- a/{path}\n+++ b/{path}\n"));
     let diff = TextDiff::from_lines(file.old.as_str(), file.new.as_str());

@@ -23,11 +23,6 @@ pub(crate) struct OciMirrorLocation {
 }
 
 impl OciMirrorLocation {
-    /// Whether a text is meant as the URL of such a mirror.
-    pub(crate) fn has_oci_scheme(text: &str) -> bool {
-        text.starts_with(SCHEME)
-    }
-
     /// The template for `oci_mirror` blocks.
     pub(crate) fn template(&self) -> &RepositoryTemplate {
         &self.template

@@ -2,6 +2,8 @@
 
 mod concurrency;
 mod corruption;
+#[cfg(unix)]
+mod in_place;
 mod maintenance;
 #[cfg(unix)]
 mod modules;

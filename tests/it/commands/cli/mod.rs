@@ -8,5 +8,6 @@ mod other_tools;
 mod output;
 #[cfg(unix)]
 mod project_file;
+mod root_settings;
 mod tool_choice;
 mod usage;

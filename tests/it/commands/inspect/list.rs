@@ -33,7 +33,7 @@ fn root_module_shows_what_is_locked_and_installed() {
     assert_snapshot!(fixture.run(["list"]), @"
     code: 0
     --- stdout
-    nothing is locked or installed
+    nothing is locked or installed here; `--recursive` includes subdirectories
     --- stderr
     ");
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
@@ -165,4 +165,29 @@ fn mirror_shows_versions_platforms_sizes_and_signers() {
     fixture.cx.write("other/file", "");
     fixture.run(["list", "--mirror", "other"]).expect_code(1);
     fixture.run(["list", "--mirror", "nowhere"]).expect_code(1);
+}
+
+#[test]
+fn recursive_list_groups_spellings_sorts_tags_and_survives_a_broken_lock_file() {
+    let fixture = Fixture::standard();
+    fixture.cx.write("a/.terraform.lock.hcl", "provider {");
+    for (dir, source) in [
+        ("b", "git::https://h.test/vpc?ref=v1.10.0"),
+        ("c", "git::https://h.test/vpc.git?ref=v1.9.0"),
+        ("d", "git::ssh://git@h.test/vpc.git?ref=v1.9.0"),
+    ] {
+        let hash = "h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=";
+        let lock = format!("module \"m\" {{\n  source = \"{source}\"\n  hash = \"{hash}\"\n}}\n");
+        fixture.cx.write(&format!("{dir}/.provender.lock.hcl"), lock);
+    }
+
+    let outcome = fixture.run(["list", "--recursive"]);
+
+    assert_snapshot!(outcome.stdout.split("\n\n").next().unwrap(), @"
+    address                 locked  installed  in
+    h.test/vpc?ref=v1.9.0   yes     -          c, d
+    h.test/vpc?ref=v1.10.0  yes     -          b
+    ");
+    assert!(outcome.stderr.starts_with("error: cannot list the root module `a`"), "{outcome}");
+    assert_eq!(outcome.code, fixture.run(["list", "-C", "a"]).code);
 }

@@ -22,16 +22,16 @@ fn locked(fixture: &Fixture, dir: &str, version: &str) {
 #[test]
 fn versions_of_all_required_providers_as_one_block() {
     let fixture = fixture();
-    fixture.root([("acme/net", "~> 1.0"), ("acme/dns", "")]);
+    fixture.root([("acme/net", "~> 1.0"), ("acme/dns", "0.9.0-rc1")]);
     locked(&fixture, ".", "1.0.0");
     let before = fixture.lock_file();
     assert_snapshot!(fixture.run(["outdated", "--all"]), @"
     code: 0
     --- stdout
-    address                         current  allowed  newest
-    registry.example.test/acme/dns  -        -        0.9.0-rc1 (prerelease)
-    registry.example.test/acme/net  1.0.0    1.1.0    2.0.0, 2.1.0-beta1 (prerelease)
-    1 of 2 providers can be upgraded within their constraints; 1 has a new major version
+    address                         current    allowed    compatible  newest
+    registry.example.test/acme/dns  0.9.0-rc1  0.9.0-rc1  0.9.0-rc1   0.9.0-rc1 (prerelease)
+    registry.example.test/acme/net  1.0.0      1.1.0      1.1.0       2.0.0, 2.1.0-beta1 (prerelease)
+    1 of 2 providers can be upgraded; 1 has a version that needs `--major`
     --- stderr
     ");
     assert_eq!(fixture.lock_file(), before);
@@ -43,16 +43,16 @@ fn versions_of_all_required_providers_as_one_block() {
 fn providers_that_are_up_to_date_are_left_out_and_root_modules_counted() {
     let fixture = fixture();
     for (dir, version) in [("a", "1.0.0"), ("b", "1.1.0"), ("c", "1.0.0")] {
-        fixture.root_in(dir, [("acme/net", "~> 1.0"), ("acme/dns", "")]);
+        fixture.root_in(dir, [("acme/net", "~> 1.0"), ("acme/dns", "0.9.0-rc1")]);
         locked(&fixture, dir, version);
     }
     assert_snapshot!(fixture.run(["outdated", "--recursive"]), @"
     code: 0
     --- stdout
-    address                         current  allowed  newest                           roots
-    registry.example.test/acme/net  1.0.0    1.1.0    2.0.0, 2.1.0-beta1 (prerelease)  2
-    registry.example.test/acme/net  1.1.0    1.1.0    2.0.0, 2.1.0-beta1 (prerelease)  1
-    1 of 2 providers can be upgraded within their constraints; 1 has a new major version
+    address                         current  allowed  compatible  newest                           roots
+    registry.example.test/acme/net  1.0.0    1.1.0    1.1.0       2.0.0, 2.1.0-beta1 (prerelease)  2
+    registry.example.test/acme/net  1.1.0    1.1.0    1.1.0       2.0.0, 2.1.0-beta1 (prerelease)  1
+    1 of 2 providers can be upgraded; 1 has a version that needs `--major`
     --- stderr
     ");
 }
@@ -63,10 +63,9 @@ fn new_major_version_does_not_hide_the_minor_upgrade_of_a_pin() {
     fixture.root([("acme/net", "1.0.0")]);
     locked(&fixture, ".", "1.0.0");
     assert_snapshot!(fixture.run(["outdated"]).expect_code(0).stdout, @"
-    address                         current  allowed  newest
-    registry.example.test/acme/net  1.0.0    1.0.0    1.1.0, 2.0.0, 2.1.0-beta1 (prerelease)
-    0 of 1 provider can be upgraded within their constraints; 1 has a new major version
-    1 is pinned to an older minor or patch version; see `provender upgrade`
+    address                         current  allowed  compatible  newest
+    registry.example.test/acme/net  1.0.0    1.0.0    1.1.0       2.0.0, 2.1.0-beta1 (prerelease)
+    1 of 1 provider can be upgraded; 1 has a version that needs `--major`
     ");
 }
 
@@ -74,8 +73,10 @@ fn new_major_version_does_not_hide_the_minor_upgrade_of_a_pin() {
 fn check_fails_where_a_newer_version_is_allowed() {
     let fixture = fixture();
     fixture.root([("acme/net", "~> 1.0")]);
-    let unlocked = fixture.run(["outdated", "--check"]).expect_code(11);
-    assert!(unlocked.stderr.contains("`provender lock --upgrade`"), "{unlocked}");
+    fixture.run(["outdated", "--check"]).expect_code(0);
+    locked(&fixture, ".", "1.0.0");
+    let behind = fixture.run(["outdated", "--check"]).expect_code(11);
+    assert!(behind.stderr.contains("`provender upgrade`"), "{behind}");
     locked(&fixture, ".", "1.1.0");
     fixture.run(["outdated", "--check"]).expect_code(0);
 }
@@ -93,13 +94,14 @@ fn root_modules_are_distinguished_and_a_provider_is_requested_once() {
     let document = outcome.json();
     let row = |root: &str, constraints: &str, locked: &str, allowed: &str| {
         json!({
-            "kind": "provider", "address": format!("{HOST}/acme/net"), "root": root,
-            "constraints": constraints, "locked": locked, "allowed": allowed, "same_major": allowed,
+            "kind": "provider", "address": format!("{HOST}/acme/net"), "root": root, "current": locked,
+            "constraints": constraints, "locked": locked, "allowed": allowed, "compatible": allowed,
             "newest": "2.0.0", "newer_prerelease": "2.1.0-beta1", "behind": locked != allowed,
         })
     };
     let expected = [row("a", "< 2.0.0", "1.0.0", "1.1.0"), row("b", "", "2.0.0", "2.0.0")];
-    assert_eq!(document["outdated"], json!(expected));
+    assert_eq!(document["outdated"].as_array().unwrap()[1..], expected);
+    assert_eq!(document["outdated"][0]["held_back"]["reason"], "its versions cannot be listed");
     assert_eq!(document["error"]["kind"], "not_found");
     let lines = fixture.registry.request_lines();
     assert_eq!(lines.iter().filter(|line| line.ends_with("acme/net/versions")).count(), 1);

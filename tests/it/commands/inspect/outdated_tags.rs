@@ -23,17 +23,14 @@ fn tags_are_compared_with_those_of_their_pattern_at_the_origin_or_in_a_mirror() 
     let cx = &fixture.fixture.cx;
 
     let outcome = cx.run(["outdated", "-C", "a", "--check"]).expect_code(0);
-    let requests = fixture.requests();
-    assert_eq!(requests.iter().filter(|it| it.contains("info/refs")).count(), 1, "{requests:?}");
     let url = "git::http://localhost:[PORT]/net.git";
-    let table = outcome.stdout.replace(url, "URL");
+    let table = outcome.stdout.replace("localhost:[PORT]/net", "URL");
     let rows = table.lines().map(|it| it.split_whitespace().collect::<Vec<_>>().join(" "));
     assert_snapshot!(rows.collect::<Vec<_>>().join("\n"), @"
-    address current allowed newest module
-    URL v1.9.0 v1.9.0 v1.10.0, v2.0.0-rc1 (prerelease) old
-    URL//dns tags/dns/v0.1.0 tags/dns/v0.1.0 tags/dns/v1.0.0 dns
-    0 of 2 modules can be upgraded within their constraints; 1 has a new major version
-    1 is pinned to an older minor or patch version; see `provender upgrade`
+    address current allowed compatible newest module
+    URL v1.9.0 v1.9.0 v1.10.0 v1.10.0, v2.0.0-rc1 (prerelease) old
+    URL//dns tags/dns/v0.1.0 tags/dns/v0.1.0 tags/dns/v0.1.0 tags/dns/v1.0.0 dns
+    1 of 2 modules can be upgraded; 1 has a version that needs `--major`
     ");
 
     mirror(&fixture, &[]).expect_code(0);
@@ -42,13 +39,14 @@ fn tags_are_compared_with_those_of_their_pattern_at_the_origin_or_in_a_mirror() 
     let document =
         cx.run(["outdated", "-C", "a", "--json", "--from", "../mirror"]).expect_code(0).json();
     let expected = json!({
-        "kind": "module", "address": url, "key": "old", "constraints": "v1.9.0",
-        "locked": null, "installed": null, "allowed": "v1.9.0", "newest": "v1.10.0",
-        "same_major": "v1.10.0", "newer_prerelease": "v2.0.0-rc1", "behind": false,
+        "kind": "module", "address": url, "key": "old", "constraints": "1.9.0",
+        "locked": null, "current": "v1.9.0", "allowed": "v1.9.0", "newest": "v1.10.0",
+        "compatible": "v1.10.0", "newer_prerelease": "v2.0.0-rc1", "behind": false,
     });
-    assert_eq!(document["outdated"][1], expected);
+    assert_eq!(document["outdated"][2], expected);
     assert_eq!(fixture.requests(), [""; 0]);
 
+    cx.run(["lock", "-C", "a"]).expect_code(0);
     let outcome = cx.run(["outdated", "-C", "a", "--offline"]).expect_code(12);
     assert_eq!(outcome.stderr.matches("cannot list the tags").count(), 1, "{outcome}");
 }

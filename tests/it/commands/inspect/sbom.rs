@@ -2,7 +2,8 @@
 
 use serde_json::{Value, json};
 
-use crate::commands::fixture::{Fixture, HOST};
+use crate::commands::fixture::{Fixture, HOST, LINUX};
+use crate::commands::inspect::tree;
 use crate::commands::module_fixture::call;
 
 const H1: &str = "h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=";
@@ -43,14 +44,20 @@ fn edges(document: &Value) -> Vec<String> {
 }
 
 #[test]
-fn sbom_has_each_locked_package_once_with_its_dependents() {
+fn offline_sbom_has_each_locked_package_once_with_its_dependents() {
     let fixture = Fixture::standard();
     for (dir, digit) in [("one", "1"), ("two", "2")] {
         fixture.root_in(dir, [("acme/net", "1.0.0")]);
+        let calls = call("vpc", "registry.example.test/acme/vpc/aws")
+            + &call("vpc2", "git::ssh://git@git.example.test/x/y/Z.git");
+        fixture.cx.write(&format!("{dir}/calls.tf"), calls);
         write_locks(&fixture, dir, &digit.repeat(64));
     }
-    let document =
-        fixture.run(["list", "--recursive", "--format", "cyclonedx"]).expect_code(0).json();
+    let document = fixture
+        .run(["list", "--recursive", "--offline", "--format", "cyclonedx"])
+        .expect_code(0)
+        .json();
+    assert_eq!(document["compositions"][0]["aggregate"], "incomplete");
     assert_eq!(
         edges(&document).join(" "),
         "aws>a one>Z.git one>aws one>net subject>one subject>two two>Z.git two>aws two>net"
@@ -79,18 +86,31 @@ fn sbom_has_each_locked_package_once_with_its_dependents() {
 }
 
 #[test]
-fn sbom_depends_only_on_the_lock_files_and_warns_of_what_they_lack() {
-    let fixture = Fixture::standard();
-    let [one, two] = ["one", "two"].map(|dir| {
-        fixture.root_in(dir, [("acme/net", "1.0.0")]);
-        write_locks(&fixture, dir, &"1".repeat(64));
-        fixture.cx.write("two/more.tf", call("more", "https://example.test/more.zip"));
-        fixture.run(["list", "-C", dir, "--format", "cyclonedx"]).expect_code(0)
-    });
-    assert_eq!(one.stdout, two.stdout);
-    assert_eq!(one.stderr, "");
-    assert_eq!(
-        two.stderr,
-        "warning: left out what is not locked: `module.more`; run `provender lock` first\n"
-    );
+fn sbom_follows_the_configuration_and_warns_of_a_stale_lock() {
+    let fixture = tree::fixture(">= 1.0");
+    let sbom = || fixture.run(["list", "--format", "cyclonedx"]).expect_code(0);
+    fixture.run(["lock", "--platform", LINUX]).expect_code(0);
+
+    fixture.registry.clear_requests();
+    let locked = sbom();
+    assert_eq!(locked.stderr, "");
+    assert_eq!(locked.stdout, sbom().stdout);
+    assert_eq!(edges(&locked.json()).join(" "), "any>net subject>any subject>net");
+    assert_eq!(locked.json()["compositions"], Value::Null);
+    assert_eq!(fixture.registry.request_lines(), [""; 0]);
+
+    fixture.cx.write("app/main.tf", fixture.cx.read("app/main.tf").replace("~> 1.0", "2.0.0"));
+    let raised = sbom();
+    assert_eq!(raised.json()["components"][0]["version"], "2.0.0");
+    assert!(raised.stderr.ends_with("run `provender lock` first\n"), "{raised}");
+
+    fixture.root([("acme/net", ">= 1.0")]);
+    assert_eq!(edges(&sbom().json()), ["subject>net"]);
+}
+
+#[test]
+fn sbom_is_not_printed_if_a_dependency_cannot_be_resolved() {
+    let fixture = tree::fixture(">= 2.0");
+
+    assert_eq!(fixture.run(["list", "--format", "cyclonedx"]).expect_code(12).stdout, "");
 }

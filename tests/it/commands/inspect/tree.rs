@@ -23,7 +23,7 @@ fn publish_far(fixture: &Fixture, versions: &[&str]) {
 }
 
 /// A root module with `constraint` on `acme/net`. It calls `./app` twice, which calls `acme/far/any`.
-fn fixture(constraint: &str) -> Fixture {
+pub(super) fn fixture(constraint: &str) -> Fixture {
     let fixture = scene();
     fixture.registry.publish(&ProviderSpec::new("acme/net").version("1.0.0").version("2.0.0"));
     publish_far(&fixture, &["1.0.0", "2.0.0"]);
@@ -171,5 +171,44 @@ fn locked_version_is_explained_when_a_new_module_excludes_it() {
 
     hint: run `provender lock --upgrade registry.example.test/acme/net` to select another version, or change the constraint
     hint: run `provender tree --invert registry.example.test/acme/net` to see all modules that require it
+    ");
+}
+
+#[test]
+fn depth_limits_both_directions() {
+    let fixture = fixture(">= 1.0");
+    assert_snapshot!(fixture.run(["tree", "--depth", "1"]).stdout, @"
+    .
+    ├── provider registry.example.test/acme/net 1.0.0 (>= 1.0.0)
+    ├── module a: ./app
+    └── module b: ./app
+    ");
+
+    let far = format!("{HOST}/acme/far/any");
+    assert_snapshot!(fixture.run(["tree", "--invert", &far, "--depth", "1"]).stdout, @"
+    registry.example.test/acme/far/any 1.0.0 (newest: 2.0.0)
+    ├── module `a` from `./app` requires `~> 1.0` (app/main.tf:3), which excludes 2.0.0
+    └── module `b` from `./app` requires `~> 1.0` (app/main.tf:3), which excludes 2.0.0
+    ");
+
+    let json = fixture.run(["tree", "--invert", &far, "--depth", "1", "--json"]).json();
+    assert_eq!(json["dependencies"].as_array().unwrap().len(), 2);
+}
+
+#[test]
+fn inverted_tree_groups_equal_root_modules_in_the_order_of_versions() {
+    let net = ProviderSpec::new("acme/net").version("1.9.0").version("1.10.0");
+    let fixture = Fixture::with_providers([net]);
+    for (dir, version) in [("a", "1.10.0"), ("b", "1.9.0"), ("c", "1.10.0")] {
+        fixture.root_in(dir, [("acme/net", version)]);
+    }
+
+    let outcome = fixture.run(["tree", "--recursive", "--invert", &format!("{HOST}/acme/net")]);
+    assert_snapshot!(outcome.stdout, @"
+    b: registry.example.test/acme/net 1.9.0 (newest: 1.10.0)
+    └── the root module requires `1.9.0` (b/main.tf:3), which excludes 1.10.0
+
+    a, c: registry.example.test/acme/net 1.10.0
+    └── the root module requires `1.10.0` (a/main.tf:3 and 1 more)
     ");
 }

@@ -112,7 +112,7 @@ fn a_state_is_read_as_the_tools_would_find_it() {
     refused("path = \"e\u{301}\"", 11, "acme/net");
     let saved = r#"{"version":3,"backend":{"type":"local","config":{"path":"plain"}}}"#;
     fixture.cx.write(".terraform/terraform.tfstate", saved);
-    refused("", 11, "hint: the local state needs a provider");
+    refused("", 11, "acme/net` is not locked");
 }
 
 #[test]

@@ -57,7 +57,7 @@ fn blocks_of_newer_releases_are_noted() {
     let fixture = Fixture::standard();
     fixture.cx.write("main.tf", "output \"a\" {}\n\nsymbols \"a\" {}\n");
     fixture.cx.write("a.tf.json", "{\"//\": \"x\", \"symbols\": {}}");
-    assert_snapshot!(fixture.install(["-v", "--modules-only"]), @"
+    assert_snapshot!(fixture.install(["-v", "--modules-only", "--tool", "terraform"]), @"
     code: 0
     --- stdout
     nothing to do

@@ -481,6 +481,10 @@ fn excluded_directories_are_skipped() {
     assert!(!outcome.stdout.contains("b/c"), "{outcome}");
     assert!(outcome.stderr.contains("note: `--exclude d` matches no directory\n"), "{outcome}");
     assert!(!outcome.stderr.contains("`--exclude c`"), "{outcome}");
+
+    fixture.cx.write("provender.hcl", "exclude = [\"d\"]\n");
+    let outcome = recursive(&fixture, []).expect_code(0);
+    assert!(!outcome.stderr.contains("--exclude"), "{outcome}");
 }
 
 #[cfg(unix)]

@@ -1,7 +1,11 @@
 //! `lock`, and the lock files of providers and modules.
 
+mod branches;
+mod ignored;
 mod line_endings;
 mod module_tree;
 pub(super) mod modules;
+mod platforms;
 mod providers;
 mod stacks;
+mod unused;

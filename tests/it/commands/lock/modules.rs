@@ -210,10 +210,10 @@ fn lock_records_all_calls_and_the_providers_of_all_modules() {
     wrote `.terraform.lock.hcl`
     wrote `.provender.lock.hcl`
     --- stderr
-    locked module `far` from `registry.example.test/acme/far/any` 1.0.0
-    locked module `near.far` from `registry.example.test/acme/far/any` 1.0.0
     locked `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
     locked `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
+    locked module `far` from `registry.example.test/acme/far/any` 1.0.0
+    locked module `near.far` from `registry.example.test/acme/far/any` 1.0.0
     ");
     assert_eq!(download_count(&fixture), 1);
     let (archive, hash) = (locked_value(&fixture, "archive"), locked_value(&fixture, "hash"));
@@ -251,7 +251,7 @@ fn what_is_locked_and_installed_is_not_requested_again() {
     let outcome = lock(&fixture, &["--offline"]).expect_code(0);
     assert_eq!(outcome.stderr, "");
     let outcome = lock(&fixture, &["--offline", "--no-cache"]).expect_code(0);
-    let told = "so the locks of the modules that it calls are kept, and providers that only it requires are left out";
+    let told = "so the locks of what it requires are kept unchecked";
     assert!(outcome.stderr.contains(told), "{outcome}");
     assert_eq!(download_count(&fixture), 0);
     assert!(fixture.registry.requests_for(&format!("{BASE}/versions")).is_empty());
@@ -630,4 +630,25 @@ fn failed_lock_leaves_no_empty_lock_file() {
     fixture.cx.write("main.tf", module([("acme/net", "")]));
     fixture.cx.run(["lock", "--platform", "plan9_arm"]).expect_code(12);
     assert!(!fixture.cx.work_dir().join(".terraform.lock.hcl").exists());
+}
+
+#[test]
+fn other_version_from_the_tool_is_moved_aside() {
+    let fixture = scene();
+    fixture.cx.write("main.tf", call("far", &format!("{HOST}/acme/far/any")));
+    lock(&fixture, &[]).expect_code(0);
+
+    // What `init` and a plan leave behind after a new release.
+    let dir = ".terraform/modules/far";
+    let source = format!("{HOST}/acme/far/any");
+    let record =
+        serde_json::json!({"Key": "far", "Source": source, "Version": "1.1.0", "Dir": dir});
+    let manifest = serde_json::json!({"Modules": [record]});
+    fixture.cx.write(".terraform/modules/modules.json", manifest.to_string());
+    fixture.cx.write(&format!("{dir}/lambda.zip"), "built");
+
+    let outcome = fixture.install([]).expect_code(0);
+
+    assert!(outcome.stderr.contains("it is version 1.1.0"), "{outcome}");
+    assert_eq!(fixture.cx.read(".terraform/provender/changed/far/1/lambda.zip"), "built");
 }

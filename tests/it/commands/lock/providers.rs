@@ -512,27 +512,23 @@ fn hashes_that_another_process_has_locked_meanwhile_are_kept() {
 }
 
 #[test]
-fn upgrade_keeps_the_platforms_that_the_cache_knows_and_reports_that_others_are_gone() {
+fn upgrade_learns_the_locked_platforms_from_the_cache() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
     lock(&fixture, []).expect_code(0);
-    let old = fixture.lock_file().unwrap();
+
+    // The registry no longer has the old version.
+    fixture.registry.publish(&ProviderSpec::new("acme/net").version("2.0.0"));
+    fixture.registry.fault(&paths::download("acme/net", "1.0.0", MACOS), Fault::status(404));
     fixture.root([("acme/net", ">= 1.0.0")]);
-    let upgrade = ["lock", "--upgrade", "--platform", LINUX];
-    fixture.run(upgrade).expect_code(0);
+    fixture.run(["lock", "--upgrade", "--platform", LINUX]).expect_code(0);
+
     let expected = lock_header("terraform") + &block(&fixture, "acme/net", "2.0.0", ">= 1.0.0");
     assert_eq!(fixture.lock_file(), Some(expected));
-    fixture.cx.write(".terraform.lock.hcl", &old);
-    fs::remove_dir_all(fixture.cx.cache()).unwrap();
-    let outcome = fixture.run(upgrade).expect_code(0);
-    let expected = lock_header("terraform") + &fixture.lock_block("acme/net", "2.0.0", ">= 1.0.0");
-    assert_eq!(fixture.lock_file(), Some(expected));
-    let warning = "warning: hashes for other platforms were removed with the old versions; run `provender lock --platform OS_ARCH` to add them\n";
-    assert_eq!(outcome.stderr.matches(warning).count(), 1, "{outcome}");
 }
 
 #[test]
-fn install_reports_as_well_that_hashes_of_other_platforms_are_gone() {
+fn install_reports_that_hashes_of_other_platforms_are_gone() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
     lock(&fixture, []).expect_code(0);

@@ -127,7 +127,7 @@ fn a_tag_that_moved_before_it_was_mirrored_leaves_no_repository() {
 }
 
 #[test]
-fn a_branch_that_moves_does_not_move_in_the_mirror() {
+fn locked_branch_is_fetched_again_only_for_a_new_commit() {
     let fixture = scene();
     let url = repository(&fixture, "net", &[("main.tf", "")]);
     let dir = fixture.cx.path("net");
@@ -139,14 +139,15 @@ fn a_branch_that_moves_does_not_move_in_the_mirror() {
     // What is locked is there.
     mirror(&fixture, &[]).expect_code(0);
     assert_eq!(refs(), before);
-    mirror(&fixture, &["--check"]).expect_code(10);
-    assert_eq!(refs(), before);
     mirror(&fixture, &["--dry-run"]).expect_code(0);
     fixture.cx.run(["-C", "root", "lock", "--modules-only", "--upgrade"]).expect_code(0);
-    let outcome = mirror(&fixture, &["--dry-run"]).expect_code(10);
-    assert!(outcome.stderr.contains(CHANGED), "{outcome}");
+    let outcome = mirror(&fixture, &["--dry-run"]).expect_code(0);
+    assert!(outcome.stdout.contains("would"), "{outcome}");
     mirror(&fixture, &[]).expect_code(0);
     assert_ne!(refs(), before);
+
+    git(&dir, &["commit", "--quiet", "--allow-empty", "-m", "y"]);
+    mirror(&fixture, &["--check"]).expect_code(0);
 }
 
 #[test]

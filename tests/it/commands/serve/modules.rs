@@ -234,3 +234,19 @@ fn provender_installs_from_an_empty_mirror_and_sees_new_versions() {
     }
     origins.fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
 }
+
+#[test]
+fn locked_commit_is_pulled_if_the_stored_branch_is_older() {
+    let origins = origins();
+    let net = origins.repository("net");
+    let server = start(&origins, &[]);
+
+    for dir in ["a", "b"] {
+        net.commit([("main.tf", &format!("# {dir}"))], dir);
+        origins.root(dir, [("x", &net.source("?ref=main"))]);
+        origins.fixture.run(["-C", dir, "lock"]).expect_code(0);
+
+        origins.install(dir, ["--no-cache", "--from", &server.url]).expect_code(0);
+        assert_eq!(origins.content(dir, "x/main.tf"), format!("# {dir}"));
+    }
+}

@@ -12,7 +12,7 @@ use crate::support::{ProviderSpec, Reply, TestServer, tree};
 use crate::commands::fixture::{Fixture, HOST, LINUX, lock_header};
 
 /// A scene whose `mirror` holds these versions of `acme/net`, and whose registry was not asked yet.
-fn mirrored(versions: &[&str]) -> Fixture {
+pub(super) fn mirrored(versions: &[&str]) -> Fixture {
     let fixture = Fixture::standard();
     for version in versions {
         let address = format!("{HOST}/acme/net@{version}");
@@ -24,12 +24,12 @@ fn mirrored(versions: &[&str]) -> Fixture {
 
 impl Fixture {
     /// Configures these methods beside the registry's `host` block.
-    fn methods(&mut self, methods: &str) {
+    pub(super) fn methods(&mut self, methods: &str) {
         let host = self.registry.host_block(HOST);
         self.cx.config(&format!("{host}\nprovider_installation {{\n{methods}\n}}\n"));
     }
 
-    fn filesystem_mirror(&self, more: &str) -> String {
+    pub(super) fn filesystem_mirror(&self, more: &str) -> String {
         let path = self.cx.work_dir().join("mirror");
         format!("filesystem_mirror {{\n  path = \"{}\"\n{more}\n}}\n", path.display())
     }

@@ -76,8 +76,6 @@ fn a_release_from_yesterday_is_held_back_until_it_is_a_week_old() {
     assert_held_back(&fixture.run(["outdated", "--check"]));
     let row = &fixture.run(["outdated", "--json"]).json()["outdated"][0];
     assert_eq!((&row["allowed"], &row["newest"]), (&json!("1.1.0"), &json!("1.1.0")));
-    assert_eq!(row["held_back"]["version"], "2.0.0");
-    assert!(row["held_back"]["until"].as_str().is_some_and(|it| it.ends_with('Z')), "{row}");
     assert_held_back(&fixture.mirror([NET]));
     // Only versions that pass are counted.
     assert_held_back(&fixture.mirror(["--latest", "2", NET]));

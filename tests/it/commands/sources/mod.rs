@@ -1,5 +1,6 @@
 //! Where `install`, `lock` and `mirror` get packages from.
 
+mod agreement;
 mod aws_profiles;
 mod buckets;
 #[cfg(unix)]

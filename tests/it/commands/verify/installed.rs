@@ -377,7 +377,7 @@ fn problems_show_actual_and_expected_values() {
     --- stderr
     error: verification found 1 problem
 
-    hint: after finding the cause, run with `--fix` to download damaged or missing packages again and to rewrite indexes
+    hint: after finding the cause, run with `--fix` to restore what is changed or missing
     ");
 }
 
@@ -412,7 +412,7 @@ fn every_lock_file_below_is_verified() {
     --- stderr
     error: verification found 1 problem
 
-    hint: after finding the cause, run with `--fix` to download damaged or missing packages again and to rewrite indexes
+    hint: after finding the cause, run with `--fix` to restore what is changed or missing
     ");
     assert_eq!(problems(&verify(&["--fix", "--json"])), ["missing 1.0.0 linux_amd64 fixed"]);
     verify(&[]).expect_code(0);
@@ -435,7 +435,7 @@ fn lock_file_has_to_be_there() {
     --- stderr
     error: the lock file `.terraform.lock.hcl` does not exist
 
-    hint: create it with `provender lock` or `provender install`, or use `--chdir DIR` to choose the root module's directory
+    hint: create it with `provender lock`, or use `--chdir DIR` to choose the root module's directory
     ");
     let code = |arguments: &[&str]| fixture.cx.run(arguments).code;
     assert_eq!(code(&["verify"]), 1);

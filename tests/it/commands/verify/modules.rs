@@ -257,7 +257,9 @@ fn a_tree_of_the_changed_archive_is_refused_with_both_hashes() {
     let json = verify(&fixture, &["--json"]).expect_code(10).json();
     let got = json["findings"][0]["got"].as_str().unwrap().to_owned();
     assert!(got.starts_with("h1:") && got != expected);
-    assert_eq!(verify(&fixture, &[]).to_string(), format!(
+    assert_eq!(
+        verify(&fixture, &[]).to_string(),
+        format!(
             "code: 10
 --- stdout
 problem   address                             version  platform
@@ -271,10 +273,11 @@ verified 1 package, 1 problem
 --- stderr
 error: verification found 1 problem
 
-hint: after finding the cause, run with `--fix` to download damaged or missing packages again and to rewrite indexes
+hint: after finding the cause, run with `--fix` to restore what is changed or missing
 "
         )
-        .replace("1.0.0    \n", "1.0.0\n"));
+        .replace("1.0.0    \n", "1.0.0\n")
+    );
     // What cannot be mended is told: the publisher has nothing else.
     let outcome = verify(&fixture, &["--fix", "--no-cache"]).expect_code(10);
     assert!(outcome.stderr.contains("has changed since it was locked"), "{outcome}");

@@ -1,0 +1,84 @@
+//! The one short spelling of a git repository in text output.
+//!
+//! A configuration can name a repository by https or ssh, as a shorthand, and with or without
+//! `.git`. People should see one name, and can pass it to commands that take an address. Lock files
+//! and JSON keep the full source.
+
+use url::Url;
+
+use crate::address::go_url::split_query;
+use crate::address::module::subdir;
+
+const GIT_PREFIX: &str = "git::";
+
+/// The repository of a git source or URL as `HOST[:PORT]/PATH`, e.g. `github.com/acme/vpc`. It has
+/// no login, subdirectory or query. A repository on this machine keeps its `file://` URL.
+pub(crate) fn short_repository(source: &str) -> String {
+    let package = subdir::split(source).package;
+    let (address, _) = split_query(package.strip_prefix(GIT_PREFIX).unwrap_or(&package));
+
+    // A short spelling with a port looks like a URL whose scheme is the host.
+    let Some(url) = Url::parse(address).ok().filter(|url| !url.cannot_be_a_base()) else {
+        return without_git_suffix(address).to_owned();
+    };
+    let Some(host) = url.host_str() else {
+        return address.to_owned();
+    };
+
+    let port = url.port().map(|port| format!(":{port}")).unwrap_or_default();
+    format!("{}{port}{}", host.to_lowercase(), without_git_suffix(url.path()))
+}
+
+/// A redacted module source with its repository as in [`short_repository`], e.g.
+/// `github.com/acme/vpc//modules/a?ref=v1`. Other sources than those of git stay as they are.
+pub(crate) fn short_source(source: &str) -> String {
+    let url = source.strip_prefix(GIT_PREFIX).map(Url::parse);
+    if !matches!(url, Some(Ok(_))) {
+        return source.to_owned();
+    }
+
+    let split = subdir::split(source);
+    let mut short = short_repository(source);
+    if !split.subdir.is_empty() {
+        short.extend(["//", &split.subdir]);
+    }
+    if let Some((_, query)) = split.package.split_once('?') {
+        short.extend(["?", query]);
+    }
+    short
+}
+
+fn without_git_suffix(path: &str) -> &str {
+    let path = path.trim_end_matches('/');
+    path.strip_suffix(".git").unwrap_or(path)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn all_spellings_of_a_repository_have_one_short_form() {
+        for source in [
+            "git::https://example.com/acme/vpc.git",
+            "git::https://***@example.com/acme/vpc//modules/a?ref=v1",
+            "git::ssh://git@Example.com/acme/vpc.git?ref=a/b",
+            "https://example.com:443/acme/vpc.git/",
+            "example.com/acme/vpc.git",
+        ] {
+            assert_eq!(short_repository(source), "example.com/acme/vpc", "{source}");
+        }
+    }
+
+    #[test]
+    fn short_source_keeps_what_tells_packages_apart() {
+        for (source, expected) in [
+            ("git::ssh://git@h.test:2222/a.git//b/c?ref=v1", "h.test:2222/a//b/c?ref=v1"),
+            ("git::file:///srv/a.git?ref=v1", "file:///srv/a.git?ref=v1"),
+            ("https://h.test/a.zip", "https://h.test/a.zip"),
+            ("git::URL", "git::URL"),
+        ] {
+            assert_eq!(short_source(source), expected);
+        }
+    }
+}

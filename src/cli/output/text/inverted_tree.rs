@@ -1,0 +1,158 @@
+//! The text of `tree --invert`. Root modules that require a package in the same way share a tree.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::cli::output::abbreviation::{abbreviate, format_list, is_verbose, shorten_sources};
+use crate::cli::output::lines::Lines;
+use crate::cli::output::text::source_order::SourceSortKey;
+use crate::cli::output::text::tree::{Node, draw, package_label};
+use crate::diagnostic::Location;
+use crate::project::{Dependency, RootTree};
+use crate::version::VersionSortKey;
+
+/// What the root modules of a group have in common: everything but files and lines.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Shape {
+    order: (SourceSortKey, VersionSortKey),
+    heading: String,
+    /// For each requirement of the package: itself, and then the calls up to the root module.
+    paths: Vec<Vec<Step>>,
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Step {
+    requirement: String,
+    /// The newest version, if the requirement rules it out.
+    excluded: Option<String>,
+}
+
+#[derive(Default)]
+struct Group {
+    roots: Vec<String>,
+    /// By the index of the path, and of the step in it.
+    locations: BTreeMap<(usize, usize), BTreeSet<String>>,
+}
+
+/// Each version of the target, with up to `depth` levels of the modules that require it.
+pub(crate) fn inverted_tree_lines(trees: &[RootTree], depth: usize) -> Lines {
+    let mut groups: BTreeMap<Shape, Group> = BTreeMap::new();
+    for tree in trees {
+        let mut by_package: BTreeMap<String, Vec<&Dependency>> = BTreeMap::new();
+        for target in tree.dependencies.iter().filter(|dependency| dependency.is_target) {
+            by_package.entry(package_label(target)).or_default().push(target);
+        }
+
+        for targets in by_package.values() {
+            let paths = paths_to_root(tree, targets, depth);
+            groups.entry(Shape::new(tree, targets, &paths)).or_default().add(tree, &paths);
+        }
+    }
+
+    draw(groups.iter().map(|(shape, group)| group.to_node(shape)))
+}
+
+/// Each of `targets`, followed by the calls that lead to it.
+fn paths_to_root<'t>(
+    tree: &'t RootTree,
+    targets: &[&'t Dependency],
+    depth: usize,
+) -> Vec<Vec<&'t Dependency>> {
+    let calls: BTreeMap<_, _> =
+        tree.dependencies.iter().filter_map(|call| Some((call.key()?, call))).collect();
+
+    let mut paths: Vec<Vec<_>> = Vec::new();
+    for target in targets {
+        let path =
+            std::iter::successors(Some(*target), |step| calls.get(&step.required_by).copied());
+        paths.push(path.take(depth).collect());
+    }
+
+    paths.retain(|path| !path.is_empty());
+    paths
+}
+
+impl Shape {
+    /// `targets` are the requirements of one version, and at least one.
+    fn new(tree: &RootTree, targets: &[&Dependency], paths: &[Vec<&Dependency>]) -> Self {
+        let first = targets[0];
+        let version = VersionSortKey::new(first.version.as_deref().unwrap_or_default());
+        let step = |dependency: &&Dependency| Step::new(tree, dependency);
+
+        Self {
+            order: (SourceSortKey::new(&first.address), version),
+            heading: package_label(first) + &newer_note(targets),
+            paths: paths.iter().map(|path| path.iter().map(step).collect()).collect(),
+        }
+    }
+}
+
+impl Step {
+    fn new(tree: &RootTree, dependency: &Dependency) -> Self {
+        let requirement =
+            tree.graph.describe_requirement(&dependency.required_by, &dependency.constraints);
+        let excluded = dependency.newer.as_ref().filter(|newer| newer.is_excluded);
+
+        Self {
+            requirement: abbreviate(&shorten_sources(&requirement)),
+            excluded: excluded.map(|newer| newer.version.clone()),
+        }
+    }
+
+    /// Names the first of `locations`, or with `-v` all of them.
+    fn label(&self, locations: &BTreeSet<String>) -> String {
+        let locations: Vec<&str> = locations.iter().map(String::as_str).collect();
+        let locations = match locations.as_slice() {
+            [first, _, ..] if !is_verbose() => format!("{first} and {} more", locations.len() - 1),
+            all => all.join(", "),
+        };
+
+        let mut label = format!("{} ({locations})", self.requirement);
+        if let Some(version) = &self.excluded {
+            label.extend([", which excludes ", version]);
+        }
+        label
+    }
+}
+
+impl Group {
+    fn add(&mut self, tree: &RootTree, paths: &[Vec<&Dependency>]) {
+        self.roots.extend(tree.name.clone());
+
+        for (index, path) in paths.iter().enumerate() {
+            for (level, step) in path.iter().enumerate() {
+                let line = Location::new(&step.location.file, step.location.line).to_string();
+                self.locations.entry((index, level)).or_default().insert(abbreviate(&line));
+            }
+        }
+    }
+
+    fn to_node(&self, shape: &Shape) -> Node {
+        let mut children = Vec::new();
+        for (index, path) in shape.paths.iter().enumerate() {
+            let mut below = Vec::new();
+            for (level, step) in path.iter().enumerate().rev() {
+                below = vec![Node::new(step.label(&self.locations[&(index, level)]), below)];
+            }
+            children.extend(below);
+        }
+
+        let label = match self.roots.as_slice() {
+            [] => shape.heading.clone(),
+            roots => format!("{}: {}", format_list(roots), shape.heading),
+        };
+        Node::new(label, children)
+    }
+}
+
+fn newer_note(targets: &[&Dependency]) -> String {
+    let all: Vec<_> = targets.iter().filter_map(|target| target.newer.as_ref()).collect();
+    let Some(first) = all.first() else {
+        return String::new();
+    };
+
+    if all.iter().any(|newer| newer.is_excluded) {
+        format!(" (newest: {})", first.version)
+    } else {
+        format!(" (newest: {}, which the constraints allow)", first.version)
+    }
+}

@@ -1,0 +1,22 @@
+//! The order of packages in tables and trees.
+
+use crate::address::{query_pairs, short_source, split_query};
+use crate::version::VersionSortKey;
+
+/// Sorts addresses and module sources by their short spelling, and then by the version in `ref`.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct SourceSortKey(String, VersionSortKey);
+
+impl SourceSortKey {
+    pub(super) fn new(source: &str) -> Self {
+        let short = short_source(source);
+        let (address, _) = split_query(&short);
+        Self(address.to_owned(), VersionSortKey::new(&git_ref(source).unwrap_or_default()))
+    }
+}
+
+/// The value of `ref` in a module source.
+pub(super) fn git_ref(source: &str) -> Option<String> {
+    let (_, query) = split_query(source);
+    query_pairs(query)?.into_iter().find_map(|(key, value)| (key == "ref").then_some(value))
+}

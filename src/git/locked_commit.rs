@@ -1,0 +1,160 @@
+//! Selects the locked commit of a branch that has moved since.
+//!
+//! Only branches are expected to move. For a tag or a commit id, the ref decides, and the comparison
+//! with the module lock then reports the difference (promise 4).
+
+use crate::git::command::{CommandKind, GitInput};
+use crate::git::error::GitError;
+use crate::git::refs::{BRANCH_PREFIX, DEFAULT_BRANCH_ALIASES, Head, TAG_PREFIX};
+use crate::git::repository::GitRepository;
+use crate::git::source::GitSource;
+use crate::hash::CommitId;
+
+/// Where a clone has the branches of its origin.
+const CLONED_BRANCH_PREFIX: &str = "refs/remotes/origin/";
+
+/// What a ref may have before the name of a branch (`gitrevisions(7)`).
+const BRANCH_SPELLINGS: [&str; 6] =
+    ["", "origin/", "remotes/origin/", CLONED_BRANCH_PREFIX, "heads/", BRANCH_PREFIX];
+
+/// Like `--unshallow`, but also valid if the clone already has the whole history.
+const WHOLE_HISTORY: &str = "--depth=2147483647";
+
+/// The commit that a module lock has for a source.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct LockedCommit {
+    pub id: CommitId,
+    pub scope: CommitScope,
+}
+
+/// Where the locked commit of a branch may be.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum CommitScope {
+    /// Anywhere, so that a force push breaks nothing as long as the server has the commit.
+    Repository,
+    /// In the history of the branch, for a lock that is not trusted (promise 3). Hosts also serve
+    /// the commits of forks and pull requests.
+    Branch,
+}
+
+impl LockedCommit {
+    /// A commit from a lock file or a catalog that is obeyed.
+    pub(crate) fn trusted(id: &CommitId) -> Self {
+        Self { id: id.clone(), scope: CommitScope::Repository }
+    }
+}
+
+/// The commit to check out for a source.
+#[derive(Debug)]
+pub(crate) enum CommitLookup {
+    /// The locked commit of a branch, or else the commit of the ref.
+    Found(CommitId),
+    /// The ref is a branch at `tip`, and the locked commit is not within its scope.
+    MissingLocked {
+        tip: CommitId,
+        locked: LockedCommit,
+    },
+    NoSuchRef,
+}
+
+impl GitRepository {
+    /// Looks for the commit to check out for `source`. Makes no requests.
+    pub(crate) async fn look_up(&self, source: &GitSource) -> Result<CommitLookup, GitError> {
+        let Some(tip) = self.find_commit(source).await? else {
+            return Ok(CommitLookup::NoSuchRef);
+        };
+        let Some(locked) = source.locked.clone() else {
+            return Ok(CommitLookup::Found(tip));
+        };
+
+        if locked.id == tip || !self.is_branch(source, &tip).await? {
+            Ok(CommitLookup::Found(tip))
+        } else if self.has_locked(&locked, &tip).await? {
+            Ok(CommitLookup::Found(locked.id))
+        } else {
+            Ok(CommitLookup::MissingLocked { tip, locked })
+        }
+    }
+
+    /// Fetches a locked commit that the clone of `source` lacks. Returns whether it is there now.
+    pub(super) async fn fetch_locked(
+        &self,
+        source: &GitSource,
+        locked: &LockedCommit,
+        tip: &CommitId,
+    ) -> Result<bool, GitError> {
+        let is_shallow = source.depth.is_some();
+
+        if locked.scope == CommitScope::Repository {
+            let options: &[&str] = if is_shallow { &["--depth=1"] } else { &[] };
+            match self.fetch(options, &[locked.id.to_string()]).await {
+                Ok(()) => return self.has_locked(locked, tip).await,
+                // A server may refuse any commit that is not the tip of a ref.
+                Err(error @ GitError::Failed { .. }) => {
+                    tracing::info!("cannot fetch the locked commit by its id: {error}");
+                    self.check_indexes().await?;
+                }
+                Err(error) => return Err(error),
+            }
+        }
+
+        if !is_shallow {
+            return Ok(false);
+        }
+
+        self.fetch(&[WHOLE_HISTORY], &[tip.to_string()]).await?;
+        self.has_locked(locked, tip).await
+    }
+
+    /// Whether the ref of `source`, which leads to `tip`, is a branch or the default branch.
+    async fn is_branch(&self, source: &GitSource, tip: &CommitId) -> Result<bool, GitError> {
+        let Some(name) = source.reference.as_deref() else {
+            return Ok(true);
+        };
+        if source.commit().is_some() {
+            return Ok(false);
+        }
+        if source.depth.is_some() {
+            // `git clone --branch` detaches `HEAD` for a tag.
+            return Ok(matches!(self.head, Some(Head::Branch(_))));
+        }
+        if self.is_head_alias(name) {
+            return Ok(true);
+        }
+
+        // A tag hides any other branch of the same name.
+        if self.first_commit(&[format!("{TAG_PREFIX}{name}")], None).await?.is_some() {
+            return Ok(false);
+        }
+        if DEFAULT_BRANCH_ALIASES.contains(&name) {
+            return Ok(true);
+        }
+
+        let branches = BRANCH_SPELLINGS.iter().filter_map(|prefix| name.strip_prefix(prefix));
+        let refs: Vec<_> =
+            branches.map(|branch| format!("{CLONED_BRANCH_PREFIX}{branch}")).collect();
+        Ok(self.first_commit(&refs, None).await?.as_ref() == Some(tip))
+    }
+
+    /// Whether the locked commit of the branch at `tip` is there, within its scope.
+    async fn has_locked(&self, locked: &LockedCommit, tip: &CommitId) -> Result<bool, GitError> {
+        let found = self.first_commit(&[locked.id.to_string()], Some(&locked.id)).await?;
+        if found.as_ref() != Some(&locked.id) {
+            return Ok(false);
+        }
+
+        match locked.scope {
+            CommitScope::Repository => Ok(true),
+            CommitScope::Branch => self.is_ancestor(&locked.id, tip).await,
+        }
+    }
+
+    async fn is_ancestor(&self, commit: &CommitId, tip: &CommitId) -> Result<bool, GitError> {
+        let arguments = ["merge-base", "--is-ancestor", &commit.to_string(), &tip.to_string()];
+        match self.workspace.git(CommandKind::Local, &arguments, GitInput::Nothing).await {
+            Ok(_) => Ok(true),
+            Err(GitError::Failed { .. }) => Ok(false),
+            Err(error) => Err(error),
+        }
+    }
+}

@@ -1,0 +1,262 @@
+//! Chooses the version of each dependency, and the edits that it needs. Has no I/O.
+//!
+//! A constraint that several dependencies share moves to the newest version that all of them
+//! accept. Then each goes as far as its other constraints can be moved.
+
+mod shared;
+#[cfg(test)]
+pub(super) mod tests;
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use jiff::Timestamp;
+
+use crate::address::Platform;
+use crate::diagnostic::{Diagnostic, ExitCode, Problems, hint};
+use crate::project::candidates::dependency::{Access, Constraint, Dependency};
+use crate::project::candidates::files::Edits;
+use crate::project::candidates::goals::{Goal, Selection};
+use crate::project::candidates::release::{Release, ReleaseKind};
+use crate::version::{UpperBounds, rewrite_constraint};
+
+/// Why a release cannot be taken.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Obstacle {
+    /// The minimum age, or without `until`, `not_after`. A warning has named it.
+    TooNew { until: Option<Timestamp> },
+    /// Completes "it is held back: ".
+    Other(String),
+}
+
+impl Obstacle {
+    pub(super) fn missing_platform(platform: &Platform) -> Self {
+        Self::Other(format!("it is not published for `{platform}`"))
+    }
+
+    pub(crate) fn reason(&self) -> &str {
+        match self {
+            Self::TooNew { .. } => "it is too new",
+            Self::Other(reason) => reason,
+        }
+    }
+}
+
+/// The newest release within the goal, if an upgrade does not reach it.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct HeldBack {
+    /// `None` if the releases are unknown.
+    pub(crate) release: Option<Release>,
+    pub(crate) obstacle: Obstacle,
+}
+
+/// The releases of a dependency that have turned out not to work. The current one is exempt.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Rejections {
+    pub(super) releases: BTreeMap<Release, Obstacle>,
+    /// Applies to all other releases.
+    pub(super) rest: Option<Obstacle>,
+}
+
+/// A dependency with its chosen release.
+#[derive(Debug)]
+pub(crate) struct Choice {
+    pub(super) dependency: Rc<Dependency>,
+    rejections: Rejections,
+    /// Its constraints before other dependencies are considered.
+    pub(super) unshared: Vec<Constraint>,
+    /// Its constraints after the shared ones have been moved.
+    pub(super) constraints: Vec<Constraint>,
+    /// `None` if no release is possible, or if the source has no versions.
+    pub(super) release: Option<Release>,
+    pub(super) edits: Edits,
+}
+
+/// Fills in the release and the edits of each choice.
+pub(super) fn choose_all(choices: &mut [&mut Choice]) {
+    shared::move_shared_constraints(choices);
+
+    for choice in choices {
+        choice.release = choice.select(&choice.constraints).cloned();
+
+        if let Some(release) = choice.release.clone()
+            && !choice.stays_at(&release)
+        {
+            for index in 0..choice.constraints.len() {
+                choice.edit(index, &release);
+            }
+        }
+    }
+}
+
+impl Choice {
+    /// `constraints` are those of `dependency`, with the access that this run has to them.
+    pub(super) fn new(
+        dependency: Rc<Dependency>,
+        constraints: Vec<Constraint>,
+        mut rejections: Rejections,
+    ) -> Self {
+        if let Some(reason) = &dependency.blocked {
+            rejections.rest = Some(Obstacle::Other(reason.clone()));
+        }
+
+        let unshared = constraints.clone();
+        Self { dependency, rejections, unshared, constraints, release: None, edits: Edits::new() }
+    }
+
+    /// The chosen release, unless it is the current one.
+    pub(super) fn new_release(&self) -> Option<&Release> {
+        self.release.as_ref().filter(|release| !self.is_current(release))
+    }
+
+    /// Whether it has versions, but none is possible.
+    pub(super) fn is_unsatisfied(&self) -> bool {
+        self.release.is_none() && self.dependency.unchecked.is_none()
+    }
+
+    /// The release that it would get under `constraints`.
+    pub(super) fn select<'c>(&'c self, constraints: &'c [Constraint]) -> Option<&'c Release> {
+        // The current release may stay even if its source no longer lists it.
+        let kept = || self.dependency.keepable(constraints);
+        let newest = || self.acceptable(constraints).next();
+
+        match self.dependency.selection {
+            Selection::Selected => newest().or_else(kept),
+            Selection::IfNeeded => kept().or_else(newest),
+            Selection::Excepted => kept(),
+        }
+    }
+
+    /// The releases within its goal that `constraints` allow once they are edited, newest first.
+    pub(super) fn acceptable<'c>(
+        &'c self,
+        constraints: &'c [Constraint],
+    ) -> impl Iterator<Item = &'c Release> {
+        self.dependency.releases_in_goal().filter(|release| self.accepts(release, constraints))
+    }
+
+    fn accepts(&self, release: &Release, constraints: &[Constraint]) -> bool {
+        let dependency = &self.dependency;
+        let texts = constraints.iter().map(|constraint| dependency.rewrite(constraint, release));
+        self.rejection(release).is_none() && dependency.parse(texts).allows(release)
+    }
+
+    pub(super) fn rejection(&self, release: &Release) -> Option<&Obstacle> {
+        if self.is_current(release) {
+            return None;
+        }
+        self.rejections.releases.get(release).or(self.rejections.rest.as_ref())
+    }
+
+    pub(super) fn is_current(&self, release: &Release) -> bool {
+        self.dependency.current.as_ref() == Some(release)
+    }
+
+    /// Whether it has `release` already, so that no constraint is edited.
+    fn stays_at(&self, release: &Release) -> bool {
+        self.dependency.keepable(&self.constraints) == Some(release)
+    }
+
+    /// Records the edits that move one constraint to `release`. Returns its new text.
+    fn edit(&mut self, index: usize, release: &Release) -> String {
+        let constraint = &self.constraints[index];
+        let text = self.dependency.rewrite(constraint, release);
+
+        if let Some(spans) = constraint.spans()
+            && text != constraint.text
+        {
+            self.edits.insert(spans.version.clone(), text.clone());
+            if let (Some(span), ReleaseKind::Tag { commit, .. }) = (&spans.commit, &release.kind) {
+                self.edits.insert(span.clone(), commit.to_string());
+            }
+        }
+        text
+    }
+
+    /// What keeps it from the newest release within its goal.
+    pub(super) fn held_back(&self) -> Option<HeldBack> {
+        if self.dependency.error.is_some() {
+            let obstacle = Obstacle::Other("its versions cannot be listed".to_owned());
+            return Some(HeldBack { release: None, obstacle });
+        }
+
+        let best = self.dependency.releases_in_goal().next()?;
+        if self.release.as_ref() == Some(best) {
+            return None;
+        }
+
+        let obstacle = match self.rejection(best) {
+            Some(obstacle) => obstacle.clone(),
+            None => Obstacle::Other(self.explain_exclusion(best)?),
+        };
+        Some(HeldBack { release: Some(best.clone()), obstacle })
+    }
+
+    /// Names a constraint that excludes `release`. A shared one is only named if it is the cause.
+    fn explain_exclusion(&self, release: &Release) -> Option<String> {
+        let dependency = &self.dependency;
+        let mut constraints = self.unshared.iter().chain(&self.constraints);
+        let constraint = constraints.find(|constraint| {
+            let text = dependency.rewrite(constraint, release);
+            !text.is_empty() && !dependency.parse([text]).allows(release)
+        })?;
+
+        let explanation = &constraint.explanation;
+        let raised = rewrite_constraint(&constraint.text, &release.version, UpperBounds::Raise);
+        Some(match &constraint.access {
+            Access::Refused(reason) => reason.clone(),
+            Access::Editable(_) if dependency.parse([raised]).allows(release) => {
+                format!("{explanation}; `--major` or a named version raises upper bounds")
+            }
+            Access::Editable(_) | Access::Downloaded(_) => explanation.clone(),
+        })
+    }
+
+    /// The error if its versions are unknown, if none is possible, or if the named one is not.
+    pub(super) fn error(&self) -> Option<Diagnostic> {
+        let dependency = &self.dependency;
+        if dependency.error.is_some() {
+            return dependency.error.clone();
+        }
+
+        if let Goal::Exactly(version) = &dependency.goal {
+            let package = &dependency.package;
+            if dependency.releases_in_goal().next().is_none() {
+                let message = format!("`{package}` has no usable version {version}");
+                let hint = "name a version that is published, and that no `deny` block matches";
+                return Some(ExitCode::NotFound.error(message).hint(hint));
+            }
+            if let Some(held_back) = self.held_back() {
+                let error = ExitCode::NotFound.error(held_back.obstacle.reason());
+                let error = error.context(format!("cannot select `{package}` {version}"));
+                return Some(error.hint("name another version, or edit the constraints by hand"));
+            }
+        }
+
+        self.is_unsatisfied().then(|| self.conflict())
+    }
+
+    fn conflict(&self) -> Diagnostic {
+        let dependency = &self.dependency;
+        let constraints = self.constraints.iter().filter(|one| !one.text.is_empty());
+        let mut reasons: Vec<String> = constraints.map(|one| one.explanation.clone()).collect();
+        if let Some(best) = dependency.releases_in_goal().next()
+            && let Some(obstacle) = self.rejection(best)
+        {
+            reasons.push(format!("{best} is held back: {}", obstacle.reason()));
+        }
+
+        let hint = if dependency.newest.allowed.is_some() {
+            hint!("run ", ["lock", "--upgrade"], " to take any version that the constraints allow")
+        } else {
+            hint!("edit the constraints by hand")
+        };
+        let package = &dependency.package;
+        let message = format!("no compatible version of `{package}` satisfies all modules");
+        let error = ExitCode::NotFound.error(message).hint(hint);
+        if reasons.is_empty() {
+            return error;
+        }
+        error.caused_by(&reasons.into_iter().map(|reason| (reason, None)).collect::<Problems>())
+    }
+}

@@ -1,0 +1,204 @@
+//! Finds the new module version that keeps a root module from resolving. Has no I/O.
+
+use std::collections::BTreeSet;
+
+use crate::address::CallKey;
+use crate::project::candidates::choice::Choice;
+use crate::project::candidates::dependency::{Constraint, Dependency};
+use crate::project::candidates::goals::{Goal, Selection};
+use crate::version::ModuleConstraints;
+
+/// A call whose new version has to be rejected.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Conflict {
+    pub(super) call: CallKey,
+    pub(super) reason: String,
+}
+
+/// Which conflicts to look for. Those of single modules come first, because rejecting these
+/// modules may remove the others.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Search {
+    /// A new constraint fails even without the other new ones.
+    Single,
+    /// It fails together with the other new ones, or with those of other root modules.
+    Combined,
+}
+
+/// The calls of one root module that have a new version.
+pub(super) struct MovedCalls(pub(super) BTreeSet<CallKey>);
+
+impl MovedCalls {
+    /// The moved call that has brought in the module `key`: itself, or its nearest caller.
+    pub(super) fn responsible_for(&self, key: &str) -> Option<&CallKey> {
+        let callers = key.rmatch_indices('.').map(|(end, _)| &key[..end]);
+        let nearest = [key].into_iter().chain(callers).find_map(|key| self.0.get(key));
+        nearest.or_else(|| self.0.get(&CallKey::unit_source()))
+    }
+
+    /// The calls whose new constraints leave `choice` without a release. `old` is the same
+    /// dependency before the upgrade, if it existed.
+    pub(super) fn version_conflicts(
+        &self,
+        choice: &Choice,
+        old: Option<&Dependency>,
+        search: Search,
+    ) -> Vec<Conflict> {
+        let constraints = match search {
+            Search::Single => &choice.unshared,
+            Search::Combined => &choice.constraints,
+        };
+        let is_satisfiable = |constraints: &[Constraint]| {
+            constraints.is_empty() || choice.select(constraints).is_some()
+        };
+
+        let old = old.map_or(&[][..], |old| &old.constraints);
+        let causes = self.find_causes(constraints, old, search, is_satisfiable);
+        let conflicts = causes.into_iter().map(|(call, constraint)| Conflict {
+            call: call.clone(),
+            reason: describe_conflict(choice, constraint),
+        });
+        conflicts.collect()
+    }
+
+    /// The calls whose new `required_version` contradicts the others.
+    pub(super) fn tool_conflicts(
+        &self,
+        constraints: &[Constraint],
+        old: &[Constraint],
+        search: Search,
+    ) -> Vec<Conflict> {
+        let is_satisfiable = |constraints: &[Constraint]| {
+            let parsed = constraints.iter().filter_map(|constraint| constraint.text.parse().ok());
+            ModuleConstraints::have_common_version(&parsed.collect::<Vec<_>>())
+        };
+
+        let causes = self.find_causes(constraints, old, search, is_satisfiable);
+        let conflicts = causes.into_iter().map(|(call, constraint)| Conflict {
+            call: call.clone(),
+            reason: format!(
+                "it needs the tool in version `{}`, which another `required_version` excludes",
+                constraint.text
+            ),
+        });
+        conflicts.collect()
+    }
+
+    /// The new ones among `constraints` that cannot be added to the rest, each with its call.
+    fn find_causes<'c>(
+        &self,
+        constraints: &'c [Constraint],
+        old: &[Constraint],
+        search: Search,
+        is_satisfiable: impl Fn(&[Constraint]) -> bool,
+    ) -> Vec<(&CallKey, &'c Constraint)> {
+        let old: BTreeSet<_> = old.iter().map(|old| (old.owner(), &old.text)).collect();
+
+        let mut accepted = Vec::new();
+        let mut new = Vec::new();
+        for constraint in constraints {
+            let owner = constraint.owner();
+            match owner.and_then(|owner| self.responsible_for(owner)) {
+                Some(call) if !old.contains(&(owner, &constraint.text)) => {
+                    new.push((call, constraint));
+                }
+                Some(_) | None => accepted.push(constraint.clone()),
+            }
+        }
+        if new.is_empty() || is_satisfiable(constraints) || !is_satisfiable(&accepted) {
+            return Vec::new();
+        }
+
+        new.retain(|(_, constraint)| {
+            accepted.push((*constraint).clone());
+            let is_cause = !is_satisfiable(&accepted);
+            if is_cause || search == Search::Single {
+                accepted.pop();
+            }
+            is_cause
+        });
+        new
+    }
+}
+
+fn describe_conflict(choice: &Choice, constraint: &Constraint) -> String {
+    let dependency = &choice.dependency;
+    let needed = match constraint.text.as_str() {
+        "" => format!("it requires `{}`", dependency.package),
+        text => format!("it requires `{}` `{text}`", dependency.package),
+    };
+
+    let requirement = dependency.parse([&constraint.text]);
+    let matching = dependency.releases_in_goal().find(|release| requirement.allows(release));
+    let newest = dependency.releases.iter().find(|release| requirement.allows(release));
+
+    let problem = match (matching, newest) {
+        _ if dependency.selection == Selection::Excepted => "`--except` rules out",
+        (Some(release), _) => match choice.rejection(release) {
+            Some(obstacle) => {
+                return format!("{needed}, which is held back: {}", obstacle.reason());
+            }
+            None if dependency.is_selected() => "other constraints exclude",
+            None => "other constraints exclude; upgrade both together",
+        },
+        (None, Some(newest)) if Some(newest) < dependency.current.as_ref() => {
+            "would be a downgrade"
+        }
+        (None, Some(newest)) if !newest.is_denied && dependency.goal == Goal::Compatible => {
+            "needs `--major`"
+        }
+        (None, _) => "is not available",
+    };
+    format!("{needed}, which {problem}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::project::candidates::choice::tests::{choose, downloaded, own, provider};
+
+    fn moved() -> MovedCalls {
+        MovedCalls(["a", "b"].map(|key| key.parse::<CallKey>().unwrap()).into())
+    }
+
+    fn calls(conflicts: &[Conflict]) -> String {
+        conflicts.iter().map(|conflict| conflict.call.as_str()).collect()
+    }
+
+    #[test]
+    fn only_modules_with_a_conflicting_new_constraint_are_rejected() {
+        let constraints =
+            |[a, b]: [&str; 2]| vec![own("f", ">= 1.0"), downloaded("a.x", a), downloaded("b", b)];
+
+        for (old, new, search, expected) in [
+            (["", ""], [">= 2.0", ">= 1.2"], Search::Single, "a"),
+            (["", ""], [">= 2.0", ">= 2.1"], Search::Single, "ab"),
+            (["", ""], [">= 1.9", "< 1.5"], Search::Single, ""),
+            (["", ""], [">= 1.9", "< 1.5"], Search::Combined, "b"),
+            (["", "< 1.5"], [">= 1.9", "< 1.5"], Search::Single, "a"),
+            (["", ">= 9.0"], [">= 1.9", ">= 9.0"], Search::Combined, ""),
+        ] {
+            let before = provider("1.0.0", constraints(old));
+            let [choice] = choose([provider("1.0.0", constraints(new))]);
+
+            let conflicts = moved().version_conflicts(&choice, Some(&before), search);
+            assert_eq!(calls(&conflicts), expected, "{old:?} to {new:?}, {search:?}");
+        }
+    }
+
+    #[test]
+    fn module_is_rejected_if_no_tool_version_remains() {
+        for (root, module, expected) in [
+            ("< 1.9", ">= 1.9", "a"),
+            ("~> 1.5.0", ">= 1.6", "a"),
+            ("1.5.7", "> 1.5.7", "a"),
+            ("~> 1.5", ">= 1.9", ""),
+            ("> 1.5.0", "< 1.6, != 1.5.1", ""),
+            ("< 2", "< 1.9", ""),
+        ] {
+            let constraints = [own("f", root), downloaded("a", module)];
+            let conflicts = moved().tool_conflicts(&constraints, &[], Search::Single);
+            assert_eq!(calls(&conflicts), expected, "`{root}` and `{module}`");
+        }
+    }
+}

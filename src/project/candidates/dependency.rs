@@ -1,0 +1,271 @@
+//! A provider or a module call of one root module, and the rules for its versions. Has no I/O.
+
+use std::rc::Rc;
+
+use crate::address::{CallKey, ProviderAddr, Tool};
+use crate::diagnostic::Diagnostic;
+use crate::module::prerelease_syntax;
+use crate::project::candidates::files::VersionSpans;
+use crate::project::candidates::goals::{Goal, Selection};
+use crate::project::candidates::release::{Package, Release, ReleaseKind};
+use crate::version::{
+    ModuleConstraints, ModuleVersion, PrereleaseSyntax, Prereleases, UpperBounds,
+    VersionConstraints, lower_bound, rewrite_constraint,
+};
+
+/// Identifies a dependency within its root module.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum DependencyId {
+    Provider(ProviderAddr),
+    Call(CallKey),
+}
+
+impl DependencyId {
+    /// `None` for a provider.
+    pub(crate) fn key(&self) -> Option<&CallKey> {
+        match self {
+            Self::Provider(_) => None,
+            Self::Call(key) => Some(key),
+        }
+    }
+
+    pub(super) fn is_call(&self, key: &str) -> bool {
+        self.key().is_some_and(|own| own.as_str() == key)
+    }
+}
+
+/// A version constraint, which may be empty, or the version in a tag.
+#[derive(Debug, Clone)]
+pub(crate) struct Constraint {
+    pub(super) text: String,
+    /// Says which module has it, and where.
+    pub(super) explanation: String,
+    pub(super) access: Access,
+}
+
+/// Whether a constraint may be edited.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Access {
+    Editable(VersionSpans),
+    /// It is the user's own. The text says why it stays.
+    Refused(String),
+    /// It is in a downloaded file of the module with this key.
+    Downloaded(CallKey),
+}
+
+impl Constraint {
+    pub(super) fn spans(&self) -> Option<&VersionSpans> {
+        let Access::Editable(spans) = &self.access else { return None };
+        Some(spans)
+    }
+
+    /// The downloaded module that has it; `None` if it is the user's own.
+    pub(super) fn owner(&self) -> Option<&CallKey> {
+        let Access::Downloaded(key) = &self.access else { return None };
+        Some(key)
+    }
+}
+
+#[derive(Debug, Clone)]
+pub(crate) struct Dependency {
+    pub(super) id: DependencyId,
+    pub(super) package: Package,
+    pub(super) tool: Tool,
+    /// Whether it is a call in one of the user's files.
+    pub(super) is_own: bool,
+    pub(super) goal: Goal,
+    pub(super) selection: Selection,
+    pub(super) constraints: Vec<Constraint>,
+    /// The version in a lock file, even if the constraints no longer allow it.
+    pub(super) locked: Option<Release>,
+    /// The locked version, or else the installed one, or else the one that `lock` would select.
+    pub(super) current: Option<Release>,
+    /// The version that an upgrade starts from; see [`Self::find_base`].
+    pub(super) base: Option<ModuleVersion>,
+    /// Newest first. Empty if they were not needed or not available.
+    pub(super) releases: Rc<[Release]>,
+    pub(super) newest: NewestReleases,
+    /// Why it has no versions to compare.
+    pub(super) unchecked: Option<&'static str>,
+    /// Why its versions are unknown.
+    pub(super) error: Option<Diagnostic>,
+    /// Why it has to keep its version, whatever else is available.
+    pub(super) blocked: Option<String>,
+}
+
+/// The newest releases that the release policy allows.
+#[derive(Debug, Clone, Default)]
+pub(super) struct NewestReleases {
+    /// Within the constraints as they are.
+    pub(super) allowed: Option<Release>,
+    pub(super) stable: Option<Release>,
+    /// Only if it is newer than `stable` and than the current version.
+    pub(super) prerelease: Option<Release>,
+}
+
+/// Parsed constraints that all have to hold.
+pub(super) enum Requirement {
+    Provider(VersionConstraints),
+    Module(ModuleConstraints, PrereleaseSyntax),
+    /// The version in a tag; `None` for a branch.
+    Tag(Option<String>),
+    Invalid,
+}
+
+impl Requirement {
+    pub(super) fn allows(&self, release: &Release) -> bool {
+        match self {
+            Self::Provider(constraints) => release
+                .provider_version()
+                .is_some_and(|version| constraints.allows(version, Prereleases::ExactOnly)),
+            Self::Module(constraints, syntax) => {
+                constraints.select([&release.version], *syntax).is_some()
+            }
+            Self::Tag(written) => {
+                let ReleaseKind::Tag { tag, .. } = &release.kind else { return true };
+                written.as_deref() == Some(tag.version_text())
+            }
+            Self::Invalid => false,
+        }
+    }
+}
+
+impl Dependency {
+    /// A selected dependency of which nothing is known yet.
+    pub(super) fn new(id: DependencyId, package: Package, tool: Tool) -> Self {
+        Self {
+            id,
+            package,
+            tool,
+            is_own: false,
+            goal: Goal::Compatible,
+            selection: Selection::Selected,
+            constraints: Vec::new(),
+            locked: None,
+            current: None,
+            base: None,
+            releases: Rc::new([]),
+            newest: NewestReleases::default(),
+            unchecked: None,
+            error: None,
+            blocked: None,
+        }
+    }
+
+    pub(super) fn is_selected(&self) -> bool {
+        self.selection == Selection::Selected
+    }
+
+    /// Parses the texts of constraints by the rules for its kind of package.
+    pub(super) fn parse(&self, texts: impl IntoIterator<Item = impl AsRef<str>>) -> Requirement {
+        let mut texts = texts.into_iter().filter(|text| !text.as_ref().is_empty());
+
+        match &self.package {
+            Package::Provider(_) => {
+                let mut all = VersionConstraints::default();
+                for text in texts {
+                    let Ok(parsed) = text.as_ref().parse() else { return Requirement::Invalid };
+                    all.add(&parsed);
+                }
+                Requirement::Provider(all)
+            }
+            Package::Module(_) => {
+                match texts.next().map(|text| text.as_ref().parse()).transpose() {
+                    Ok(parsed) => Requirement::Module(
+                        parsed.unwrap_or_default(),
+                        prerelease_syntax(self.tool),
+                    ),
+                    Err(_) => Requirement::Invalid,
+                }
+            }
+            Package::Remote(_) => {
+                Requirement::Tag(texts.next().map(|text| text.as_ref().to_owned()))
+            }
+        }
+    }
+
+    /// Its constraints as they are written.
+    pub(super) fn requirement(&self) -> Requirement {
+        self.parse(self.constraints.iter().map(|constraint| &constraint.text))
+    }
+
+    /// The current release, if it can stay under `constraints` without an edit.
+    pub(super) fn keepable(&self, constraints: &[Constraint]) -> Option<&Release> {
+        let requirement = self.parse(constraints.iter().map(|constraint| &constraint.text));
+        self.current.as_ref().filter(|current| !current.is_denied && requirement.allows(current))
+    }
+
+    /// The version that an upgrade starts from, which fixes the major version.
+    ///
+    /// This is the current version. If the user's constraints rule that out, it is the nearest one
+    /// that they allow, within the same major version if possible.
+    pub(super) fn find_base(&self) -> Option<ModuleVersion> {
+        // A downloaded module cannot take a provider to another major version.
+        let is_call = self.id.key().is_some();
+        let deciding = self.constraints.iter().filter(|one| is_call || one.owner().is_none());
+        let texts: Vec<&str> = deciding.map(|constraint| constraint.text.as_str()).collect();
+
+        let minimums = texts.iter().copied().filter_map(lower_bound);
+        let Some(current) = &self.current else {
+            return minimums.max_by(ModuleVersion::total_cmp);
+        };
+
+        let requirement = self.parse(&texts);
+        let is_usable = |release: &&Release| !release.is_denied && requirement.allows(release);
+        if is_usable(&current) {
+            return Some(current.version.clone());
+        }
+
+        let (newer, older): (Vec<&Release>, Vec<&Release>) =
+            self.releases.iter().filter(is_usable).partition(|release| *release > current);
+        let nearest = [newer.last(), older.first()].into_iter().flatten();
+        match nearest.min_by_key(|release| !release.version.is_compatible_with(&current.version)) {
+            Some(nearest) => Some(nearest.version.clone()),
+            None => minimums.chain([current.version.clone()]).max_by(ModuleVersion::total_cmp),
+        }
+    }
+
+    /// The releases within its goal, newest first, whatever the constraints say.
+    pub(super) fn releases_in_goal(&self) -> impl Iterator<Item = &Release> {
+        self.releases.iter().filter(|release| !release.is_denied && self.is_in_goal(release))
+    }
+
+    fn is_in_goal(&self, release: &Release) -> bool {
+        let version = &release.version;
+
+        match (&self.goal, &self.base) {
+            (Goal::Exactly(named), _) => version.total_cmp(named).is_eq(),
+            (Goal::Compatible | Goal::Newest, None) => {
+                !version.is_prerelease() || self.requirement().allows(release)
+            }
+            (Goal::Compatible | Goal::Newest, Some(base)) => {
+                // A prerelease is followed by the other prereleases of its version, as in Cargo.
+                let is_successor = base.is_prerelease() && base.numbers() == version.numbers();
+                (self.goal == Goal::Newest || version.is_compatible_with(base))
+                    && (!version.is_prerelease() || is_successor)
+                    && version.total_cmp(base).is_ge()
+            }
+        }
+    }
+
+    /// The text of `constraint` after a move to `release`.
+    pub(super) fn rewrite(&self, constraint: &Constraint, release: &Release) -> String {
+        if !self.is_selected() || constraint.spans().is_none() {
+            return constraint.text.clone();
+        }
+        if let ReleaseKind::Tag { tag, .. } = &release.kind {
+            return tag.version_text().to_owned();
+        }
+        rewrite_constraint(&constraint.text, &release.version, self.upper_bounds())
+    }
+
+    /// Whether any upgrade could change `constraint`. A lower bound, for example, always stays.
+    pub(super) fn may_rewrite(&self, constraint: &Constraint) -> bool {
+        let highest = ModuleVersion::from_numbers([u32::MAX.into(); 3]);
+        rewrite_constraint(&constraint.text, &highest, self.upper_bounds()) != constraint.text
+    }
+
+    fn upper_bounds(&self) -> UpperBounds {
+        if self.goal == Goal::Compatible { UpperBounds::Keep } else { UpperBounds::Raise }
+    }
+}

@@ -1,0 +1,142 @@
+//! Which dependencies the user wants to upgrade, and how far.
+
+use crate::address::{ModuleSource, ProviderAddr, Tool, short_repository, split_subdir};
+use crate::diagnostic::{Diagnostic, ExitCode, hint};
+use crate::project::candidates::dependency::{Dependency, DependencyId};
+use crate::project::candidates::release::Package;
+use crate::project::resolve::ModuleSelector;
+use crate::version::ModuleVersion;
+
+/// How far a dependency may move.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Goal {
+    /// Within its major version, or below 1.0 within its minor version.
+    Compatible,
+    Newest,
+    Exactly(ModuleVersion),
+}
+
+/// When a dependency moves.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Selection {
+    /// Whenever it can. Its constraints may be edited.
+    Selected,
+    /// The user names others. It moves within its constraints if they rule out its version.
+    IfNeeded,
+    /// Never.
+    Excepted,
+}
+
+/// What to upgrade, and how far. An address is that of a provider, a registry module, a repository
+/// or a call, as the user wrote it: its default host depends on the root module.
+#[derive(Debug)]
+pub(crate) struct UpgradeGoals {
+    /// Everything is upgraded if this is empty.
+    pub(crate) named: Vec<(String, Goal)>,
+    pub(crate) excepted: Vec<String>,
+    pub(crate) default: Goal,
+}
+
+impl UpgradeGoals {
+    /// Sets the goal and the selection of `dependency`.
+    pub(super) fn apply(&self, dependency: &mut Dependency) {
+        // The version in `module.vpc@2.0.0` is not that of the modules which `vpc` downloads.
+        let is_nested = !dependency.is_own && dependency.id.key().is_some();
+        let named = self.named.iter().rfind(|(address, goal)| {
+            match (ModuleSelector::parse_call(address), goal) {
+                (Some(ModuleSelector::Call(key)), Goal::Exactly(_)) if is_nested => {
+                    dependency.id.is_call(&key)
+                }
+                _ => names(address, dependency),
+            }
+        });
+
+        dependency.goal = self.default.clone();
+        dependency.selection = if self.excepted.iter().any(|name| names(name, dependency)) {
+            Selection::Excepted
+        } else if let Some((_, goal)) = named {
+            dependency.goal = goal.clone();
+            Selection::Selected
+        } else if self.named.is_empty() {
+            Selection::Selected
+        } else {
+            Selection::IfNeeded
+        };
+    }
+
+    /// Fails if an address names none of `dependencies`, since it is probably misspelled.
+    pub(super) fn check_addresses(&self, dependencies: &[&Dependency]) -> Result<(), Diagnostic> {
+        let mut addresses = self.named.iter().map(|(address, _)| address).chain(&self.excepted);
+        let is_unknown = |address: &&String| !dependencies.iter().any(|one| names(address, one));
+        let Some(address) = addresses.find(is_unknown) else { return Ok(()) };
+
+        let hint = match dependencies.iter().find_map(|one| similar_address(address, one)) {
+            Some(similar) => hint!("did you mean `{similar}`?"),
+            None => hint!("run ", ["tree"], " to see what it requires"),
+        };
+        let message = format!("the configuration does not require `{address}`");
+        Err(ExitCode::NotFound.error(message).hint(hint))
+    }
+}
+
+fn names(address: &str, dependency: &Dependency) -> bool {
+    if let DependencyId::Call(key) = &dependency.id
+        && ModuleSelector::parse_call(address).is_some_and(|call| call.matches(key, ""))
+    {
+        return true;
+    }
+    names_package(address, &dependency.package, dependency.tool)
+}
+
+/// A repository matches in any spelling. Without a directory, it matches all of its modules.
+fn names_package(address: &str, package: &Package, tool: Tool) -> bool {
+    let parsed = || ModuleSource::parse(address, tool).map(|source| Package::from_source(&source));
+
+    match package {
+        Package::Provider(addr) => ProviderAddr::parse(address, tool).is_ok_and(|own| own == *addr),
+        Package::Module(_) => parsed().is_ok_and(|named| named == *package),
+        Package::Remote(source) => {
+            let is_same = |named: &str| {
+                let dir = split_subdir(named).subdir;
+                short_repository(named) == short_repository(source)
+                    && (dir.is_empty() || dir == split_subdir(source).subdir)
+            };
+            is_same(address) || parsed().is_ok_and(|named| is_same(&named.address()))
+        }
+    }
+}
+
+/// The address of `dependency`, if `address` ends with one of its names.
+fn similar_address(address: &str, dependency: &Dependency) -> Option<String> {
+    if dependency.id.is_call(address) {
+        return Some(ModuleSelector::Call(address.to_owned()).to_string());
+    }
+
+    let name = address.rsplit('/').next()?;
+    let full = dependency.package.to_string();
+    let is_similar = full.rsplit('/').take(2).any(|part| part == name);
+    is_similar.then_some(full)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn address_names_a_package_in_any_spelling() {
+        let git = "git::ssh://git@example.com/acme/all.git//vpc?ref=v1";
+        for (address, source, expected) in [
+            ("acme/vpc/aws", "acme/vpc/aws//a", true),
+            ("acme/vpc/aws", "h.test/acme/vpc/aws", false),
+            ("example.com/acme/all", git, true),
+            ("example.com/acme/all//vpc", git, true),
+            ("git::https://example.com/acme/all.git", git, true),
+            ("git@example.com:acme/all.git", git, true),
+            ("example.com/acme/all//dns", git, false),
+            ("example.com/acme/al", git, false),
+        ] {
+            let package = Package::from_source(&ModuleSource::parse(source, Tool::Tofu).unwrap());
+            assert_eq!(names_package(address, &package, Tool::Tofu), expected, "{address}");
+        }
+    }
+}

@@ -1,0 +1,37 @@
+//! The candidates of each dependency: its current, allowed, compatible and newest version, and what
+//! holds it back. `outdated` prints them, and `upgrade` writes them.
+//!
+//! | file | holds |
+//! |---|---|
+//! | `planner` | [`Planner`]: chooses, resolves with the choices, and rejects what does not work |
+//! | `goals` | what the user asks for |
+//! | `dependency`, `release` | a provider or module call with its constraints, and its versions |
+//! | `choice` | the pure choice of versions and edits, also for shared constraints |
+//! | `conflicts` | the pure search for the new module version that causes a conflict |
+//! | `snapshot` | the dependencies of a resolved root module |
+//! | `sources` | requests for versions, dates and platforms |
+//! | `files` | the characters of a version in a file; `other_roots` finds the file's other users |
+//! | `report` | the result as rows, and `outdated` |
+//!
+//! Nothing here writes to the checkout.
+
+mod choice;
+mod conflicts;
+mod dependency;
+mod files;
+mod goals;
+mod other_roots;
+mod planner;
+mod release;
+mod report;
+mod snapshot;
+mod sources;
+
+pub(crate) use choice::{HeldBack, Obstacle};
+pub(crate) use files::EditedFile;
+pub(crate) use goals::{Goal, UpgradeGoals};
+pub(crate) use other_roots::OtherRoots;
+pub(crate) use planner::{Planner, UpgradeRequest};
+pub(crate) use release::{Package, Release};
+pub(crate) use report::{Candidates, OutdatedReport, ResolvedReleases, find_outdated};
+pub(crate) use sources::ReleaseLists;

@@ -1,0 +1,85 @@
+//! The files of root modules that an upgrade does not lock. Editing one would break them.
+
+use std::cell::OnceCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use crate::configuration::{DependencyGraph, RootModule};
+use crate::fs;
+use crate::module::start_walk;
+
+/// The root modules of the repository that are not in the run.
+#[derive(Debug, Default)]
+pub(crate) struct OtherRoots {
+    /// Each with its name.
+    pub(crate) roots: Vec<(String, RootModule)>,
+    /// How to upgrade them together with those of the run.
+    pub(crate) hint: String,
+}
+
+/// The files that must not be edited, by their paths without links, each with the reason.
+pub(super) struct ProtectedFiles<'r> {
+    find_other_roots: &'r dyn Fn() -> OtherRoots,
+    /// The search reads the whole repository, so it waits until a file would be edited.
+    used_by_others: OnceCell<BTreeMap<PathBuf, String>>,
+    used_by_failed: BTreeMap<PathBuf, String>,
+}
+
+impl<'r> ProtectedFiles<'r> {
+    pub(super) fn new(find_other_roots: &'r dyn Fn() -> OtherRoots) -> Self {
+        Self { find_other_roots, used_by_others: OnceCell::new(), used_by_failed: BTreeMap::new() }
+    }
+
+    /// Blocks.
+    pub(super) fn add_failed_root(&mut self, name: &str, root: &RootModule) {
+        for file in used_files(root) {
+            let reason = format!("{}, which has failed", describe_use(name, &file));
+            self.used_by_failed.entry(file).or_insert(reason);
+        }
+    }
+
+    /// Why `file` must not be edited. Blocks.
+    pub(super) fn reason(&self, file: &Path) -> Option<&String> {
+        let used_by_others = self.used_by_others.get_or_init(|| {
+            let OtherRoots { roots, hint } = (self.find_other_roots)();
+
+            let mut files = BTreeMap::new();
+            for (name, root) in &roots {
+                for file in used_files(root) {
+                    let reason = |file: &PathBuf| format!("{}; {hint}", describe_use(name, file));
+                    files.entry(file).or_insert_with_key(reason);
+                }
+            }
+            files
+        });
+
+        self.used_by_failed.get(file).or_else(|| used_by_others.get(file))
+    }
+}
+
+fn describe_use(name: &str, file: &Path) -> String {
+    format!("`{}` is also used by the root module `{name}`", file.display())
+}
+
+/// The files of `root` and of its local modules that can have versions, as far as they are readable.
+fn used_files(root: &RootModule) -> Vec<PathBuf> {
+    // These may be links. The walk reads them only if they are valid, and a unit's source is local.
+    let names = fs::file_names(&root.dir).unwrap_or_default();
+    let mut files: BTreeSet<PathBuf> = names.iter().map(|name| root.dir.join(name)).collect();
+
+    match start_walk(root) {
+        Ok(mut walk) => {
+            walk.advance();
+            files.extend(files_with_versions(&walk.graph()));
+        }
+        Err(error) => tracing::info!("cannot find the files of `{}`: {error}", root.dir.display()),
+    }
+
+    files.iter().filter_map(|file| fs::canonicalize(file).ok()).collect()
+}
+
+fn files_with_versions(graph: &DependencyGraph) -> impl Iterator<Item = PathBuf> {
+    let calls = graph.calls().map(|(_, _, call)| &call.location);
+    let providers = graph.providers().map(|(_, provider)| &provider.location);
+    calls.chain(providers).map(|location| location.file.to_path_buf())
+}

@@ -1,0 +1,84 @@
+//! The checks of a chosen release that may need requests: its age and its platforms.
+
+use crate::address::Platform;
+use crate::diagnostic::Diagnostic;
+use crate::project::candidates::choice::{Choice, Obstacle, Rejections};
+use crate::project::candidates::dependency::Dependency;
+use crate::project::candidates::planner::root::RootPlan;
+use crate::project::candidates::release::{Package, Release};
+use crate::project::candidates::sources::{PackagePolicy, missing_platform};
+use crate::project::lock::{LockOptions, LockedPlatforms};
+use crate::provider::MissingPlatformPolicy;
+
+/// How many releases in a row may fail before the older ones are given up.
+const MAX_REJECTED: usize = 100;
+
+pub(super) struct ReleaseChecks<'c> {
+    pub(super) locked_platforms: &'c LockedPlatforms<'c>,
+    pub(super) options: &'c LockOptions,
+}
+
+/// The newest release that has passed, and the newer ones that have not.
+#[derive(Default)]
+pub(super) struct CheckedReleases {
+    pub(super) passed: Option<Release>,
+    pub(super) rejections: Rejections,
+}
+
+impl ReleaseChecks<'_> {
+    /// Checks the acceptable releases of `choice`, from the newest down to the first that passes.
+    pub(super) async fn run(
+        &self,
+        plan: &RootPlan<'_>,
+        choice: &Choice,
+    ) -> Result<CheckedReleases, Diagnostic> {
+        let policy = PackagePolicy::new(plan.root, &choice.dependency);
+        let releases = choice.acceptable(&choice.constraints);
+
+        let mut checked = CheckedReleases::default();
+        for release in releases.take_while(|release| !choice.is_current(release)) {
+            let obstacle = if let Some(blocked) = policy.check(release).await? {
+                if checked.rejections.releases.is_empty() {
+                    tracing::warn!("{blocked}");
+                }
+                Obstacle::TooNew { until: blocked.until() }
+            } else if let Some(platform) = self.platform(plan, &choice.dependency, release).await? {
+                Obstacle::missing_platform(&platform)
+            } else {
+                checked.passed = Some(release.clone());
+                break;
+            };
+
+            if checked.rejections.releases.len() == MAX_REJECTED {
+                checked.rejections.rest = Some(obstacle);
+                break;
+            }
+            checked.rejections.releases.insert(release.clone(), obstacle);
+        }
+        Ok(checked)
+    }
+
+    /// A requested or locked platform that `release` lacks.
+    async fn platform(
+        &self,
+        plan: &RootPlan<'_>,
+        dependency: &Dependency,
+        release: &Release,
+    ) -> Result<Option<Platform>, Diagnostic> {
+        let Package::Provider(addr) = &dependency.package else { return Ok(None) };
+        if self.options.missing_platform == MissingPlatformPolicy::Skip {
+            return Ok(None);
+        }
+
+        // Finding the locked platforms may take downloads, so only do it if one may be gone.
+        let old = dependency.releases.iter().find(|old| Some(*old) == dependency.locked.as_ref());
+        let old = old.map_or(&[][..], Release::platforms);
+        let keeps_all = !old.is_empty() && old.iter().all(|one| release.platforms().contains(one));
+
+        let mut platforms = plan.root.platforms.clone();
+        if !keeps_all && let Some(lock) = plan.provider_locks.get(addr) {
+            platforms.extend(Box::pin(self.locked_platforms.find(plan.root, addr, lock)).await);
+        }
+        missing_platform(plan.root, addr, release, &platforms).await
+    }
+}

@@ -1,0 +1,181 @@
+//! Plans an upgrade of several root modules, without changing a file.
+//!
+//! Each round chooses the newest releases that have not been rejected. `checks` applies the minimum
+//! age and the platforms to them. `trial` resolves the root modules whose modules have changed.
+//! `root` rejects the modules that cause a conflict. The plan is final when a round finds nothing.
+
+mod checks;
+mod root;
+mod trial;
+
+use std::rc::Rc;
+
+use futures_util::{FutureExt, StreamExt, stream};
+
+use crate::diagnostic::Diagnostic;
+use crate::project::candidates::choice::choose_all;
+use crate::project::candidates::conflicts::Search;
+use crate::project::candidates::files::{ConfigFiles, EditedFile};
+use crate::project::candidates::goals::UpgradeGoals;
+use crate::project::candidates::other_roots::{OtherRoots, ProtectedFiles};
+use crate::project::candidates::planner::checks::ReleaseChecks;
+use crate::project::candidates::snapshot::VersionLookup;
+use crate::project::lock::{LockOptions, LockedPlatforms};
+use crate::project::resolve::{ModuleFiles, Pins, ResolveOptions, Resolver};
+use crate::project::roots::{DependencyScope, RootContext};
+use crate::provider::ProviderFetcher;
+
+pub(crate) use root::RootPlan;
+
+/// The input of `outdated` and `upgrade`.
+pub(crate) struct UpgradeRequest<'r> {
+    pub(crate) roots: &'r [RootContext<'r>],
+    pub(crate) goals: UpgradeGoals,
+    pub(crate) options: LockOptions,
+    /// Called at most once, and only if a file would be edited. Blocks.
+    pub(crate) find_other_roots: &'r dyn Fn() -> OtherRoots,
+}
+
+pub(crate) struct Planner<'r> {
+    /// In the order of the request.
+    pub(crate) roots: Vec<RootPlan<'r>>,
+    pub(crate) locked_platforms: LockedPlatforms<'r>,
+    request: &'r UpgradeRequest<'r>,
+    resolver: Resolver<'r>,
+    files: ConfigFiles,
+    protected: ProtectedFiles<'r>,
+    lookup: VersionLookup,
+}
+
+impl<'r> Planner<'r> {
+    /// Resolves the root modules as they are, and lists the releases of their dependencies. Fails
+    /// if none has a dependency that the user names.
+    pub(crate) async fn new(
+        fetcher: &'r ProviderFetcher<'r>,
+        request: &'r UpgradeRequest<'r>,
+        files: ModuleFiles,
+    ) -> Result<Self, Diagnostic> {
+        let options = ResolveOptions {
+            verb: "read",
+            scope: DependencyScope::All,
+            files,
+            cache: fetcher.cache,
+            reporter: fetcher.reporter,
+            jobs: request.options.jobs,
+            temp_dir: &request.options.temp_dir,
+        };
+        let mut planner = Self {
+            roots: request.roots.iter().map(RootPlan::new).collect(),
+            locked_platforms: LockedPlatforms::new(fetcher, &request.options),
+            request,
+            resolver: Resolver::new(request.roots, options),
+            files: ConfigFiles::default(),
+            protected: ProtectedFiles::new(request.find_other_roots),
+            lookup: VersionLookup::default(),
+        };
+
+        planner.read_current().boxed_local().await;
+        planner.check_addresses()?;
+        Ok(planner)
+    }
+
+    async fn read_current(&mut self) {
+        let roots = self.request.roots.iter();
+        let inputs: Vec<_> = roots.map(|root| (root.clone(), Pins::default())).collect();
+
+        let mut readable = Vec::new();
+        for (index, result) in self.resolve_modules(&inputs).await.into_iter().enumerate() {
+            match result {
+                Ok(resolved) => {
+                    self.roots[index].keep_locks(&resolved);
+                    readable.push((index, resolved));
+                }
+                Err(error) => self.fail_root(index, vec![self.roots[index].in_root(error)]),
+            }
+        }
+
+        self.take_snapshots(readable).await;
+        for plan in &mut self.roots {
+            plan.before = Rc::clone(&plan.latest);
+        }
+    }
+
+    fn check_addresses(&self) -> Result<(), Diagnostic> {
+        // What has failed may require it, and has its own error.
+        if self.roots.iter().any(|plan| plan.has_failed || !plan.before.errors.is_empty()) {
+            return Ok(());
+        }
+
+        let all = self.roots.iter().flat_map(|plan| plan.before.dependencies.values());
+        self.request.goals.check_addresses(&all.map(Rc::as_ref).collect::<Vec<_>>())
+    }
+
+    /// Chooses the releases. Call it again after rejecting one.
+    pub(crate) async fn plan(&mut self) {
+        loop {
+            self.choose();
+
+            let has_changed = self.check_releases().boxed_local().await
+                || self.resolve_moved_modules().boxed_local().await
+                || self.reject_conflicts(Search::Single)
+                || self.reject_conflicts(Search::Combined);
+            if !has_changed {
+                return;
+            }
+        }
+    }
+
+    /// Leaves a root module and all of its files as they are. Each of `errors` names it already.
+    pub(crate) fn fail_root(&mut self, index: usize, errors: Vec<Diagnostic>) {
+        let plan = &mut self.roots[index];
+        plan.has_failed = true;
+        plan.failures.extend(errors);
+
+        let name = plan.root.name.as_deref().unwrap_or(".");
+        self.protected.add_failed_root(name, &plan.root.module);
+    }
+
+    /// The configuration files that the plan changes, sorted by path.
+    pub(crate) fn edited_files(&self) -> Vec<EditedFile> {
+        self.files.edit(&self.roots.iter().flat_map(RootPlan::edits).collect())
+    }
+
+    fn choose(&mut self) {
+        for plan in &mut self.roots {
+            plan.reset_choices(&self.protected);
+        }
+
+        let choices = self.roots.iter_mut().flat_map(|plan| plan.choices.values_mut());
+        choose_all(&mut choices.collect::<Vec<_>>());
+    }
+
+    /// Returns whether a chosen release was rejected.
+    async fn check_releases(&mut self) -> bool {
+        let options = &self.request.options;
+        let checks = ReleaseChecks { locked_platforms: &self.locked_platforms, options };
+
+        let mut pending = Vec::new();
+        for (index, plan) in self.roots.iter().enumerate() {
+            for choice in plan.unchecked_choices() {
+                let id = choice.dependency.id.clone();
+                pending.push(checks.run(plan, choice).map(move |result| (index, id, result)));
+            }
+        }
+        let results: Vec<_> = stream::iter(pending).buffered(options.jobs).collect().await;
+
+        let mut has_rejected = false;
+        for (index, id, result) in results {
+            has_rejected |= self.roots[index].record_checks(&id, result);
+        }
+        has_rejected
+    }
+
+    /// Returns whether a chosen module was rejected.
+    fn reject_conflicts(&mut self, search: Search) -> bool {
+        let mut has_rejected = false;
+        for plan in &mut self.roots {
+            has_rejected |= plan.reject_unread_modules() || plan.reject_conflicts(search);
+        }
+        has_rejected
+    }
+}

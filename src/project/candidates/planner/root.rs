@@ -1,0 +1,332 @@
+//! The plan for one root module: its choices, and the releases that were rejected for it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+use std::sync::Arc;
+
+use crate::address::{PackageId, ProviderAddr};
+use crate::diagnostic::{Diagnostic, ExitCode, Scope, with_causes};
+use crate::lockfile::ProviderLock;
+use crate::project::candidates::choice::{Choice, Obstacle, Rejections};
+use crate::project::candidates::conflicts::{Conflict, MovedCalls, Search};
+use crate::project::candidates::dependency::{Access, Constraint, Dependency, DependencyId};
+use crate::project::candidates::files::Edits;
+use crate::project::candidates::other_roots::ProtectedFiles;
+use crate::project::candidates::planner::checks::CheckedReleases;
+use crate::project::candidates::planner::trial::Moves;
+use crate::project::candidates::release::Release;
+use crate::project::candidates::snapshot::{OwnDeclarations, Snapshot, unread_constraints};
+use crate::project::resolve::{CallPackage, ResolvedRoot};
+use crate::project::roots::RootContext;
+use crate::version::{Version, VersionConstraints};
+
+pub(crate) struct RootPlan<'r> {
+    pub(crate) root: &'r RootContext<'r>,
+    /// The root module as it is. Empty if it cannot be read.
+    pub(crate) before: Rc<Snapshot>,
+    /// The root module with `moves`.
+    pub(crate) latest: Rc<Snapshot>,
+    pub(super) moves: Moves,
+    /// One for each dependency in `latest`, unless the root module has failed.
+    pub(crate) choices: BTreeMap<DependencyId, Choice>,
+
+    pub(super) own: OwnDeclarations,
+    pub(super) provider_locks: BTreeMap<ProviderAddr, Arc<ProviderLock>>,
+    /// The constraints that the lock file has for parts that were not read.
+    unread_constraints: BTreeMap<ProviderAddr, VersionConstraints>,
+
+    rejections: BTreeMap<DependencyId, Rejections>,
+    /// The releases that have the minimum age and all platforms.
+    passed: BTreeSet<(DependencyId, Release)>,
+    /// The providers whose current version cannot be hashed.
+    unhashable: BTreeSet<ProviderAddr>,
+
+    /// Whether it has anything that the user asks for.
+    pub(super) is_selected: bool,
+    pub(super) has_failed: bool,
+    pub(super) failures: Vec<Diagnostic>,
+}
+
+impl<'r> RootPlan<'r> {
+    pub(super) fn new(root: &'r RootContext<'r>) -> Self {
+        Self {
+            root,
+            before: Rc::default(),
+            latest: Rc::default(),
+            moves: Moves::new(),
+            choices: BTreeMap::new(),
+            own: OwnDeclarations::default(),
+            provider_locks: BTreeMap::new(),
+            unread_constraints: BTreeMap::new(),
+            rejections: BTreeMap::new(),
+            passed: BTreeSet::new(),
+            unhashable: BTreeSet::new(),
+            is_selected: false,
+            has_failed: false,
+            failures: Vec::new(),
+        }
+    }
+
+    /// Keeps what later steps need from the lock file in the first resolution.
+    pub(super) fn keep_locks(&mut self, resolved: &ResolvedRoot) {
+        self.provider_locks.clone_from(&resolved.locks.usable.providers);
+
+        if !resolved.required.unread.is_empty() {
+            for addr in resolved.required.requirements.keys() {
+                let constraints = unread_constraints(resolved, addr).parse().unwrap_or_default();
+                self.unread_constraints.insert(addr.clone(), constraints);
+            }
+        }
+    }
+
+    /// Whether an upgrade locks it.
+    pub(super) fn is_active(&self) -> bool {
+        self.is_selected && !self.has_failed
+    }
+
+    pub(crate) fn in_root(&self, error: Diagnostic) -> Diagnostic {
+        error.in_root("resolve", self.root.name.as_deref())
+    }
+
+    /// Everything that has failed. Unless the whole root module has, the rest is still upgraded.
+    pub(crate) fn errors(&self) -> Vec<Diagnostic> {
+        let mut errors = self.latest.errors.clone();
+        if self.is_active() {
+            for (id, choice) in &self.choices {
+                // The error of a package has the cause.
+                let unread = id.key().and_then(|key| self.latest.unread.get(key.as_str()));
+                if unread.is_none_or(Option::is_none) {
+                    errors.extend(choice.error().filter(|error| !errors.contains(error)));
+                }
+            }
+        }
+
+        let errors = errors.into_iter().map(|error| self.in_root(error));
+        self.failures.iter().cloned().chain(errors).collect()
+    }
+
+    /// Starts a round with nothing chosen.
+    pub(super) fn reset_choices(&mut self, protected: &ProtectedFiles<'_>) {
+        self.choices.clear();
+        if self.has_failed {
+            return;
+        }
+
+        for (id, dependency) in &self.latest.dependencies {
+            let constraints = protect_constraints(dependency, protected);
+            let rejections = self.rejections.get(id).cloned().unwrap_or_default();
+            let choice = Choice::new(Rc::clone(dependency), constraints, rejections);
+            self.choices.insert(id.clone(), choice);
+        }
+    }
+
+    pub(super) fn edits(&self) -> Edits {
+        self.choices.values().flat_map(|choice| choice.edits.clone()).collect()
+    }
+
+    /// What a resolution has to be told so that it takes the chosen modules.
+    pub(super) fn chosen_moves(&self) -> Moves {
+        let mut moves = Moves::new();
+        for (id, choice) in &self.choices {
+            let (Some(key), Some(release)) = (id.key(), &choice.release) else { continue };
+
+            // Even the current version needs a pin if it is not locked, and its caller has moved.
+            let is_pinned = self.moves.contains_key(key);
+            let resolved = self.latest.module_versions.get(id);
+            let needs_pin = resolved
+                .is_some_and(|version| is_pinned || *version != release.version.normalized());
+
+            let is_new = !choice.is_current(release) || !choice.edits.is_empty();
+            if is_new || (needs_pin && choice.dependency.locked.is_none()) {
+                moves.insert(key.clone(), (release.clone(), choice.edits.clone()));
+            }
+        }
+        moves
+    }
+
+    /// The providers to lock.
+    pub(super) fn provider_versions(&self) -> BTreeMap<ProviderAddr, Version> {
+        let mut versions = BTreeMap::new();
+        for (id, choice) in &self.choices {
+            if let DependencyId::Provider(addr) = id
+                && let Some(version) = choice.release.as_ref().and_then(Release::provider_version)
+                && !self.unhashable.contains(addr)
+                && choice.dependency.error.is_none()
+            {
+                versions.insert(addr.clone(), version.clone());
+            }
+        }
+        versions
+    }
+
+    /// Makes `lock` keep the entries of what is in [`Self::errors`], and write the others.
+    pub(super) fn keep_unresolved_parts(&self, resolved: &mut ResolvedRoot) {
+        let chosen = self.provider_versions();
+        resolved.providers.retain(|addr, _| chosen.contains_key(addr));
+        resolved.required.failures.clear();
+
+        for (key, called) in &mut resolved.calls {
+            if self.latest.unread.contains_key(key.as_str()) {
+                called.package = CallPackage::NotCached;
+            }
+        }
+        for (addr, constraints) in &mut resolved.required.requirements {
+            if let Some(unread) = self.unread_constraints.get(addr)
+                && !resolved.required.unread.is_empty()
+            {
+                constraints.add(unread);
+            }
+        }
+    }
+
+    /// The choices with a new release whose age and platforms are not checked yet.
+    pub(super) fn unchecked_choices(&self) -> Vec<&Choice> {
+        let unchecked = self.choices.iter().filter_map(|(id, choice)| {
+            let release = choice.new_release()?;
+            (!self.passed.contains(&(id.clone(), release.clone()))).then_some(choice)
+        });
+        unchecked.collect()
+    }
+
+    /// Returns whether the chosen release was rejected.
+    pub(super) fn record_checks(
+        &mut self,
+        id: &DependencyId,
+        result: Result<CheckedReleases, Diagnostic>,
+    ) -> bool {
+        let CheckedReleases { passed, rejections } = match result {
+            Ok(checked) => checked,
+            Err(error) => {
+                self.give_up(id, self.in_root(error));
+                return true;
+            }
+        };
+
+        self.passed.extend(passed.map(|release| (id.clone(), release)));
+        if rejections.releases.is_empty() {
+            return false;
+        }
+
+        let known = self.rejections.entry(id.clone()).or_default();
+        known.releases.extend(rejections.releases);
+        known.rest = rejections.rest;
+        true
+    }
+
+    /// Rejects the new modules that cannot be read, or that call one which cannot.
+    pub(super) fn reject_unread_modules(&mut self) -> bool {
+        let moved = self.moved_calls();
+        let latest = Rc::clone(&self.latest);
+
+        let mut has_rejected = false;
+        for (key, error) in &latest.unread {
+            let Some(call) = moved.responsible_for(key) else { continue };
+            if call.as_str() != key && self.before.unread.contains_key(key) {
+                continue;
+            }
+
+            let id = DependencyId::Call(call.clone());
+            has_rejected |= match error {
+                // Only the first call of a package has the cause. This one is first in a later round.
+                Some(error) if has_rejected && is_repeated(error) => false,
+                Some(error) => self.reject_for_error(&id, error),
+                None => self.reject(&id, Obstacle::Other(format!("module `{key}` cannot be read"))),
+            };
+        }
+        has_rejected
+    }
+
+    /// Rejects the new modules whose constraints cannot be satisfied.
+    pub(super) fn reject_conflicts(&mut self, search: Search) -> bool {
+        let moved = self.moved_calls();
+
+        let old = &self.before.tool_constraints;
+        let mut conflicts = moved.tool_conflicts(&self.latest.tool_constraints, old, search);
+        for (id, choice) in self.choices.iter().filter(|(_, choice)| choice.is_unsatisfied()) {
+            let old = self.before.dependencies.get(id).map(Rc::as_ref);
+            conflicts.extend(moved.version_conflicts(choice, old, search));
+        }
+
+        let mut has_rejected = false;
+        for Conflict { call, reason } in conflicts {
+            has_rejected |= self.reject(&DependencyId::Call(call), Obstacle::Other(reason));
+        }
+        has_rejected
+    }
+
+    /// Records that a package of the plan cannot be hashed. `error` names the root module already.
+    pub(crate) fn reject_package(&mut self, package: &PackageId, error: Diagnostic) {
+        let id = DependencyId::Provider(package.addr.clone());
+
+        if self.choices.get(&id).and_then(Choice::new_release).is_none() {
+            self.unhashable.insert(package.addr.clone());
+            self.give_up(&id, error);
+        } else if error.exit_code() == ExitCode::NotFound {
+            self.reject(&id, Obstacle::missing_platform(&package.platform));
+        } else {
+            self.give_up(&id, error);
+        }
+    }
+
+    /// Rejects a release that is missing or invalid. After any other error, older releases are not
+    /// tried, since the source is unreachable or not to be trusted.
+    pub(super) fn reject_for_error(&mut self, id: &DependencyId, error: &Diagnostic) -> bool {
+        let is_rejected = self.reject(id, Obstacle::Other(with_causes(error)));
+
+        let concerns_source = matches!(
+            error.exit_code(),
+            ExitCode::Remote | ExitCode::Authentication | ExitCode::Verification
+        );
+        if is_rejected && concerns_source {
+            self.give_up(id, self.in_root(error.clone()));
+        }
+        is_rejected
+    }
+
+    /// Rejects the chosen release. Returns `false` if that is the current one.
+    fn reject(&mut self, id: &DependencyId, obstacle: Obstacle) -> bool {
+        let Some(release) = self.choices.get(id).and_then(Choice::new_release) else {
+            return false;
+        };
+
+        let rejections = self.rejections.entry(id.clone()).or_default();
+        rejections.releases.entry(release.clone()).or_insert(obstacle);
+        true
+    }
+
+    /// Keeps a dependency at its current release, and fails the command.
+    fn give_up(&mut self, id: &DependencyId, error: Diagnostic) {
+        let obstacle = Obstacle::Other("its source has failed".to_owned());
+        self.rejections.entry(id.clone()).or_default().rest = Some(obstacle);
+        self.failures.push(error);
+    }
+
+    fn moved_calls(&self) -> MovedCalls {
+        let moved = self.choices.iter().filter(|(_, choice)| choice.new_release().is_some());
+        MovedCalls(moved.filter_map(|(id, _)| id.key().cloned()).collect())
+    }
+}
+
+fn is_repeated(error: &Diagnostic) -> bool {
+    error.chain().any(|cause| cause.scope() == Some(&Scope::Package))
+}
+
+/// The constraints of `dependency`, of which those in `protected` files cannot be edited.
+fn protect_constraints(dependency: &Dependency, protected: &ProtectedFiles<'_>) -> Vec<Constraint> {
+    let mut constraints = dependency.constraints.clone();
+
+    let best = dependency.releases_in_goal().next();
+    if best.is_none() || best == dependency.keepable(&constraints) {
+        return constraints;
+    }
+
+    for constraint in &mut constraints {
+        if let Some(spans) = constraint.spans()
+            && dependency.may_rewrite(constraint)
+            && let Some(reason) = protected.reason(&spans.version.file)
+        {
+            constraint.access = Access::Refused(reason.clone());
+        }
+    }
+    constraints
+}

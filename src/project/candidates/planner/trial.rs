@@ -1,0 +1,171 @@
+//! Resolves root modules with the chosen releases. Edited files exist only in memory.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use futures_util::future::LocalBoxFuture;
+use futures_util::{FutureExt, StreamExt, stream};
+
+use crate::address::CallKey;
+use crate::diagnostic::Diagnostic;
+use crate::project::candidates::dependency::DependencyId;
+use crate::project::candidates::files::Edits;
+use crate::project::candidates::planner::Planner;
+use crate::project::candidates::release::{Release, ReleaseKind};
+use crate::project::candidates::snapshot::{Draft, DraftReader};
+use crate::project::resolve::{Pins, ResolvedRoot};
+use crate::project::roots::RootContext;
+
+/// The calls that a resolution gives other releases than it would by itself, with their edits.
+pub(super) type Moves = BTreeMap<CallKey, (Release, Edits)>;
+
+impl<'r> Planner<'r> {
+    /// Resolves each root module whose chosen modules differ from those in its latest snapshot.
+    /// Returns whether there was any.
+    pub(super) async fn resolve_moved_modules(&mut self) -> bool {
+        let mut changed = Vec::new();
+        let mut inputs = Vec::new();
+        for (index, plan) in self.roots.iter().enumerate().filter(|(_, plan)| plan.is_active()) {
+            let moves = plan.chosen_moves();
+            if moves != plan.moves {
+                inputs.push(self.input(index, &moves, Edits::new()));
+                changed.push((index, moves));
+            }
+        }
+        if changed.is_empty() {
+            return false;
+        }
+
+        let results = self.resolve_modules(&inputs).await;
+        let mut readable = Vec::new();
+        for ((index, moves), result) in changed.into_iter().zip(results) {
+            match result {
+                Ok(resolved) => {
+                    self.roots[index].moves = moves;
+                    readable.push((index, resolved));
+                }
+                Err(error) => self.reject_invalid_module(index, moves, error).await,
+            }
+        }
+
+        self.take_snapshots(readable).await;
+        true
+    }
+
+    /// Rejects the first of `moves` with which the root module is invalid.
+    async fn reject_invalid_module(&mut self, index: usize, moves: Moves, error: Diagnostic) {
+        let mut applied = Moves::new();
+        for (key, change) in moves {
+            applied.insert(key.clone(), change);
+
+            let inputs = [self.input(index, &applied, Edits::new())];
+            let result = self.resolve_modules(&inputs).await.pop();
+            if let Some(Err(error)) = result
+                && self.roots[index].reject_for_error(&DependencyId::Call(key), &error)
+            {
+                return;
+            }
+        }
+        self.fail_root(index, vec![self.roots[index].in_root(error)]);
+    }
+
+    /// Resolves the root modules that are to be locked, with all edits and chosen releases. Each
+    /// result comes with the index of its plan.
+    pub(crate) async fn resolve_upgraded(&self) -> Vec<(usize, Result<ResolvedRoot, Diagnostic>)> {
+        let mut indices = Vec::new();
+        let mut inputs = Vec::new();
+        for (index, plan) in self.roots.iter().enumerate().filter(|(_, plan)| plan.is_active()) {
+            let (root, pins) = self.input(index, &plan.moves, plan.edits());
+            indices.push(index);
+            inputs.push((root, Pins { providers: plan.provider_versions(), ..pins }));
+        }
+
+        let mut results = self.resolve_modules(&inputs).await;
+        let pinned: Vec<_> = inputs.iter().map(|(root, pins)| (root, pins)).collect();
+        self.resolver.resolve_providers(&pinned, &mut results).await;
+
+        for (index, result) in indices.iter().zip(&mut results) {
+            if let Ok(resolved) = result {
+                self.roots[*index].keep_unresolved_parts(resolved);
+            }
+        }
+        indices.into_iter().zip(results).collect()
+    }
+
+    /// The root module as it reads after `moves` and further `edits`, and the pins for its calls.
+    fn input(&self, index: usize, moves: &Moves, mut edits: Edits) -> (RootContext<'r>, Pins) {
+        let mut pins = Pins::default();
+        for (key, (release, own_edits)) in moves {
+            edits.extend(own_edits.clone());
+
+            match &release.kind {
+                ReleaseKind::Module => {
+                    pins.modules.insert(key.clone(), release.version.clone());
+                }
+                ReleaseKind::Commit => {
+                    pins.followed_branches.insert(key.clone());
+                }
+                ReleaseKind::Provider { .. } | ReleaseKind::Tag { .. } | ReleaseKind::Reference => {
+                }
+            }
+        }
+
+        let texts = self.files.edit(&edits).into_iter().map(|file| (file.path, file.new));
+        let mut root = self.roots[index].root.clone();
+        root.module.repository = root.module.repository.with_overlay(texts.collect());
+        (root, pins)
+    }
+
+    pub(super) fn resolve_modules<'a>(
+        &'a self,
+        inputs: &'a [(RootContext<'r>, Pins)],
+    ) -> LocalBoxFuture<'a, Vec<Result<ResolvedRoot, Diagnostic>>> {
+        let pinned: Vec<_> = inputs.iter().map(|(root, pins)| (root, pins)).collect();
+        async move { self.resolver.resolve_modules(&pinned).await }.boxed_local()
+    }
+
+    /// Replaces the latest snapshot of each of these root modules.
+    pub(super) async fn take_snapshots(&mut self, resolved: Vec<(usize, ResolvedRoot)>) {
+        let goals = &self.request.goals;
+
+        let mut snapshots = Vec::new();
+        for (index, resolved) in resolved {
+            let plan = &mut self.roots[index];
+            let reader = DraftReader {
+                root: &plan.root.module,
+                resolved: &resolved,
+                before: &plan.before,
+                files: &self.files,
+                goals,
+            };
+
+            let (snapshot, drafts) = reader.read(&mut plan.own);
+            plan.is_selected |=
+                goals.named.is_empty() || drafts.iter().any(|one| one.dependency.is_selected());
+            snapshots.push((index, snapshot, drafts));
+        }
+
+        let mut pending = Vec::new();
+        for (index, _, drafts) in &mut snapshots {
+            let plan = &self.roots[*index];
+            if plan.is_selected {
+                pending.extend(drafts.iter_mut().map(|draft| (plan.root, draft)));
+            }
+        }
+        let lookups = stream::iter(pending)
+            .map(|(root, draft)| self.lookup.complete(root, draft).boxed_local());
+        lookups.buffer_unordered(self.request.options.jobs).collect::<()>().await;
+
+        for (index, mut snapshot, drafts) in snapshots {
+            let plan = &mut self.roots[index];
+            for Draft { dependency, .. } in drafts {
+                let dependency = Rc::new(dependency);
+                if dependency.is_own {
+                    plan.own.calls.insert(dependency.id.clone(), Rc::clone(&dependency));
+                }
+                snapshot.dependencies.insert(dependency.id.clone(), dependency);
+            }
+            plan.latest = Rc::new(snapshot);
+        }
+    }
+}

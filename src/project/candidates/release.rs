@@ -1,0 +1,165 @@
+//! Packages and their versions, in one form for providers, registry modules and git repositories.
+
+use std::cmp::Ordering;
+use std::fmt;
+
+use crate::address::{ModuleAddr, ModuleSource, Platform, ProviderAddr, short_source, split_query};
+use crate::hash::CommitId;
+use crate::version::{MajorMinor, ModuleVersion, Version, VersionTag};
+
+/// How many digits of a commit id text output shows.
+const SHORT_COMMIT_LEN: usize = 12;
+
+/// Something that has versions. `Display` prints its short spelling.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Package {
+    Provider(ProviderAddr),
+    Module(ModuleAddr),
+    /// The source of any other module, without its query and without secrets.
+    Remote(String),
+}
+
+impl Package {
+    pub(crate) fn from_source(source: &ModuleSource) -> Self {
+        match source {
+            ModuleSource::Registry(module) => Self::Module(module.addr.clone()),
+            ModuleSource::Remote(_) | ModuleSource::Local(_) => {
+                Self::Remote(split_query(&source.redacted()).0.to_owned())
+            }
+        }
+    }
+
+    /// The full address, for JSON.
+    pub(crate) fn address(&self) -> String {
+        match self {
+            Self::Provider(_) | Self::Module(_) => self.to_string(),
+            Self::Remote(source) => source.clone(),
+        }
+    }
+}
+
+impl fmt::Display for Package {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Provider(addr) => addr.fmt(f),
+            Self::Module(addr) => addr.fmt(f),
+            Self::Remote(source) => f.write_str(&short_source(source)),
+        }
+    }
+}
+
+/// A version, a tag or a commit. Releases are ordered by version, and then by name. `Display`
+/// shortens a commit id.
+#[derive(Debug, Clone)]
+pub(crate) struct Release {
+    /// The normal form of a version, a whole tag, or a full commit id.
+    pub(crate) name: String,
+    /// For comparisons; its grammar includes that of providers. 0.0.0 if the name has no version.
+    pub(crate) version: ModuleVersion,
+    /// Whether the project file denies it.
+    pub(super) is_denied: bool,
+    pub(super) kind: ReleaseKind,
+}
+
+#[derive(Debug, Clone)]
+pub(super) enum ReleaseKind {
+    /// `platforms` is empty if the source does not list them.
+    Provider {
+        version: Version,
+        platforms: Vec<Platform>,
+    },
+    Module,
+    Tag {
+        tag: VersionTag,
+        commit: CommitId,
+    },
+    /// A commit of a branch.
+    Commit,
+    /// A `ref` that is not compared with others.
+    Reference,
+}
+
+impl Release {
+    fn new(name: String, version: Option<ModuleVersion>, kind: ReleaseKind) -> Self {
+        let version = version.unwrap_or_else(|| ModuleVersion::from_numbers([0; 3]));
+        Self { name, version, is_denied: false, kind }
+    }
+
+    pub(crate) fn from_provider(version: &Version) -> Self {
+        Self::with_platforms(version, Vec::new())
+    }
+
+    pub(super) fn with_platforms(version: &Version, platforms: Vec<Platform>) -> Self {
+        let name = version.to_string();
+        let comparable = name.parse().ok();
+        Self::new(name, comparable, ReleaseKind::Provider { version: version.clone(), platforms })
+    }
+
+    pub(crate) fn from_module(version: &ModuleVersion) -> Self {
+        Self::new(version.to_string(), Some(version.clone()), ReleaseKind::Module)
+    }
+
+    pub(super) fn from_tag(tag: VersionTag, commit: CommitId) -> Self {
+        Self::new(tag.to_string(), Some(tag.version().clone()), ReleaseKind::Tag { tag, commit })
+    }
+
+    pub(super) fn from_commit(commit: &CommitId) -> Self {
+        Self::new(commit.to_string(), None, ReleaseKind::Commit)
+    }
+
+    pub(super) fn from_reference(name: &str) -> Self {
+        let version = VersionTag::parse(name).map(|tag| tag.version().clone());
+        Self::new(name.to_owned(), version, ReleaseKind::Reference)
+    }
+
+    /// `None` for a module.
+    pub(crate) fn provider_version(&self) -> Option<&Version> {
+        let ReleaseKind::Provider { version, .. } = &self.kind else { return None };
+        Some(version)
+    }
+
+    /// The listed platforms of a provider.
+    pub(super) fn platforms(&self) -> &[Platform] {
+        let ReleaseKind::Provider { platforms, .. } = &self.kind else { return &[] };
+        platforms
+    }
+
+    /// Whether it is a tag, and `reference` is its name or its commit.
+    pub(super) fn is_tag_at(&self, reference: &str) -> bool {
+        let ReleaseKind::Tag { commit, .. } = &self.kind else { return false };
+        self.name == reference || commit.to_string() == reference
+    }
+}
+
+impl PartialEq for Release {
+    fn eq(&self, other: &Self) -> bool {
+        self.name == other.name
+    }
+}
+
+impl Eq for Release {}
+
+impl PartialOrd for Release {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl Ord for Release {
+    fn cmp(&self, other: &Self) -> Ordering {
+        self.version.total_cmp(&other.version).then_with(|| self.name.cmp(&other.name))
+    }
+}
+
+impl fmt::Display for Release {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let is_commit = self.name.parse::<CommitId>().is_ok();
+        f.write_str(if is_commit { &self.name[..SHORT_COMMIT_LEN] } else { &self.name })
+    }
+}
+
+impl From<&Release> for MajorMinor {
+    fn from(release: &Release) -> Self {
+        Self::from(&release.version)
+    }
+}

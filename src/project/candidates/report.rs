@@ -1,0 +1,199 @@
+//! The result of a plan as one row for each dependency, and `outdated`, which prints these.
+
+use std::collections::BTreeMap;
+
+use crate::diagnostic::Diagnostic;
+use crate::hash::PackageIdentity;
+use crate::module::GitModule;
+use crate::project::candidates::choice::{Choice, HeldBack};
+use crate::project::candidates::dependency::{Constraint, Dependency, DependencyId, Requirement};
+use crate::project::candidates::goals::Goal;
+use crate::project::candidates::planner::{Planner, RootPlan, UpgradeRequest};
+use crate::project::candidates::release::{Package, Release, ReleaseKind};
+use crate::project::resolve::{CallPackage, ModuleFiles, ResolvedCall, ResolvedRoot};
+use crate::provider::ProviderFetcher;
+use crate::version::{ModuleVersion, lower_bound};
+
+/// The versions of a provider or a module call in one root module.
+#[derive(Debug)]
+pub(crate) struct Candidates {
+    pub(crate) package: Package,
+    pub(crate) id: DependencyId,
+    /// Only if the run has several root modules.
+    pub(crate) root: Option<String>,
+    /// Canonical for a provider, as written for a module. May be empty.
+    pub(crate) constraints: String,
+    pub(crate) locked: Option<Release>,
+    /// The locked version, or else the installed one, or else the one that `lock` would select.
+    pub(crate) current: Option<Release>,
+    /// The newest version that the constraints allow.
+    pub(crate) allowed: Option<Release>,
+    /// What `upgrade` selects; `None` if nothing is possible, or if it is no longer needed then.
+    pub(crate) compatible: Option<Release>,
+    /// The newest version that is not a prerelease.
+    pub(crate) newest: Option<Release>,
+    /// The newest prerelease, if it is newer than `newest` and `current`.
+    pub(crate) newer_prerelease: Option<Release>,
+    pub(crate) held_back: Option<HeldBack>,
+    /// Why a module is not compared with anything.
+    pub(crate) unchecked: Option<&'static str>,
+    /// Whether it can move within its constraints.
+    pub(crate) is_behind: bool,
+}
+
+impl Candidates {
+    /// Whether `upgrade` changes its version.
+    pub(crate) fn can_upgrade(&self) -> bool {
+        self.compatible.is_some() && self.compatible != self.current
+    }
+
+    /// Whether the newest version needs `--major`.
+    pub(crate) fn has_new_major(&self) -> bool {
+        let reached = self.compatible.as_ref().or(self.current.as_ref());
+        reached.zip(self.newest.as_ref()).is_some_and(|(reached, newest)| {
+            newest > reached && !newest.version.is_compatible_with(&reached.version)
+        })
+    }
+}
+
+/// The candidates of all dependencies that the user asks for, whether outdated or not.
+#[derive(Debug)]
+pub(crate) struct OutdatedReport {
+    /// Sorted by address, root module and key.
+    pub(crate) rows: Vec<Candidates>,
+    /// How many module calls have a source that cannot be computed, and so have no row.
+    pub(crate) unknown_sources: usize,
+    pub(crate) failures: Vec<Diagnostic>,
+}
+
+/// Plans the upgrade of `request` and returns its candidates. Fails if no root module has a
+/// dependency that the user names.
+pub(crate) async fn find_outdated(
+    fetcher: &ProviderFetcher<'_>,
+    request: &UpgradeRequest<'_>,
+) -> Result<OutdatedReport, Diagnostic> {
+    let mut planner = Planner::new(fetcher, request, ModuleFiles::PackagesOrInstalled).await?;
+    planner.plan().await;
+
+    let mut rows: Vec<_> = planner.roots.iter().flat_map(RootPlan::candidates).collect();
+    rows.sort_by_cached_key(|row| (row.package.address(), row.root.clone(), row.id.clone()));
+
+    Ok(OutdatedReport {
+        rows,
+        unknown_sources: planner.roots.iter().map(|plan| plan.before.unknown_sources).sum(),
+        failures: planner.roots.iter().flat_map(RootPlan::errors).collect(),
+    })
+}
+
+/// The release of each dependency in one resolution of a root module; `None` if it has none.
+pub(crate) type ResolvedReleases = BTreeMap<(DependencyId, Package), Option<Release>>;
+
+impl RootPlan<'_> {
+    /// A row for each dependency that is selected, or that has to move with one.
+    pub(crate) fn candidates(&self) -> Vec<Candidates> {
+        let mut rows = Vec::new();
+        for (id, dependency) in &self.before.dependencies {
+            let choice = self.choices.get(id);
+            let choice = choice.filter(|choice| choice.dependency.package == dependency.package);
+
+            let row = self.row(dependency, choice);
+            if dependency.is_selected() || row.can_upgrade() {
+                rows.push(row);
+            }
+        }
+        rows
+    }
+
+    fn row(&self, dependency: &Dependency, choice: Option<&Choice>) -> Candidates {
+        let newest = dependency.newest.clone();
+        let is_behind = newest.allowed.as_ref().is_some_and(|allowed| {
+            let is_stuck = choice.is_some_and(|choice| {
+                choice.rejection(allowed).is_some() && choice.new_release().is_none()
+            });
+            dependency.current.as_ref() != Some(allowed) && !is_stuck
+        });
+
+        let constraints = match dependency.requirement() {
+            Requirement::Provider(constraints) => constraints.to_string(),
+            Requirement::Module(constraints, _) => constraints.to_string(),
+            Requirement::Tag(version) => version.unwrap_or_default(),
+            Requirement::Invalid => String::new(),
+        };
+
+        // A named version that is not reached is an error.
+        let held_back = match dependency.goal {
+            Goal::Compatible | Goal::Newest => choice.and_then(Choice::held_back),
+            Goal::Exactly(_) => None,
+        };
+
+        Candidates {
+            package: dependency.package.clone(),
+            id: dependency.id.clone(),
+            root: self.root.name.clone(),
+            constraints,
+            locked: dependency.locked.clone(),
+            current: dependency.current.clone(),
+            allowed: newest.allowed,
+            compatible: choice.and_then(|choice| choice.release.clone()),
+            newest: newest.stable,
+            newer_prerelease: newest.prerelease,
+            held_back,
+            unchecked: dependency.unchecked,
+            is_behind,
+        }
+    }
+
+    /// The releases before the upgrade.
+    pub(crate) fn current_releases(&self) -> ResolvedReleases {
+        let dependencies = self.before.dependencies.values();
+        dependencies
+            .map(|one| ((one.id.clone(), one.package.clone()), one.current.clone()))
+            .collect()
+    }
+
+    /// The releases in a resolution of the upgraded root module.
+    pub(crate) fn releases_in(&self, resolved: &ResolvedRoot) -> ResolvedReleases {
+        let mut releases = ResolvedReleases::new();
+        for addr in resolved.required.requirements.keys() {
+            let key = (DependencyId::Provider(addr.clone()), Package::Provider(addr.clone()));
+            releases.insert(key, resolved.provider_version(addr).map(Release::from_provider));
+        }
+
+        for (key, called) in &resolved.calls {
+            let id = DependencyId::Call(key.clone());
+            let chosen = self.choices.get(&id).and_then(|choice| choice.release.as_ref());
+            let package = Package::from_source(&called.call.source);
+            releases.insert((id, package), resolved_release(called, chosen));
+        }
+        releases
+    }
+
+    /// The oldest version of the tool that the upgraded root module allows, if the upgrade raises it.
+    pub(crate) fn raised_tool_minimum(&self) -> Option<ModuleVersion> {
+        let minimum = |constraints: &[Constraint]| {
+            let bounds = constraints.iter().filter_map(|constraint| lower_bound(&constraint.text));
+            bounds.max_by(ModuleVersion::total_cmp)
+        };
+
+        let new = minimum(&self.latest.tool_constraints)?;
+        let old = minimum(&self.before.tool_constraints);
+        old.is_none_or(|old| new.total_cmp(&old).is_gt()).then_some(new)
+    }
+}
+
+/// The release that a call has resolved to. `chosen` only tells how a git source names it.
+fn resolved_release(called: &ResolvedCall, chosen: Option<&Release>) -> Option<Release> {
+    let CallPackage::Hashed(entry) = &called.package else { return None };
+    if let Some(version) = &entry.version {
+        return Some(Release::from_module(version));
+    }
+
+    let module = GitModule::from_call(&called.call)?;
+    Some(match (chosen, &entry.identity) {
+        (Some(Release { kind: ReleaseKind::Commit, .. }), PackageIdentity::Commit(commit)) => {
+            Release::from_commit(commit)
+        }
+        (Some(tag), _) if tag.is_tag_at(module.reference()) => tag.clone(),
+        _ => Release::from_reference(module.reference()),
+    })
+}

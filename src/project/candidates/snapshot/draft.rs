@@ -1,0 +1,333 @@
+//! Reads the dependencies of a resolved root module, and finds their versions in the user's files.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+use std::rc::Rc;
+
+use crate::address::{CallKey, ModuleSource, ProviderAddr};
+use crate::configuration::{DeclaredProvider, DependencyGraph, GraphCall, RootModule};
+use crate::diagnostic::Location;
+use crate::fs::normalize_path;
+use crate::lockfile::LockedModule;
+use crate::module::{GitModule, find_lock_entry};
+use crate::project::candidates::dependency::{Access, Constraint, Dependency, DependencyId};
+use crate::project::candidates::files::{ConfigFiles, TextSpan, VersionSpans, find_in_query};
+use crate::project::candidates::goals::UpgradeGoals;
+use crate::project::candidates::release::{Package, Release};
+use crate::project::candidates::snapshot::Snapshot;
+use crate::project::resolve::{CallPackage, ResolvedCall, ResolvedRoot};
+use crate::version::{VersionConstraints, VersionTag};
+
+/// A dependency whose releases are not known yet.
+pub(crate) struct Draft {
+    pub(crate) dependency: Dependency,
+    pub(super) git: Option<GitDraft>,
+}
+
+/// A git source. Only the repository can tell whether its `ref` is a tag or a branch.
+pub(super) struct GitDraft {
+    pub(super) module: GitModule,
+    pub(super) location: Location,
+    /// What may be its tag: the `ref`, or for a commit pin, the words in its comment.
+    pub(super) tags: Vec<(VersionTag, Constraint)>,
+    /// The lock entry, if it is for the same repository and directory.
+    pub(super) locked: Option<LockedModule>,
+}
+
+/// What the files of a root module say before any edit. Later resolutions see edited texts.
+#[derive(Default)]
+pub(crate) struct OwnDeclarations {
+    pub(crate) calls: BTreeMap<DependencyId, Rc<Dependency>>,
+    /// By provider and explanation, which has the constraint, the file and the line.
+    constraints: BTreeMap<(ProviderAddr, String), Constraint>,
+}
+
+pub(crate) struct DraftReader<'r> {
+    pub(crate) root: &'r RootModule,
+    pub(crate) resolved: &'r ResolvedRoot,
+    /// The snapshot before the upgrade; empty if this is the first.
+    pub(crate) before: &'r Snapshot,
+    pub(crate) files: &'r ConfigFiles,
+    pub(crate) goals: &'r UpgradeGoals,
+}
+
+impl DraftReader<'_> {
+    /// The snapshot, and the dependencies that it still lacks. Blocks.
+    pub(crate) fn read(&self, own: &mut OwnDeclarations) -> (Snapshot, Vec<Draft>) {
+        let required = &self.resolved.required;
+        let mut snapshot = Snapshot {
+            tool_constraints: tool_constraints(&required.graph),
+            unread: required.unread.calls.iter().map(|key| (key.clone(), None)).collect(),
+            unknown_sources: required.unread.unknown_sources.len()
+                + usize::from(required.unread.is_everything && required.unread.calls.is_empty()),
+            errors: self.resolved.errors().cloned().collect(),
+            ..Snapshot::default()
+        };
+
+        let mut drafts = Vec::new();
+        for addr in required.requirements.keys() {
+            drafts.push(Draft { dependency: self.provider(addr, own), git: None });
+        }
+
+        for (key, _, written) in required.graph.calls() {
+            let Some(called) = self.resolved.calls.get(key) else { continue };
+            let id = DependencyId::Call(key.clone());
+
+            if let CallPackage::Failed { error, .. } = &called.package {
+                snapshot.unread.insert(key.to_string(), Some(error.clone()));
+            }
+            if let Some(version) = &called.version {
+                snapshot.module_versions.insert(id.clone(), version.normalized());
+            }
+
+            if let Some(known) = own.calls.get(&id) {
+                snapshot.dependencies.insert(id, Rc::clone(known));
+            } else {
+                drafts.push(self.call(called, written));
+            }
+        }
+
+        for Draft { dependency, git } in &mut drafts {
+            self.goals.apply(dependency);
+
+            if let Some(old) = self.before.dependencies.get(&dependency.id)
+                && old.package == dependency.package
+                && git.is_none()
+            {
+                dependency.current.clone_from(&old.current);
+            }
+        }
+        (snapshot, drafts)
+    }
+
+    fn provider(&self, addr: &ProviderAddr, own: &mut OwnDeclarations) -> Dependency {
+        let required = &self.resolved.required;
+        let id = DependencyId::Provider(addr.clone());
+        let mut dependency = Dependency::new(id, Package::Provider(addr.clone()), self.root.tool);
+
+        dependency.locked = self.resolved.locks.provider_version(addr).map(Release::from_provider);
+        dependency.current.clone_from(&dependency.locked);
+        if let Some(key) = required.unread.calls.first()
+            && (dependency.locked.is_none() || !lacks_only_locked_packages(self.resolved))
+        {
+            dependency.blocked = Some(format!("module `{key}` was not read, and may exclude it"));
+        }
+
+        for (key, declared) in required.graph.dependents(addr) {
+            dependency.constraints.push(self.provider_constraint(key, declared, own));
+        }
+
+        let text = unread_constraints(self.resolved, addr);
+        if !text.is_empty() {
+            let explanation = format!("the lock file has `{text}` for a part that was not read");
+            let access = Access::Refused(explanation.clone());
+            dependency.constraints.push(Constraint { text, explanation, access });
+        }
+        dependency
+    }
+
+    fn provider_constraint(
+        &self,
+        key: &CallKey,
+        DeclaredProvider { addr, constraints, location }: &DeclaredProvider,
+        own: &mut OwnDeclarations,
+    ) -> Constraint {
+        let text = constraints.to_string();
+        let find = |literal: &str| {
+            let parsed = literal.parse::<VersionConstraints>();
+            parsed.is_ok_and(|parsed| parsed == *constraints).then_some(0..literal.len())
+        };
+        let read = || self.constraint(key, &text, location, &find);
+
+        if DependencyGraph::is_downloaded(location) {
+            return read();
+        }
+        let explanation = self.resolved.required.graph.explain(key, &text, location);
+        own.constraints.entry((addr.clone(), explanation)).or_insert_with(read).clone()
+    }
+
+    fn call(&self, called: &ResolvedCall, written: &GraphCall) -> Draft {
+        let call = &called.call;
+        let id = DependencyId::Call(call.key.clone());
+        let package = Package::from_source(&call.source);
+
+        let locked = self.resolved.locks.module(&call.key).filter(|entry| {
+            let source = ModuleSource::parse(&entry.source, self.root.tool);
+            entry.source == call.source.redacted()
+                || source.is_ok_and(|source| Package::from_source(&source) == package)
+        });
+
+        let mut dependency = Dependency::new(id, package, self.root.tool);
+        dependency.is_own = !DependencyGraph::is_downloaded(&written.location);
+        if matches!(called.package, CallPackage::Failed { mismatch: Some(_), .. }) {
+            dependency.blocked = Some("its package differs from the locked one".to_owned());
+        }
+
+        let mut git = None;
+        if let ModuleSource::Registry(_) = &call.source {
+            let locked = locked.and_then(|entry| entry.version.as_ref());
+            let current = locked.or(called.installed.as_ref()).or(called.version.as_ref());
+            dependency.locked = locked.map(Release::from_module);
+            dependency.current = current.map(Release::from_module);
+
+            let text = call.constraints.as_ref().map(ToString::to_string).unwrap_or_default();
+            dependency.constraints.push(self.call_constraint(written, &text, ""));
+        } else if let Some(module) = GitModule::from_call(call) {
+            let tags = self.possible_tags(&module, written);
+            dependency.current = Some(Release::from_reference(module.reference()));
+            dependency.constraints.extend(tags.first().map(|(_, constraint)| constraint.clone()));
+
+            let location =
+                Location::new(normalize_path(&written.location.file), written.location.line);
+            git = Some(GitDraft { module, location, tags, locked: locked.cloned() });
+        } else {
+            dependency.unchecked = Some("the source has no versions");
+        }
+        Draft { dependency, git }
+    }
+
+    fn possible_tags(
+        &self,
+        module: &GitModule,
+        written: &GraphCall,
+    ) -> Vec<(VersionTag, Constraint)> {
+        if module.pinned_commit().is_none() {
+            let Some(tag) = VersionTag::parse(module.reference()) else { return Vec::new() };
+            let constraint = self.call_constraint(written, tag.version_text(), tag.suffix());
+            return vec![(tag, constraint)];
+        }
+
+        let pin = self.call_constraint(written, module.reference(), "");
+        let (None, Ok(file)) = (pin.owner(), self.files.open(self.root, &written.location.file))
+        else {
+            return Vec::new();
+        };
+
+        let tags = file.commented_tags(&written.location).into_iter().map(|(tag, version)| {
+            let mut constraint = Constraint { text: tag.version_text().to_owned(), ..pin.clone() };
+            if let Access::Editable(spans) = &mut constraint.access {
+                *spans = VersionSpans { version, commit: Some(spans.version.clone()) };
+            }
+            (tag, constraint)
+        });
+        tags.collect()
+    }
+
+    /// The constraint `text` in a `version` argument, or in a source's query before `suffix`.
+    fn call_constraint(&self, written: &GraphCall, text: &str, suffix: &str) -> Constraint {
+        let find = |literal: &str| {
+            if literal == text { Some(0..text.len()) } else { find_in_query(literal, text, suffix) }
+        };
+        self.constraint(&written.caller, text, &written.location, &find)
+    }
+
+    /// A constraint of the module `key`. `find` finds it in a string literal.
+    fn constraint(
+        &self,
+        key: &CallKey,
+        text: &str,
+        location: &Location,
+        find: &dyn Fn(&str) -> Option<Range<usize>>,
+    ) -> Constraint {
+        let explanation = self.resolved.required.graph.explain(key, text, location);
+        let mut text = text.to_owned();
+
+        let access = if DependencyGraph::is_downloaded(location) {
+            downloaded_in(key)
+        } else if text.is_empty() {
+            Access::Refused(explanation.clone())
+        } else {
+            match self.locate(location, find) {
+                Ok((version, written)) => {
+                    text = written;
+                    Access::Editable(VersionSpans { version, commit: None })
+                }
+                Err(reason) => Access::Refused(reason),
+            }
+        };
+        Constraint { text, explanation, access }
+    }
+
+    /// The span and the text of a version, or why it cannot be edited.
+    fn locate(
+        &self,
+        location: &Location,
+        find: &dyn Fn(&str) -> Option<Range<usize>>,
+    ) -> Result<(TextSpan, String), String> {
+        if location.file.parent() == Some(self.root.dir.as_path())
+            && let Ok(Some(unit)) = self.root.read_unit()
+            && let Some(generated) = unit.generated_file(&location.file)
+        {
+            return Err(format!(
+                "its version is in `generate \"{}\"` in `{}`; edit it there, then run `provender upgrade` again",
+                generated.name.escape_debug(),
+                generated.declared_in.display()
+            ));
+        }
+
+        let line = Location::new(normalize_path(&location.file), location.line);
+        let refuse = |reason: &str| format!("cannot edit `{line}`, because {reason}");
+
+        let file = self.files.open(self.root, &location.file).map_err(|reason| refuse(&reason))?;
+        if file.is_generated {
+            return Err(refuse(
+                "the file is generated; edit its template and generate it, then run `provender upgrade` again",
+            ));
+        }
+
+        let span = file.find(location, find).ok_or_else(|| refuse("it is not a plain string"))?;
+        let written = file.text(&span).to_owned();
+        Ok((span, written))
+    }
+}
+
+/// The downloaded files of the root module itself are those of a unit's source.
+fn downloaded_in(key: &CallKey) -> Access {
+    Access::Downloaded(if key.is_empty() { CallKey::unit_source() } else { key.clone() })
+}
+
+fn tool_constraints(graph: &DependencyGraph) -> Vec<Constraint> {
+    let mut constraints = Vec::new();
+    for (key, module) in &graph.modules {
+        for required in &module.required_versions {
+            let text = required.to_string();
+            let explanation = graph.describe_requirement(key, &text);
+            constraints.push(Constraint { text, explanation, access: downloaded_in(key) });
+        }
+    }
+    constraints
+}
+
+/// Whether modules are unread, but were read when the lock files were written. The locked
+/// constraints of the providers then include theirs.
+fn lacks_only_locked_packages(resolved: &ResolvedRoot) -> bool {
+    let Some(lock) = &resolved.locks.modules else { return false };
+    let is_locked = |key: &String| {
+        let called = resolved.calls.get(key.as_str());
+        called.is_some_and(|called| find_lock_entry(lock, &called.call).is_some())
+    };
+
+    let unread = &resolved.required.unread.calls;
+    !unread.is_empty() && unread.iter().all(is_locked)
+}
+
+/// The terms for `addr` that come from the lock file, and from no module that was read.
+pub(crate) fn unread_constraints(resolved: &ResolvedRoot, addr: &ProviderAddr) -> String {
+    let required = &resolved.required;
+    if required.unread.is_empty() && !required.state_only.contains(addr) {
+        return String::new();
+    }
+
+    let all = required.requirements[addr].terms().iter();
+    let mut terms: BTreeSet<String> = all.map(ToString::to_string).collect();
+    if let Some(lock) = resolved.locks.usable.providers.get(addr)
+        && lacks_only_locked_packages(resolved)
+    {
+        terms.extend(lock.constraints.terms().iter().map(ToString::to_string));
+    }
+
+    for term in required.graph.dependents(addr).flat_map(|(_, one)| one.constraints.terms()) {
+        terms.remove(&term.to_string());
+    }
+    Vec::from_iter(terms).join(", ")
+}

@@ -1,0 +1,31 @@
+//! The dependencies of a resolved root module, in the form that choices need.
+//!
+//! `draft` reads them from the resolution and the user's files. `versions` adds their releases.
+
+mod draft;
+mod versions;
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use crate::diagnostic::Diagnostic;
+use crate::project::candidates::dependency::{Constraint, Dependency, DependencyId};
+use crate::version::ModuleVersion;
+
+pub(super) use draft::{Draft, DraftReader, OwnDeclarations, unread_constraints};
+pub(super) use versions::VersionLookup;
+
+/// One resolution of a root module. It is much smaller than a `ResolvedRoot`.
+#[derive(Debug, Default)]
+pub(crate) struct Snapshot {
+    pub(super) dependencies: BTreeMap<DependencyId, Rc<Dependency>>,
+    /// The version of each registry module that was read.
+    pub(super) module_versions: BTreeMap<DependencyId, ModuleVersion>,
+    /// Each `required_version`.
+    pub(super) tool_constraints: Vec<Constraint>,
+    /// The keys of the calls that were not read, with the error if a package has failed.
+    pub(super) unread: BTreeMap<String, Option<Diagnostic>>,
+    /// How many of them have a source that cannot be computed.
+    pub(super) unknown_sources: usize,
+    pub(super) errors: Vec<Diagnostic>,
+}

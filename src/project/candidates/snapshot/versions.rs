@@ -1,0 +1,142 @@
+//! Completes a dependency with its releases.
+
+use std::rc::Rc;
+
+use crate::address::{ProviderAddr, query_pairs, split_query};
+use crate::configuration::RootModule;
+use crate::diagnostic::Diagnostic;
+use crate::git::Refs;
+use crate::hash::PackageIdentity;
+use crate::lockfile::LockedModule;
+use crate::module::RefsCache;
+use crate::project::candidates::dependency::Dependency;
+use crate::project::candidates::release::{Package, Release};
+use crate::project::candidates::snapshot::draft::{Draft, GitDraft};
+use crate::project::candidates::sources::{ReleaseLists, denial, newest_releases};
+use crate::project::list::installed_versions;
+use crate::project::roots::RootContext;
+
+/// Looks up releases for all root modules of a run, each list once.
+#[derive(Default)]
+pub(crate) struct VersionLookup {
+    lists: ReleaseLists,
+    refs: RefsCache,
+}
+
+impl VersionLookup {
+    /// Makes no request for a dependency that is not selected and can keep its version.
+    pub(crate) async fn complete(
+        &self,
+        root: &RootContext<'_>,
+        Draft { dependency, git }: &mut Draft,
+    ) {
+        if let (Package::Provider(addr), None) = (&dependency.package, &dependency.current) {
+            dependency.current = installed_provider(&root.module, addr, dependency);
+        }
+        if let Some(current) = &mut dependency.current
+            && let Some(denied) = denial(root, &dependency.package, current)
+        {
+            tracing::warn!("{denied}");
+            current.is_denied = true;
+        }
+
+        if !dependency.is_selected() && dependency.keepable(&dependency.constraints).is_some() {
+            return;
+        }
+        if let Err(error) = self.add_releases(root, dependency, git.as_ref()).await {
+            dependency.releases = Rc::new([]);
+            dependency.error = Some(error);
+        }
+
+        if dependency.current.is_none() {
+            dependency.current.clone_from(&dependency.newest.allowed);
+        }
+        dependency.base = dependency.find_base();
+    }
+
+    async fn add_releases(
+        &self,
+        root: &RootContext<'_>,
+        dependency: &mut Dependency,
+        git: Option<&GitDraft>,
+    ) -> Result<(), Diagnostic> {
+        match git {
+            None => dependency.releases = self.lists.get(root, &dependency.package).await?,
+            Some(git) if git.module.pinned_commit().is_some() && git.tags.is_empty() => {
+                dependency.unchecked = Some(if dependency.is_own {
+                    "pinned to a commit without its tag in a comment"
+                } else {
+                    "pinned to a commit by a downloaded module"
+                });
+            }
+            Some(git) => {
+                let refs = self.refs.get(root.module_resolver, &git.module).await?;
+                add_git_releases(dependency, git, &refs);
+            }
+        }
+
+        dependency.newest = newest_releases(root, dependency).await?;
+        Ok(())
+    }
+}
+
+/// The tools leave old versions in place, so this is the newest one, allowed if possible.
+fn installed_provider(
+    root: &RootModule,
+    addr: &ProviderAddr,
+    dependency: &Dependency,
+) -> Option<Release> {
+    let versions = installed_versions(&root.working_copy()?, addr);
+
+    let requirement = dependency.requirement();
+    versions.iter().map(Release::from_provider).max_by_key(|release| requirement.allows(release))
+}
+
+fn add_git_releases(dependency: &mut Dependency, git: &GitDraft, refs: &Refs) {
+    let locked_reference = git.locked.as_ref().map(locked_reference);
+    let reference = git.module.reference();
+
+    for (tag, constraint) in &git.tags {
+        let tags = git.module.matching_tags(tag, refs).into_iter();
+        let releases: Rc<[Release]> =
+            tags.map(|(tag, commit)| Release::from_tag(tag, commit)).collect();
+        let Some(written) = releases.iter().find(|one| one.version == *tag.version()) else {
+            continue;
+        };
+
+        // Several tags can have one commit, so the written one goes first.
+        let locked = locked_reference.and_then(|locked| {
+            [written].into_iter().chain(releases.iter()).find(|one| one.is_tag_at(&locked))
+        });
+        dependency.current = Some(locked.unwrap_or(written).clone());
+        dependency.locked = locked.cloned();
+        dependency.constraints = vec![constraint.clone()];
+        dependency.releases = releases;
+        return;
+    }
+
+    dependency.constraints.clear();
+    if git.module.pinned_commit().is_some() {
+        tracing::warn!("the comment in `{}` names no tag of the pinned commit", git.location);
+        dependency.unchecked = Some("the comment names no tag of the pinned commit");
+    } else if let Some(head) = git.module.branch_head(refs) {
+        if let Some(LockedModule { identity: PackageIdentity::Commit(commit), .. }) = &git.locked
+            && locked_reference.as_deref() == Some(reference)
+        {
+            dependency.locked = Some(Release::from_commit(commit));
+        }
+
+        let head = Release::from_commit(&head);
+        dependency.current = Some(dependency.locked.as_ref().unwrap_or(&head).clone());
+        dependency.releases = Rc::new([head]);
+    } else {
+        dependency.unchecked = Some("the `ref` is neither a version tag nor a branch");
+    }
+}
+
+/// The `ref` in the source of a lock entry, or `HEAD`.
+fn locked_reference(entry: &LockedModule) -> String {
+    let pairs = query_pairs(split_query(&entry.source).1).unwrap_or_default();
+    let reference = pairs.into_iter().find(|(key, value)| key == "ref" && !value.is_empty());
+    reference.map_or_else(|| "HEAD".to_owned(), |(_, value)| value)
+}

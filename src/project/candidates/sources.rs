@@ -1,0 +1,212 @@
+//! Asks the sources of a root module for releases, their dates and their platforms.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+use tokio::sync::OnceCell;
+use tracing::Instrument;
+
+use crate::address::{PackageId, Platform, ProviderAddr};
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::module::{ModuleFetchError, OfflineVersions, module_versions_error};
+use crate::project::candidates::dependency::{Dependency, NewestReleases};
+use crate::project::candidates::release::{Package, Release};
+use crate::project::roots::{RootContext, SourceId};
+use crate::provider::{
+    VersionCandidates, VersionSelection, report_registry_warnings, select_latest, versions_error,
+};
+use crate::registry::AvailableVersions;
+use crate::report::{Warnings, labelled_span};
+use crate::settings::BlockedRelease;
+use crate::version::LatestVersions;
+
+/// Releases, newest first.
+type ReleaseList = Result<Rc<[Release]>, Diagnostic>;
+
+type ListKey = (Package, SourceId);
+
+/// The releases of providers and registry modules. Each source is asked once for a package, even
+/// if that fails.
+#[derive(Default)]
+pub(crate) struct ReleaseLists(RefCell<BTreeMap<ListKey, Rc<OnceCell<ReleaseList>>>>);
+
+impl ReleaseLists {
+    pub(super) async fn get(&self, root: &RootContext<'_>, package: &Package) -> ReleaseList {
+        let key = (package.clone(), root.source_id);
+        let cell = Rc::clone(self.0.borrow_mut().entry(key).or_default());
+        let request = || list_releases(root, package).instrument(labelled_span(package));
+        cell.get_or_init(request).await.clone()
+    }
+
+    /// The release that `outdated` shows as the newest, if it is newer than `current`. `None` for a
+    /// module that is not from a registry.
+    pub(crate) async fn newer_release(
+        &self,
+        root: &RootContext<'_>,
+        package: &Package,
+        current: Option<&Release>,
+    ) -> Result<Option<Release>, Diagnostic> {
+        let releases = self.get(root, package).await?;
+
+        let selection = PackagePolicy { root, package, current }.newest_stable(&releases).await?;
+        Ok(selection.newest().filter(|newest| Some(*newest) > current).cloned())
+    }
+}
+
+async fn list_releases(root: &RootContext<'_>, package: &Package) -> ReleaseList {
+    let mut releases = Vec::new();
+    match package {
+        Package::Provider(addr) => {
+            let listed = root.source.available_versions(addr).await;
+            let listed = listed.map_err(|error| versions_error(addr, error))?;
+            report_registry_warnings(addr, &listed);
+
+            for entry in listed.versions.iter().rev() {
+                releases.push(Release::with_platforms(&entry.version, entry.platforms.clone()));
+            }
+        }
+        Package::Module(addr) => {
+            let resolver = root.module_resolver;
+            if resolver.is_offline() {
+                return Err(module_versions_error(addr, ModuleFetchError::Offline.into()));
+            }
+
+            let listed = resolver.available_versions(addr, OfflineVersions::Cache(None)).await;
+            let listed = listed.map_err(|error| module_versions_error(addr, error))?;
+            releases.extend(listed.iter().map(Release::from_module));
+        }
+        Package::Remote(_) => {}
+    }
+
+    for release in &mut releases {
+        release.is_denied = denial(root, package, release).is_some();
+    }
+    Ok(releases.into())
+}
+
+/// The `deny` block that matches `release`, if any.
+pub(super) fn denial(
+    root: &RootContext<'_>,
+    package: &Package,
+    release: &Release,
+) -> Option<Box<BlockedRelease>> {
+    match package {
+        Package::Provider(addr) => {
+            root.source.policy().rules.check_provider(addr, release.provider_version()?).err()
+        }
+        Package::Module(addr) => {
+            root.module_resolver.policy.rules.check_module(addr, &release.version).err()
+        }
+        Package::Remote(_) => None,
+    }
+}
+
+/// The release policy of a root module for one package. It has no rules for git sources.
+pub(super) struct PackagePolicy<'p> {
+    root: &'p RootContext<'p>,
+    package: &'p Package,
+    /// It may have any age.
+    current: Option<&'p Release>,
+}
+
+impl<'p> PackagePolicy<'p> {
+    pub(super) fn new(root: &'p RootContext<'p>, dependency: &'p Dependency) -> Self {
+        Self { root, package: &dependency.package, current: dependency.current.as_ref() }
+    }
+
+    /// The rule that blocks `release`, if any. May request its date.
+    pub(super) async fn check(
+        &self,
+        release: &Release,
+    ) -> Result<Option<Box<BlockedRelease>>, Diagnostic> {
+        let is_current = self.current == Some(release);
+
+        match (self.package, release.provider_version()) {
+            (Package::Provider(addr), Some(version)) => {
+                let available = AvailableVersions::default();
+                let exempt = is_current.then_some(version);
+                let candidates = VersionCandidates::new(self.root.source, addr, &available, exempt);
+                candidates.check_release(version).await
+            }
+            (Package::Module(addr), _) => {
+                let exempt = is_current.then_some(&release.version);
+                let resolver = self.root.module_resolver;
+                let blocked = resolver.check_release(addr, &release.version, exempt).await;
+                blocked.map_err(|error| module_versions_error(addr, error))
+            }
+            (Package::Provider(_) | Package::Remote(_), _) => Ok(None),
+        }
+    }
+
+    async fn newest(
+        &self,
+        releases: &[Release],
+        matches: &dyn Fn(&Release) -> bool,
+    ) -> Result<VersionSelection<Release>, Diagnostic> {
+        let matching = releases.iter().filter(|release| matches(release));
+        select_latest(matching, LatestVersions::ONE, async |one| self.check(one).await).await
+    }
+
+    async fn newest_stable(
+        &self,
+        releases: &[Release],
+    ) -> Result<VersionSelection<Release>, Diagnostic> {
+        self.newest(releases, &|release| !release.version.is_prerelease()).await
+    }
+}
+
+/// The newest releases of `dependency`. Warns about newer ones that the policy blocks.
+pub(super) async fn newest_releases(
+    root: &RootContext<'_>,
+    dependency: &Dependency,
+) -> Result<NewestReleases, Diagnostic> {
+    let policy = PackagePolicy::new(root, dependency);
+    let releases = &dependency.releases;
+    let requirement = dependency.requirement();
+
+    let allowed = policy.newest(releases, &|release| requirement.allows(release)).await?;
+    let stable = policy.newest_stable(releases).await?;
+    let any = policy.newest(releases, &|release| Some(release) > policy.current).await?;
+
+    Ok(NewestReleases {
+        allowed: selected_release(allowed),
+        stable: selected_release(stable),
+        prerelease: any.newest().filter(|release| release.version.is_prerelease()).cloned(),
+    })
+}
+
+fn selected_release(selection: VersionSelection<Release>) -> Option<Release> {
+    match selection.into_versions(Warnings::Show) {
+        Ok(mut releases) => releases.pop(),
+        Err(blocked) => {
+            tracing::warn!("{blocked}");
+            None
+        }
+    }
+}
+
+/// One of `platforms` for which a provider's `release` is not published. The list of versions is
+/// only informative, so the source is asked about each platform that it leaves out.
+pub(super) async fn missing_platform(
+    root: &RootContext<'_>,
+    addr: &ProviderAddr,
+    release: &Release,
+    platforms: &BTreeSet<Platform>,
+) -> Result<Option<Platform>, Diagnostic> {
+    let Some(version) = release.provider_version() else { return Ok(None) };
+
+    for platform in platforms.iter().filter(|platform| !release.platforms().contains(platform)) {
+        let id =
+            PackageId { addr: addr.clone(), version: version.clone(), platform: platform.clone() };
+
+        match root.source.package_meta(&id).await.map_err(Diagnostic::from) {
+            Ok(_) => {}
+            Err(error) if error.exit_code() == ExitCode::NotFound => {
+                return Ok(Some(platform.clone()));
+            }
+            Err(error) => return Err(error.context(format!("cannot check `{addr}` {version}"))),
+        }
+    }
+    Ok(None)
+}

@@ -1,0 +1,64 @@
+//! `install --locked`: refuses a root module whose lock files `lock` would change.
+
+use crate::diagnostic::{CommandLine, Diagnostic, ExitCode, Hint, hint};
+use crate::lockfile::LOCK_FILE_NAME;
+use crate::module::module_lock_differs;
+use crate::project::install::request::UnusedLocks;
+use crate::project::resolve::{LockDiff, ProviderChange, ResolvedRoot, UnusedEntries};
+use crate::project::roots::RootContext;
+use crate::report::{Reporter, Summary};
+
+/// Fails unless the diff of `resolved` is empty, which needs no request. `modules` are the results
+/// for its modules, in which the calls that are not locked have failed already.
+pub(super) fn ensure_locks_current(
+    root: &RootContext<'_>,
+    resolved: &ResolvedRoot,
+    modules: &Summary,
+    unused: UnusedLocks,
+    reporter: &dyn Reporter,
+) -> Result<(), Diagnostic> {
+    let unused = match unused {
+        UnusedLocks::Remove => UnusedEntries::RemoveIfSafe,
+        UnusedLocks::Keep => UnusedEntries::Ignore,
+    };
+    let mut diff = LockDiff::new(resolved, unused);
+    diff.providers.retain(|(addr, _)| !root.dev_overrides.contains_key(addr));
+
+    // The error of a module says more than an entry that is left over.
+    if !diff.modules.is_empty() && modules.exit_code().is_none() {
+        let hint = hint!("run ", ["lock"], ", then commit the file");
+        return Err(module_lock_differs(&diff.describe_modules()).hint(hint));
+    }
+
+    if !diff.providers.is_empty() {
+        let changes = diff.describe_providers().join("; ");
+        let message =
+            format!("the lock file `{LOCK_FILE_NAME}` does not match the configuration: {changes}");
+        return Err(ExitCode::Difference.error(message).hint(lock_hint(&diff, resolved)));
+    }
+
+    diff.note_kept_providers(reporter);
+    Ok(())
+}
+
+/// The command that makes the changes of `diff`.
+fn lock_hint(diff: &LockDiff, resolved: &ResolvedRoot) -> Hint {
+    let mut rejected = Vec::new();
+    for (addr, change) in &diff.providers {
+        if matches!(change, ProviderChange::Rejected { .. }) {
+            rejected.push(addr.for_display(resolved.tool));
+        }
+    }
+
+    if rejected.is_empty() {
+        return hint!(
+            "run ",
+            ["lock"],
+            ", with `--platform` if several are locked, then commit the lock files"
+        );
+    }
+
+    let mut upgrade = CommandLine::new("lock").arg("--upgrade");
+    upgrade.args.extend(rejected);
+    hint!("run ").command(upgrade).text(", then commit the lock file")
+}

@@ -1,0 +1,178 @@
+//! `lock`: resolves all root modules, hashes their providers, and writes the lock files last.
+
+use std::path::PathBuf;
+
+use crate::diagnostic::{Diagnostic, ExitCode, hint};
+use crate::fs;
+use crate::fs::{RootedPath, run_blocking};
+use crate::project::lock::ignored::{NeededLockFiles, warn_about_ignored_lock_files};
+use crate::project::lock::plan::LockPlan;
+use crate::project::lock::platforms::LockedPlatforms;
+use crate::project::lock::providers::hash_providers;
+use crate::project::lock::request::LockRequest;
+use crate::project::resolve::{
+    ModuleFiles, ModuleSelector, ResolveOptions, ResolvedRoot, Resolver, UnusedEntries,
+};
+use crate::project::roots::{
+    DependencyScope, LOCK_VERB, RootContext, RootsSummary, unlocked_unit_error,
+    warn_about_lost_platforms,
+};
+use crate::provider::ProviderFetcher;
+use crate::report::{Reporter, WriteMode};
+
+/// Locks the modules that the root modules call, and the providers that they require.
+pub(crate) async fn lock_roots(
+    fetcher: &ProviderFetcher<'_>,
+    request: &LockRequest<'_>,
+) -> RootsSummary {
+    remove_stale_temps(request.options.temp_dir.clone()).await;
+
+    let mut plans = Vec::new();
+    let mut needed = Vec::new();
+    for (root, resolved) in request.roots.iter().zip(resolve(fetcher, request).await) {
+        needed.extend(resolved.iter().map(|resolved| NeededLockFiles::new(root, resolved)));
+        plans.push(resolved.map(|resolved| plan(root, resolved, request, fetcher.reporter)));
+    }
+
+    let readable: Vec<_> = plans.iter().flatten().collect();
+    let locked_platforms = LockedPlatforms::new(fetcher, &request.options);
+    hash_providers(&readable, fetcher, &request.options, &locked_platforms).await;
+
+    for plan in &readable {
+        plan.apply(request.options.write_mode).await;
+    }
+    warn_about_lost_platforms(&readable.iter().map(|plan| &plan.state).collect::<Vec<_>>());
+
+    let results = plans.into_iter().map(|plan| plan.map(LockPlan::into_summary));
+    let summary = RootsSummary::new(LOCK_VERB, &request.roots, results.collect());
+
+    // A check that passes starts no process, and the tools' `providers lock` does not warn.
+    let is_passed_check =
+        request.options.write_mode == WriteMode::DryRun && summary.exit_code().is_none();
+    if !is_passed_check && request.unused_entries != UnusedEntries::Ignore {
+        warn_about_ignored_lock_files(&needed).await;
+    }
+
+    summary
+}
+
+/// Resolves the root modules, but selects only the providers that `request` locks.
+async fn resolve(
+    fetcher: &ProviderFetcher<'_>,
+    request: &LockRequest<'_>,
+) -> Vec<Result<ResolvedRoot, Diagnostic>> {
+    let options = ResolveOptions {
+        verb: LOCK_VERB,
+        scope: request.scope,
+        files: ModuleFiles::Packages,
+        cache: fetcher.cache,
+        reporter: fetcher.reporter,
+        jobs: request.options.jobs,
+        temp_dir: &request.options.temp_dir,
+    };
+    let resolver = Resolver::new(&request.roots, options);
+    let pins = request.pins();
+    let pinned: Vec<_> = request.roots.iter().map(|root| (root, &pins)).collect();
+
+    let mut results = resolver.resolve_modules(&pinned).await;
+    reject_unknown_names(&mut results, request);
+    for resolved in results.iter_mut().flatten() {
+        narrow(resolved, request);
+    }
+
+    resolver.resolve_providers(&pinned, &mut results).await;
+    results
+}
+
+/// Drops the dependencies that `request` leaves alone.
+fn narrow(resolved: &mut ResolvedRoot, request: &LockRequest<'_>) {
+    // A new version of a module can change what its root module requires of any provider.
+    let is_whole =
+        !request.has_names() || request.only_modules.iter().any(|name| calls(resolved, name));
+    let required = &mut resolved.required;
+
+    if !is_whole {
+        resolved.scope = DependencyScope::Providers;
+        required.requirements.retain(|addr, _| request.only_providers.contains(addr));
+    } else if request.unused_entries == UnusedEntries::Ignore {
+        // The tools' `providers lock` does not read the state.
+        required.requirements.retain(|addr, _| !required.state_only.contains(addr));
+    }
+}
+
+fn plan<'r>(
+    root: &'r RootContext<'r>,
+    resolved: ResolvedRoot,
+    request: &LockRequest<'_>,
+    reporter: &'r dyn Reporter,
+) -> LockPlan<'r> {
+    if request.has_names() && resolved.scope == DependencyScope::Providers {
+        let has_named = !resolved.required.requirements.is_empty();
+        let plan = LockPlan::new(root, resolved, UnusedEntries::Ignore, reporter);
+        return if has_named { plan } else { plan.without_providers() };
+    }
+
+    let error = check_unit_is_locked(root, &resolved);
+    let plan = LockPlan::new(root, resolved, request.unused_entries, reporter);
+    if let Some(error) = error {
+        plan.state.fail(error);
+    }
+    plan
+}
+
+/// The error for a unit with unread parts whose providers are not all locked. Such a part may
+/// reject the version that would be selected, and `init` would then fail.
+fn check_unit_is_locked(root: &RootContext<'_>, resolved: &ResolvedRoot) -> Option<Diagnostic> {
+    let required = &resolved.required;
+    if !root.module.is_unit()
+        || required.unread.is_empty()
+        || resolved.scope == DependencyScope::Modules
+        || resolved.errors().next().is_some()
+    {
+        return None;
+    }
+
+    let addrs = required.requirements.keys();
+    let unlocked = addrs.filter(|addr| resolved.locks.provider_version(addr).is_none());
+    let unlocked: Vec<_> = unlocked.map(|addr| addr.for_display(resolved.tool)).collect();
+
+    let has_locks = required.lock_path.exists() || !required.requirements.is_empty();
+    (!has_locks || !unlocked.is_empty())
+        .then(|| unlocked_unit_error(&required.unread.unit_parts, unlocked))
+}
+
+fn calls(resolved: &ResolvedRoot, name: &ModuleSelector) -> bool {
+    resolved.calls.iter().any(|(key, called)| name.matches(key, &called.call.source.redacted()))
+}
+
+/// Fails the first root module if none has a provider or module that the user named, since the
+/// name is probably misspelled.
+fn reject_unknown_names(
+    results: &mut [Result<ResolvedRoot, Diagnostic>],
+    request: &LockRequest<'_>,
+) {
+    let readable = || results.iter().flatten();
+    if readable().any(|root| root.package_errors().next().is_some()) {
+        // The module that has failed may require it.
+        return;
+    }
+
+    let provider = (request.only_providers.iter())
+        .find(|addr| !readable().any(|root| root.required.requirements.contains_key(addr)));
+    let module = request.only_modules.iter().find(|name| !readable().any(|root| calls(root, name)));
+
+    if let Some(name) = provider.map(ToString::to_string).or(module.map(ToString::to_string))
+        && let Some(first @ Ok(_)) = results.first_mut()
+    {
+        let message = format!("the configuration does not require `{name}`");
+        let hint = hint!("run ", ["lock"], " without addresses to lock all that is required");
+        *first = Err(ExitCode::NotFound.error(message).hint(hint));
+    }
+}
+
+/// Removes leftovers of killed runs.
+async fn remove_stale_temps(dir: PathBuf) {
+    if let Err(error) = run_blocking(move || fs::remove_stale_temps(&RootedPath::new(dir))).await {
+        tracing::info!("{error}: {}", error.source);
+    }
+}

@@ -1,0 +1,177 @@
+//! Compares a resolved root module with its lock files, without any I/O.
+//!
+//! `lock` writes the difference. `lock --check` and `install --locked` fail unless it is empty. It
+//! covers what is selected; `lock` also completes the hashes and the text of a provider's entry.
+
+mod changes;
+#[cfg(test)]
+mod tests;
+
+use crate::address::{CallKey, ModuleSource, ProviderAddr};
+use crate::lockfile::ModuleLock;
+use crate::project::resolve::resolved::{CallPackage, ResolvedRoot};
+use crate::project::resolve::unused::KeepReason;
+use crate::report::Reporter;
+use crate::version::Prereleases;
+
+pub(crate) use changes::{ModuleChange, ProviderChange};
+
+/// What happens to the lock entry of a provider that the configuration does not require.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum UnusedEntries {
+    /// It stays without a note, as with the tools' `providers lock` (facts/providers 5.13).
+    Ignore,
+    /// It goes if nothing else can need it. Otherwise it stays with a note.
+    RemoveIfSafe,
+    /// `--prune`: it goes even if something that is never read may need it.
+    Remove,
+}
+
+/// How the lock files of a root module have to change.
+#[derive(Debug, Default)]
+pub(crate) struct LockDiff {
+    pub(crate) providers: Vec<(ProviderAddr, ProviderChange)>,
+    pub(crate) modules: Vec<(CallKey, ModuleChange)>,
+    /// The unused providers that stay locked. They are not a difference.
+    kept: Vec<(ProviderAddr, KeepReason)>,
+}
+
+impl LockDiff {
+    /// Compares `resolved` with the lock files that it started from. Its providers need not be
+    /// selected yet.
+    pub(crate) fn new(resolved: &ResolvedRoot, unused: UnusedEntries) -> Self {
+        let mut diff = Self::default();
+        diff.compare_required_providers(resolved);
+        diff.find_unused_providers(resolved, unused);
+        diff.compare_calls(resolved);
+        diff.find_uncalled_modules(resolved);
+        diff
+    }
+
+    /// The module lock `old` after these changes.
+    pub(crate) fn apply_to_modules(&self, old: Option<&ModuleLock>) -> ModuleLock {
+        let mut lock = old.cloned().unwrap_or_default();
+        for (key, change) in &self.modules {
+            match change {
+                ModuleChange::Add(new) | ModuleChange::Replace { new, .. } => {
+                    lock.calls.insert(key.clone(), new.clone());
+                }
+                ModuleChange::Remove(_) => {
+                    lock.calls.remove(key);
+                }
+            }
+        }
+        lock
+    }
+
+    /// The providers whose entries go.
+    pub(crate) fn removed_providers(&self) -> impl Iterator<Item = &ProviderAddr> {
+        self.providers.iter().filter(|(_, change)| change.is_removal()).map(|(addr, _)| addr)
+    }
+
+    /// One clause for each change of the dependency lock file.
+    pub(crate) fn describe_providers(&self) -> Vec<String> {
+        self.providers.iter().map(|(addr, change)| change.describe(addr)).collect()
+    }
+
+    /// One clause for each change of the module lock.
+    pub(crate) fn describe_modules(&self) -> Vec<String> {
+        self.modules.iter().map(|(key, change)| change.describe(key)).collect()
+    }
+
+    /// Names the unused providers that stay locked.
+    pub(crate) fn note_kept_providers(&self, reporter: &dyn Reporter) {
+        for (addr, reason) in &self.kept {
+            // Such a provider is probably in use, so `--prune` would be bad advice.
+            if *reason == KeepReason::UnreadConfiguration {
+                reporter.note(&format!("note: `{addr}` stays locked, as {reason}"));
+                continue;
+            }
+
+            let note = |command| {
+                format!(
+                    "note: `{addr}` is unused but stays locked, as {reason}; `{command}` removes it"
+                )
+            };
+            let for_all = note("provender lock --prune --recursive");
+            reporter.note_in_root(&note("provender lock --prune"), Some(&for_all));
+        }
+    }
+
+    fn compare_required_providers(&mut self, resolved: &ResolvedRoot) {
+        for (addr, constraints) in &resolved.required.requirements {
+            let locked = resolved.locks.on_disk.providers.get(addr);
+            let locked = locked.map(|lock| lock.version.clone());
+
+            let change = match (locked, resolved.provider_version(addr).cloned()) {
+                (None, selected) => ProviderChange::Add(selected),
+                (Some(locked), _) if !constraints.allows(&locked, Prereleases::ExactOnly) => {
+                    ProviderChange::Rejected { locked, constraints: constraints.clone() }
+                }
+                (Some(locked), Some(selected)) if locked != selected => {
+                    ProviderChange::Move { locked, selected }
+                }
+                (Some(_), _) => continue,
+            };
+            self.providers.push((addr.clone(), change));
+        }
+    }
+
+    fn find_unused_providers(&mut self, resolved: &ResolvedRoot, unused: UnusedEntries) {
+        let required = &resolved.required;
+        let locked = &resolved.locks.on_disk.providers;
+
+        // A module that is missing from this run may require any provider.
+        if required.unread.has_modules() {
+            return;
+        }
+
+        for addr in locked.keys().filter(|addr| !required.is_known_to_require(addr)) {
+            // After a switch from the other tool, this tool's own `init` would reject the entry.
+            if let Some(own) = addr.with_default_registry(resolved.tool)
+                && required.is_known_to_require(&own)
+                && !locked.contains_key(&own)
+            {
+                self.providers.push((addr.clone(), ProviderChange::RemoveForOtherTool));
+                continue;
+            }
+
+            if unused == UnusedEntries::Ignore {
+                continue;
+            }
+
+            match resolved.other_users.keep_reason(addr) {
+                Some(reason) if unused == UnusedEntries::RemoveIfSafe => {
+                    self.kept.push((addr.clone(), reason));
+                }
+                Some(_) | None => self.providers.push((addr.clone(), ProviderChange::Remove)),
+            }
+        }
+    }
+
+    fn compare_calls(&mut self, resolved: &ResolvedRoot) {
+        for (key, call) in resolved.calls.iter().filter(|(_, call)| call.call.needs_lock_entry()) {
+            let CallPackage::Hashed(new) = &call.package else { continue };
+
+            let change = match resolved.locks.module(key) {
+                None => ModuleChange::Add(new.clone()),
+                Some(old) if old == new => continue,
+                Some(old) => ModuleChange::Replace { old: Box::new(old.clone()), new: new.clone() },
+            };
+            self.modules.push((key.clone(), change));
+        }
+    }
+
+    fn find_uncalled_modules(&mut self, resolved: &ResolvedRoot) {
+        let required = &resolved.required;
+
+        for (key, old) in resolved.locks.modules.iter().flat_map(|lock| &lock.calls) {
+            let call = required.graph.modules.get(key).and_then(|module| module.call.as_ref());
+            let is_called = call.is_some_and(|call| !matches!(call.source, ModuleSource::Local(_)));
+
+            if !is_called && !required.unread.may_contain(key) {
+                self.modules.push((key.clone(), ModuleChange::Remove(old.clone())));
+            }
+        }
+    }
+}

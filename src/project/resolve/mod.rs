@@ -1,0 +1,32 @@
+//! The one resolution of a root module, which all commands on root modules share.
+//!
+//! | file | holds |
+//! |---|---|
+//! | `resolver` | [`Resolver`]: from a root module and its [`Pins`] to a [`ResolvedRoot`] |
+//! | `root_files` | reads configurations and lock files ahead, on all cores |
+//! | `modules` | the first step: follows the module calls |
+//! | `providers` | the second step: selects a version of each provider; `conflict` explains failures |
+//! | `diff` | the pure comparison of a [`ResolvedRoot`] with its lock files |
+//! | `unused` | what may still need a provider that the configuration no longer requires |
+//!
+//! Nothing here writes to the checkout.
+
+mod conflict;
+mod diff;
+mod module_selector;
+mod modules;
+mod pins;
+mod providers;
+mod resolved;
+mod resolver;
+mod root_files;
+mod unused;
+
+pub(crate) use diff::{LockDiff, ModuleChange, ProviderChange, UnusedEntries};
+pub(crate) use module_selector::ModuleSelector;
+pub(crate) use modules::ModuleFiles;
+pub(crate) use pins::{Pins, Unpinned};
+pub(crate) use providers::{ProviderSelection, select_providers};
+pub(crate) use resolved::{CallPackage, ResolvedCall, ResolvedRoot, RootLocks};
+pub(crate) use resolver::{ResolveOptions, Resolver};
+pub(crate) use root_files::{RootFiles, RootFilesReader};

@@ -1,0 +1,62 @@
+//! Which versions a resolution has to keep, and which it may select again.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::address::{CallKey, ProviderAddr};
+use crate::configuration::UnresolvedCall;
+use crate::project::resolve::module_selector::ModuleSelector;
+use crate::version::{ModuleVersion, Version};
+
+/// How a resolution departs from the lock files. By default, everything keeps its locked version.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Pins {
+    /// Versions that replace the locked ones.
+    pub(crate) providers: BTreeMap<ProviderAddr, Version>,
+    /// The same for calls of registry modules. A version that its call rejects is ignored.
+    pub(crate) modules: BTreeMap<CallKey, ModuleVersion>,
+    /// The calls of git branches that take the newest commit. The calls below them stay locked.
+    pub(crate) followed_branches: BTreeSet<CallKey>,
+    pub(crate) unpinned_providers: Unpinned<ProviderAddr>,
+    pub(crate) unpinned_modules: Unpinned<ModuleSelector>,
+}
+
+/// The dependencies that get their newest allowed version, whatever is locked.
+#[derive(Debug, Clone, Default)]
+pub(crate) enum Unpinned<T> {
+    #[default]
+    None,
+    All,
+    Only(Vec<T>),
+}
+
+impl<T> Unpinned<T> {
+    fn includes(&self, matches: impl Fn(&T) -> bool) -> bool {
+        match self {
+            Self::None => false,
+            Self::All => true,
+            Self::Only(names) => names.iter().any(matches),
+        }
+    }
+}
+
+impl Pins {
+    /// Lets every dependency move, as `--upgrade` does.
+    pub(crate) fn none() -> Self {
+        Self {
+            unpinned_providers: Unpinned::All,
+            unpinned_modules: Unpinned::All,
+            ..Self::default()
+        }
+    }
+
+    pub(super) fn unpins_provider(&self, addr: &ProviderAddr) -> bool {
+        self.unpinned_providers.includes(|named| named == addr)
+    }
+
+    pub(super) fn unpins_call(&self, call: &UnresolvedCall) -> bool {
+        self.followed_branches.contains(&call.key)
+            || self
+                .unpinned_modules
+                .includes(|named| named.matches(&call.key, &call.source.redacted()))
+    }
+}

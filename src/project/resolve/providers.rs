@@ -1,0 +1,252 @@
+//! Selects a version of each provider for the root modules of a tree. Each provider's versions are
+//! requested only once.
+
+use std::collections::BTreeMap;
+
+use futures_util::{StreamExt, stream};
+use tracing::Instrument;
+
+use crate::address::{ProviderAddr, Tool};
+use crate::configuration::DependencyGraph;
+use crate::diagnostic::{Citation, Diagnostic, ExitCode, Location, hint};
+use crate::project::resolve::conflict::explain_conflict;
+use crate::project::resolve::pins::Pins;
+use crate::project::resolve::resolved::ResolvedRoot;
+use crate::project::roots::{RootContext, SourceId};
+use crate::provider::{SourceError, VersionCandidates, report_registry_warnings, versions_error};
+use crate::report::provider_span;
+use crate::settings::ReleaseRules;
+use crate::version::{Prereleases, Version, VersionConstraints};
+
+/// A root module whose modules have been read, and whose providers are to be selected.
+pub(crate) struct ProviderSelection<'r> {
+    pub(crate) root: &'r RootContext<'r>,
+    pub(crate) pins: &'r Pins,
+    pub(crate) resolved: &'r mut ResolvedRoot,
+}
+
+/// Fills in `ResolvedRoot::providers` of each root module, with up to `jobs` requests at once.
+///
+/// A provider gets its pinned version, or else its locked one, which needs no request, or else the
+/// newest that the constraints and the release policy allow.
+pub(crate) async fn select_providers(mut roots: Vec<ProviderSelection<'_>>, jobs: usize) {
+    for ProviderSelection { pins, resolved, .. } in &mut roots {
+        // The only constraint of such a provider is its locked prerelease.
+        let required = &mut resolved.required;
+        for (addr, constraints) in &mut required.requirements {
+            if required.state_only.contains(addr) && pins.unpins_provider(addr) {
+                *constraints = VersionConstraints::default();
+            }
+        }
+    }
+
+    let queries = roots.iter().enumerate().flat_map(|(index, root)| root.queries(index));
+    let selected: Vec<_> = (select_versions(queries, jobs).await.into_iter())
+        .map(|((index, addr), version)| (index, addr.clone(), version))
+        .collect();
+
+    for (index, addr, version) in selected {
+        roots[index].resolved.providers.insert(addr, version);
+    }
+}
+
+impl ProviderSelection<'_> {
+    fn queries(&self, root_index: usize) -> Vec<VersionQuery<'_>> {
+        let required = &self.resolved.required;
+        let rules = &self.root.source.policy().rules;
+
+        let mut queries = Vec::new();
+        for (addr, constraints) in &required.requirements {
+            let previous = self.resolved.locks.provider_version(addr);
+
+            // A missing module may have constraints of its own, so locked versions stay then.
+            let may_move = self.pins.unpins_provider(addr) && !required.lacks_constraints();
+            let kept = if may_move { None } else { previous };
+            let pinned = self.pins.providers.get(addr).or(kept);
+
+            queries.push(VersionQuery {
+                root_index,
+                root: self.root,
+                addr,
+                constraints,
+                locations: &required.locations,
+                graph: &required.graph,
+                locked: locked_version(addr, constraints, pinned, rules, self.resolved.tool),
+                previous,
+            });
+        }
+        queries
+    }
+}
+
+/// A provider that a root module requires, with its constraints and locked version.
+struct VersionQuery<'r> {
+    /// The index of the root module in the run.
+    root_index: usize,
+    root: &'r RootContext<'r>,
+    addr: &'r ProviderAddr,
+    constraints: &'r VersionConstraints,
+    /// Where the root module requires each of its providers.
+    locations: &'r BTreeMap<ProviderAddr, Location>,
+    graph: &'r DependencyGraph,
+    /// The version that the lock file selects; `None` if the source has to be queried.
+    locked: Result<Option<Version>, Diagnostic>,
+    /// The version that is locked now, whether it stays or not.
+    previous: Option<&'r Version>,
+}
+
+/// The version of each required provider, or why there is none, by root module index and address.
+type SelectedVersions<'r> = BTreeMap<(usize, &'r ProviderAddr), Result<Version, Diagnostic>>;
+
+/// The version that the lock file selects, if it has one.
+fn locked_version(
+    addr: &ProviderAddr,
+    constraints: &VersionConstraints,
+    locked: Option<&Version>,
+    rules: &ReleaseRules,
+    tool: Tool,
+) -> Result<Option<Version>, Diagnostic> {
+    match locked {
+        None => Ok(None),
+        Some(locked) if constraints.allows(locked, Prereleases::ExactOnly) => {
+            rules.check_provider(addr, locked)?;
+            Ok(Some(locked.clone()))
+        }
+        Some(locked) => {
+            let required = if constraints.is_empty() {
+                "a version that is not a prerelease".to_owned()
+            } else {
+                format!("`{constraints}`")
+            };
+            let error = ExitCode::Difference.error(format!(
+                "the lock file selects `{addr}` {locked}, but the configuration requires {required}"
+            ));
+            let addr = addr.for_display(tool);
+            let upgrade = hint!("run ", ["lock", "--upgrade", addr], " to select another version");
+            Err(error.hint(upgrade.or("change the constraint")))
+        }
+    }
+}
+
+/// Selects a version for each query, with up to `jobs` requests at once.
+async fn select_versions<'r>(
+    queries: impl Iterator<Item = VersionQuery<'r>>,
+    jobs: usize,
+) -> SelectedVersions<'r> {
+    let mut selected = SelectedVersions::new();
+    let mut unresolved: BTreeMap<(SourceId, &ProviderAddr), Vec<VersionQuery<'r>>> =
+        BTreeMap::new();
+    for mut query in queries {
+        let locked = std::mem::replace(&mut query.locked, Ok(None));
+        if let Some(locked) = locked.transpose() {
+            let locked = locked.map_err(|error| query.explain_mismatch(error, query.previous));
+            selected.insert((query.root_index, query.addr), locked);
+        } else {
+            let key = (query.root.source_id, query.addr);
+            unresolved.entry(key).or_default().push(query);
+        }
+    }
+    let results = stream::iter(unresolved)
+        .map(|((_, addr), queries)| {
+            select_for_provider(addr, queries).instrument(provider_span(addr))
+        })
+        .buffered(jobs)
+        .collect::<Vec<_>>()
+        .await;
+    selected.extend(results.into_iter().flatten());
+    selected
+}
+
+/// Makes one request for all `queries`, which have the same source.
+async fn select_for_provider<'r>(
+    addr: &'r ProviderAddr,
+    queries: Vec<VersionQuery<'r>>,
+) -> SelectedVersions<'r> {
+    let Some(first) = queries.first() else {
+        return SelectedVersions::new();
+    };
+    match first.root.source.available_versions(addr).await {
+        Ok(available) => {
+            report_registry_warnings(addr, &available);
+            let mut selected = SelectedVersions::new();
+            for query in queries {
+                let source = query.root.source;
+                let candidates = VersionCandidates::new(source, addr, &available, query.previous);
+                let version = candidates.select_newest(query.constraints).await;
+                if let Ok(version) = &version {
+                    warn_about_downgrade(&query, version);
+                }
+                let all = available.versions.iter().map(|entry| &entry.version);
+                let version = version.map_err(|error| query.explain_mismatch(error, all));
+                selected.insert((query.root_index, addr), version);
+            }
+            selected
+        }
+        Err(source) => {
+            let is_missing = (source.is_not_found()
+                || matches!(source, SourceError::ProviderNotFound(_)))
+                && !matches!(source, SourceError::Offline);
+            let error = versions_error(addr, source);
+            let failure = |query: &VersionQuery<'_>| {
+                if is_missing { query.locate(error.clone()) } else { error.clone() }
+            };
+            queries.iter().map(|query| ((query.root_index, addr), Err(failure(query)))).collect()
+        }
+    }
+}
+
+/// Warns if a root module goes back to an older release, because the registry withdrew or hid the
+/// newer one.
+fn warn_about_downgrade(query: &VersionQuery<'_>, selected: &Version) {
+    let rules = &query.root.source.policy().rules;
+    let is_allowed = |it: &&Version| {
+        query.constraints.allows(it, Prereleases::ExactOnly)
+            && rules.check_provider(query.addr, it).is_ok()
+    };
+    if let Some(previous) = query.previous.filter(is_allowed)
+        && selected < previous
+    {
+        tracing::warn!(
+            "`{}` is downgraded from {previous} to {selected}, because the locked version is no longer available",
+            query.addr
+        );
+    }
+}
+
+impl VersionQuery<'_> {
+    /// Adds where the constraints come from, if they are what rules out all `versions`.
+    fn explain_mismatch<'v>(
+        &self,
+        error: Diagnostic,
+        versions: impl IntoIterator<Item = &'v Version>,
+    ) -> Diagnostic {
+        if self.constraints.matching(versions, Prereleases::ExactOnly).next().is_some() {
+            return error;
+        }
+        explain_conflict(error, self.graph, self.addr, self.root.module.tool)
+    }
+
+    /// Adds where a provider that does not exist is required, which may be a typo.
+    fn locate(&self, mut error: Diagnostic) -> Diagnostic {
+        let Some(location) = self.locations.get(self.addr) else {
+            return error;
+        };
+        if self.addr.is_implied() {
+            error = error.hint_first(self.source_hint());
+        }
+        error.context("cannot use the provider that is required").citing(location, Citation::In)
+    }
+
+    /// The hint for an address that the tools assume if a module gives no `source`.
+    fn source_hint(&self) -> String {
+        let ty = self.addr.ty();
+        match self.locations.keys().find(|other| other.ty() == ty && *other != self.addr) {
+            Some(other) => format!(
+                "if you mean `{other}`, add it to `required_providers` in this module too; modules do not inherit it"
+            ),
+            None => format!(
+                "`hashicorp/{ty}` is assumed unless `required_providers` in the same module has a `source` for `{ty}`"
+            ),
+        }
+    }
+}

@@ -1,0 +1,160 @@
+//! Resolves the root modules of a run.
+
+use std::path::Path;
+
+use crate::cache::PackageCache;
+use crate::configuration::ParsedPackages;
+use crate::diagnostic::Diagnostic;
+use crate::lockfile::NonCanonicalConstraints;
+use crate::module::{CachedModuleFetcher, ScratchDir};
+use crate::project::resolve::modules::{ModuleFiles, ModuleTree};
+use crate::project::resolve::pins::Pins;
+use crate::project::resolve::providers::{ProviderSelection, select_providers};
+use crate::project::resolve::resolved::ResolvedRoot;
+use crate::project::resolve::root_files::{RootFiles, RootFilesReader};
+use crate::project::roots::{
+    DependencyScope, RootContext, RootRequirements, installed_requirements,
+};
+use crate::report::{Reporter, Warnings};
+
+/// How a command resolves its root modules.
+#[derive(Clone, Copy)]
+pub(crate) struct ResolveOptions<'r> {
+    /// The verb in "cannot VERB module `KEY`".
+    pub(crate) verb: &'static str,
+    /// With only providers in scope, all modules have to be installed, and none is fetched.
+    pub(crate) scope: DependencyScope,
+    pub(crate) files: ModuleFiles,
+    pub(crate) cache: Option<&'r PackageCache>,
+    pub(crate) reporter: &'r dyn Reporter,
+    /// How many requests and packages are in progress at once.
+    pub(crate) jobs: usize,
+    /// The directory for module packages that are read.
+    pub(crate) temp_dir: &'r Path,
+}
+
+/// Resolves root modules, any number of times. It fetches and parses each module package once,
+/// writes nothing in the checkout, and needs nothing to be installed.
+pub(crate) struct Resolver<'r> {
+    options: ResolveOptions<'r>,
+    /// One for each module resolver of the root modules.
+    fetchers: Vec<CachedModuleFetcher<'r>>,
+    scratch: ScratchDir,
+    packages: ParsedPackages,
+}
+
+impl<'r> Resolver<'r> {
+    /// A resolver for `roots`, and for other root modules with the same sources.
+    pub(crate) fn new(roots: &[RootContext<'r>], options: ResolveOptions<'r>) -> Self {
+        let scratch = ScratchDir::new(options.temp_dir);
+        let mut resolver =
+            Self { options, fetchers: Vec::new(), scratch, packages: ParsedPackages::default() };
+
+        for root in roots {
+            if resolver.fetcher_for(root).is_none() {
+                let fetcher = CachedModuleFetcher::new(root.module_resolver, options.cache);
+                resolver.fetchers.push(fetcher);
+            }
+        }
+
+        resolver
+    }
+
+    /// Resolves each root module with its pins, and returns the results in the same order.
+    ///
+    /// A result is an error if the configuration or a lock file is invalid, or if nothing could be
+    /// read and no lock file exists. Failures of single dependencies are in the [`ResolvedRoot`].
+    pub(crate) async fn resolve(
+        &self,
+        roots: &[(&RootContext<'_>, &Pins)],
+    ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
+        let mut results = self.resolve_modules(roots).await;
+        self.resolve_providers(roots, &mut results).await;
+        results
+    }
+
+    /// Like [`Self::resolve`], with everything at its locked version.
+    pub(crate) async fn resolve_locked(
+        &self,
+        roots: &[RootContext<'_>],
+    ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
+        let pins = Pins::default();
+        let pinned: Vec<_> = roots.iter().map(|root| (root, &pins)).collect();
+        self.resolve(&pinned).await
+    }
+
+    /// The first step of [`Self::resolve`]: reads the lock files, the modules and the local state.
+    pub(crate) async fn resolve_modules(
+        &self,
+        roots: &[(&RootContext<'_>, &Pins)],
+    ) -> Vec<Result<ResolvedRoot, Diagnostic>> {
+        // `lock` rewrites the constraints, and nothing else depends on their form.
+        let constraints = NonCanonicalConstraints::Accept;
+        let modules = roots.iter().map(|(root, _)| root.module.clone()).collect();
+        let mut reader = RootFilesReader::new(modules, self.options.scope, constraints);
+
+        let mut results = Vec::new();
+        for (index, (root, pins)) in roots.iter().enumerate() {
+            self.options.reporter.on_root_start(index, roots.len());
+            results.push(self.read_root(root, pins, &mut reader).await);
+
+            // Reading blocks, so this gives the runtime a chance to notice an interruption.
+            tokio::task::yield_now().await;
+        }
+        results
+    }
+
+    /// The second step of [`Self::resolve`]: selects the providers that `results` require.
+    pub(crate) async fn resolve_providers(
+        &self,
+        roots: &[(&RootContext<'_>, &Pins)],
+        results: &mut [Result<ResolvedRoot, Diagnostic>],
+    ) {
+        let readable = roots.iter().zip(results).filter_map(|((root, pins), result)| {
+            Some(ProviderSelection { root, pins, resolved: result.as_mut().ok()? })
+        });
+        select_providers(readable.collect(), self.options.jobs).await;
+    }
+
+    async fn read_root(
+        &self,
+        root: &RootContext<'_>,
+        pins: &Pins,
+        reader: &mut RootFilesReader,
+    ) -> Result<ResolvedRoot, Diagnostic> {
+        let module = &root.module;
+        let scope = self.options.scope;
+
+        let RootFiles { walk, locks } = reader.next(module).await?;
+
+        let (mut required, calls) = if let Some(mut walk) = walk {
+            walk.share_packages(&self.packages);
+
+            let fetcher = self.fetcher_for(root).expect("the resolver was made for these sources");
+            let tree =
+                ModuleTree::new(module, walk, pins, &locks, fetcher, &self.scratch, self.options);
+            let (walk, calls) = tree.follow_calls().await;
+            (RootRequirements::from_walk(walk, module, Warnings::Show)?, calls)
+        } else {
+            let required = installed_requirements(module, Warnings::Show)?;
+            if let Some(error) = required.missing_module_error(module) {
+                return Err(error);
+            }
+            (required, [].into())
+        };
+
+        // Only `init` fails for a state that it cannot read.
+        if scope != DependencyScope::Modules
+            && let Err(error) = required.add_state(module, Warnings::Hide)
+        {
+            tracing::info!("{error}");
+            required.is_complete = false;
+        }
+
+        Ok(ResolvedRoot { calls, ..ResolvedRoot::new(root, scope, locks, required) })
+    }
+
+    fn fetcher_for(&self, root: &RootContext<'_>) -> Option<&CachedModuleFetcher<'r>> {
+        self.fetchers.iter().find(|fetcher| std::ptr::eq(fetcher.resolver(), root.module_resolver))
+    }
+}

@@ -1,0 +1,72 @@
+//! Reads the files in the checkout for many root modules, on all cores.
+//!
+//! This has no effects. Requests, writes and warnings follow for one root module after another, so
+//! neither the output nor the hosts that count as the user's (promise 6) depend on timing.
+
+use futures_util::StreamExt;
+use futures_util::stream::LocalBoxStream;
+
+use crate::configuration::{ModuleWalk, RootModule};
+use crate::diagnostic::Diagnostic;
+use crate::fs::read_ahead;
+use crate::hcl::share_large_stack;
+use crate::lockfile::NonCanonicalConstraints;
+use crate::module::{read_module_lock, start_walk};
+use crate::project::resolve::resolved::RootLocks;
+use crate::project::roots::{DependencyScope, adopt_terraform_locks, read_locks_with};
+use crate::report::Warnings;
+
+/// What is known about a root module without any package.
+pub(crate) struct RootFiles {
+    /// Has read the root module and its local modules. `None` if only providers are in scope.
+    pub(crate) walk: Option<ModuleWalk>,
+    pub(crate) locks: RootLocks,
+}
+
+/// Returns the [`RootFiles`] of root modules in their order, and reads the next ones meanwhile.
+pub(crate) struct RootFilesReader(LocalBoxStream<'static, Result<RootFiles, Diagnostic>>);
+
+impl RootFilesReader {
+    pub(crate) fn new(
+        roots: Vec<RootModule>,
+        scope: DependencyScope,
+        constraints: NonCanonicalConstraints,
+    ) -> Self {
+        let read = move |root: RootModule| {
+            share_large_stack(|| RootFiles::read(&root, scope, constraints))
+        };
+        Self(read_ahead(roots, read).boxed_local())
+    }
+
+    /// The files of `root`, which must be the next root module. Fails if it is unreadable, invalid
+    /// or empty, or if a lock file is invalid.
+    pub(crate) async fn next(&mut self, root: &RootModule) -> Result<RootFiles, Diagnostic> {
+        let mut files = self.0.next().await.expect("each root module has a result")?;
+
+        let on_disk = files.locks.on_disk.clone();
+        files.locks.usable = adopt_terraform_locks(on_disk, root.tool, Warnings::Show);
+        Ok(files)
+    }
+}
+
+impl RootFiles {
+    /// Reads everything but [`RootLocks::usable`], which may cause warnings. Blocks.
+    fn read(
+        root: &RootModule,
+        scope: DependencyScope,
+        constraints: NonCanonicalConstraints,
+    ) -> Result<Self, Diagnostic> {
+        let mut files = Self { walk: None, locks: RootLocks::default() };
+
+        if scope != DependencyScope::Providers {
+            files.walk.insert(start_walk(root)?).advance();
+            files.locks.modules = read_module_lock(root)?;
+        }
+
+        if scope != DependencyScope::Modules {
+            files.locks.on_disk = read_locks_with(root, constraints)?;
+        }
+
+        Ok(files)
+    }
+}

@@ -1,0 +1,72 @@
+//! What may still need a locked provider that the configuration no longer requires.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use crate::address::ProviderAddr;
+use crate::configuration::{RootModule, has_unread_tests, read_workspace_providers};
+use crate::lockfile::Locks;
+use crate::project::roots::RootRequirements;
+
+/// Why the lock entry of a provider stays although nothing that was read requires it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum KeepReason {
+    UnreadConfiguration,
+    /// There are tests that the tools only read with `-test-directory`.
+    UnreadTests,
+    /// A backend is declared or generated, or a local state is unreadable.
+    UnreadState,
+    /// The local state of this workspace has resources of the provider.
+    Workspace(String),
+}
+
+impl fmt::Display for KeepReason {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::UnreadConfiguration => f.write_str("an unread part may need it"),
+            Self::UnreadTests => f.write_str("tests outside `tests` may need it"),
+            Self::UnreadState => f.write_str("the state may need it"),
+            Self::Workspace(name) => write!(f, "the workspace `{}` needs it", name.escape_debug()),
+        }
+    }
+}
+
+/// The users of providers besides the configuration that was read.
+#[derive(Debug, Clone)]
+pub(super) enum OtherUsers {
+    /// Something that was not read may need any provider.
+    Unknown(KeepReason),
+    /// The providers in local states, each with one of its workspaces.
+    Workspaces(BTreeMap<ProviderAddr, String>),
+}
+
+impl OtherUsers {
+    /// Looks for the other users of `locks`. Reads nothing if all entries are required. Blocks.
+    pub(super) fn find(root: &RootModule, required: &RootRequirements, locks: &Locks) -> Self {
+        if !required.unread.is_empty() {
+            return Self::Unknown(KeepReason::UnreadConfiguration);
+        }
+        if required.backend.is_some() || !required.is_complete {
+            return Self::Unknown(KeepReason::UnreadState);
+        }
+        if locks.providers.keys().all(|addr| required.requirements.contains_key(addr)) {
+            return Self::Workspaces(BTreeMap::new());
+        }
+        if has_unread_tests(&root.dir, root.tool) {
+            return Self::Unknown(KeepReason::UnreadTests);
+        }
+
+        match read_workspace_providers(root) {
+            Some(providers) => Self::Workspaces(providers),
+            None => Self::Unknown(KeepReason::UnreadState),
+        }
+    }
+
+    /// Why the entry of `addr` has to stay; `None` if nothing can need it.
+    pub(super) fn keep_reason(&self, addr: &ProviderAddr) -> Option<KeepReason> {
+        match self {
+            Self::Unknown(reason) => Some(reason.clone()),
+            Self::Workspaces(providers) => providers.get(addr).cloned().map(KeepReason::Workspace),
+        }
+    }
+}

@@ -1,0 +1,59 @@
+//! Writes the edited configuration, and then the lock files.
+//!
+//! An interruption waits until all are written. After a kill in between, the old lock entries still
+//! fix the major versions, so the same command chooses the same releases and finishes (promise 10).
+
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::fs;
+use crate::fs::RootedPath;
+use crate::hcl::MAX_CONFIG_BYTES;
+use crate::process::defer_interruption;
+use crate::project::candidates::EditedFile;
+use crate::project::lock::LockPlan;
+use crate::report::WriteMode;
+
+/// Fails, with nothing changed, if one of `files` cannot be written or was changed meanwhile.
+pub(super) async fn write_upgrade(
+    files: &[EditedFile],
+    locks: &[&LockPlan<'_>],
+) -> Result<(), Diagnostic> {
+    let _guard = defer_interruption().await;
+
+    for (index, file) in files.iter().enumerate() {
+        if let Err(error) = replace(file, &file.old, &file.new) {
+            restore(&files[..index]);
+            return Err(error);
+        }
+    }
+
+    for lock in locks {
+        lock.apply(WriteMode::Write).await;
+    }
+    Ok(())
+}
+
+fn restore(files: &[EditedFile]) {
+    for file in files {
+        if let Err(error) = replace(file, &file.new, &file.old) {
+            tracing::warn!("`{}` stays edited: {error}", file.path.display());
+        }
+    }
+}
+
+fn replace(file: &EditedFile, from: &str, to: &str) -> Result<(), Diagnostic> {
+    let current = fs::read_capped(&file.path, 2 * MAX_CONFIG_BYTES)?;
+    if current == to.as_bytes() {
+        return Ok(());
+    }
+    if current != from.as_bytes() {
+        let message = format!("`{}` was changed during the upgrade", file.path.display());
+        return Err(ExitCode::Local.error(message).hint("check the file, then run again"));
+    }
+
+    // A run that was killed while it wrote this file has left its temporary file here.
+    let path = RootedPath::from_file(&file.path);
+    if let Some(Err(error)) = path.parent_dir().as_ref().map(fs::remove_stale_temps) {
+        tracing::info!("{error}: {}", error.source);
+    }
+    Ok(fs::write_atomically(&path, to.as_bytes())?)
+}

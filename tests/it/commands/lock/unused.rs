@@ -1,0 +1,91 @@
+//! Entries of providers that the configuration no longer requires: `lock`, `lock --check` and
+//! `install --locked` agree on them.
+
+use std::fs;
+
+use serde_json::json;
+
+use crate::commands::fixture::{Fixture, HOST, LINUX};
+use crate::commands::lock::modules::lock;
+use crate::support::ProviderSpec;
+
+/// A root module that has locked `acme/net` and `acme/dns`, and now requires only the first.
+fn fixture_with_unused_provider() -> Fixture {
+    let providers = ["acme/net", "acme/dns"].map(|name| ProviderSpec::new(name).version("1.0.0"));
+    let fixture = Fixture::with_providers(providers);
+    fixture.root([("acme/net", ""), ("acme/dns", "")]);
+    lock(&fixture, &[]).expect_code(0);
+    fixture.root([("acme/net", "")]);
+    fixture
+}
+
+fn is_locked(fixture: &Fixture) -> bool {
+    fixture.lock_file().unwrap().contains("acme/dns")
+}
+
+/// A state with a resource of `acme/dns`.
+fn state() -> String {
+    let resource = json!({"provider": format!("provider[\"{HOST}/acme/dns\"]")});
+    json!({"version": 4, "resources": [resource]}).to_string()
+}
+
+#[test]
+fn lock_removes_and_names_an_unused_provider() {
+    let fixture = fixture_with_unused_provider();
+    lock(&fixture, &["--check"]).expect_code(11);
+    fixture.install(["--locked"]).expect_code(11);
+
+    let outcome = lock(&fixture, &[]).expect_code(0);
+    assert!(outcome.stderr.contains(&format!("removed `{HOST}/acme/dns`")), "{outcome}");
+    assert!(!is_locked(&fixture));
+
+    lock(&fixture, &["--check"]).expect_code(0);
+    fixture.install(["--locked"]).expect_code(0);
+}
+
+#[test]
+fn only_prune_removes_a_provider_that_may_be_needed() {
+    let cases = [
+        ("backend.tf", "terraform {\n  backend \"s3\" {}\n}\n".to_owned(), "the state may"),
+        ("backend.tf", "terraform {\n  backend \"local\" {}\n}\n".to_owned(), "the state may"),
+        ("terraform.tfstate.d/dev/terraform.tfstate", state(), "the workspace `dev`"),
+        ("terraform.tfstate.d/dev/terraform.tfstate", "{".to_owned(), "the state may"),
+        ("tests/slow/a.tftest.hcl", String::new(), "tests outside"),
+    ];
+
+    for (file, text, reason) in cases {
+        let fixture = fixture_with_unused_provider();
+        fixture.cx.write(file, text);
+
+        let outcomes =
+            [lock(&fixture, &["--check"]), fixture.install(["--locked"]), lock(&fixture, &[])];
+        for outcome in outcomes {
+            let outcome = outcome.expect_code(0);
+            assert!(outcome.stderr.contains(reason), "{file}: {outcome}");
+        }
+        assert!(is_locked(&fixture), "{file}");
+
+        lock(&fixture, &["--prune"]).expect_code(0);
+        assert!(!is_locked(&fixture), "{file}");
+    }
+}
+
+#[test]
+fn lock_adds_a_provider_that_only_the_selected_state_needs() {
+    let fixture = fixture_with_unused_provider();
+    fixture.cx.write("terraform.tfstate", state());
+    lock(&fixture, &["--check"]).expect_code(0);
+
+    fs::remove_file(fixture.cx.work_dir().join(".terraform.lock.hcl")).unwrap();
+    lock(&fixture, &["--prune"]).expect_code(0);
+
+    assert!(is_locked(&fixture));
+    fixture.install(["--locked"]).expect_code(0);
+}
+
+#[test]
+fn providers_lock_keeps_unused_providers() {
+    let fixture = fixture_with_unused_provider();
+    fixture.run(["providers", "lock", &format!("-platform={LINUX}")]).expect_code(0);
+    assert!(is_locked(&fixture));
+}

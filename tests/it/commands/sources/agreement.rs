@@ -1,0 +1,120 @@
+//! All commands for root modules take packages from the same source.
+
+use std::fs;
+
+use crate::commands::fixture::{Fixture, LINUX};
+use crate::commands::sources::methods::mirrored;
+
+const NET: &str = "registry.example.test/acme/net";
+
+/// A root module, and a mirror with 1.0.0 for Linux. The registry also has 1.1.0, and macOS.
+fn fixture() -> Fixture {
+    let fixture = mirrored(&["1.0.0"]);
+    fixture.root([("acme/net", "~> 1.0")]);
+    fixture
+}
+
+#[test]
+fn no_command_asks_a_registry_if_a_mirror_is_configured() {
+    for setting in ["variable", "project file", "CLI configuration"] {
+        let mut fixture = fixture();
+        match setting {
+            "variable" => fixture.cx.env("PROVENDER_MIRROR", "mirror"),
+            "project file" => drop(fixture.cx.write("provender.hcl", "mirror = \"mirror\"\n")),
+            _ => fixture.methods(&fixture.filesystem_mirror("")),
+        }
+
+        for command in [
+            &["tree"][..],
+            &["lock", "--platform", LINUX],
+            &["lock", "--upgrade", "--platform", LINUX],
+            &["outdated", "--check"],
+            &["upgrade", "--platform", LINUX],
+            &["versions", NET],
+            &["verify", "--fix", "--platform", LINUX],
+            &["install", "--locked", "--platform", LINUX],
+        ] {
+            fixture.cx.run(command.iter().chain(&["--no-cache"])).expect_code(0);
+            assert_eq!(fixture.registry.request_lines(), [""; 0], "{setting}: {command:?}");
+        }
+
+        fixture.run(["verify", "--registry", "--platform", LINUX]).expect_code(0);
+        assert!(!fixture.registry.request_lines().is_empty(), "{setting}");
+
+        fixture.mirror([NET]).expect_code(0);
+        assert_eq!(fixture.downloads("acme/net", "2.0.0"), 1, "{setting}");
+    }
+}
+
+#[test]
+fn lock_says_how_to_get_what_a_filesystem_mirror_lacks() {
+    let mut fixture = fixture();
+    fixture.methods(&fixture.filesystem_mirror(""));
+
+    let outcome = fixture.run(["lock", "--platform", LINUX]).expect_code(0);
+    assert!(outcome.stderr.contains("`provender lock --from registry`"), "{outcome}");
+    assert!(!fixture.lock_file().unwrap().contains("zh:"));
+
+    let outcome = fixture.run(["lock", "--platform", "darwin_arm64"]).expect_code(12);
+    assert!(outcome.stderr.contains("pass `--from registry`"), "{outcome}");
+
+    fixture.run(["lock", "--platform", "darwin_arm64", "--from", "registry"]).expect_code(0);
+    assert!(fixture.lock_file().unwrap().contains("zh:"));
+    fixture.run(["lock", "--check", "--platform", LINUX]).expect_code(0);
+}
+
+#[test]
+fn providers_lock_ignores_the_installation_methods() {
+    let mut fixture = fixture();
+    fixture.methods(&fixture.filesystem_mirror(""));
+
+    fixture.run(["providers", "lock", "-platform=linux_amd64"]).expect_code(0);
+
+    assert!(fixture.lock_file().unwrap().contains("\"1.1.0\""));
+}
+
+#[test]
+fn registry_means_no_mirror_in_the_variable_and_for_mirror() {
+    let mut fixture = fixture();
+    fixture.cx.write("provender.hcl", "mirror = \"mirror\"\n");
+    fixture.cx.env("PROVENDER_MIRROR", "registry");
+
+    fixture.install([]).expect_code(0);
+    assert!(fixture.lock_file().unwrap().contains("\"1.1.0\""));
+
+    fixture.mirror([NET, "--from", "registry"]).expect_code(0);
+    assert_eq!(fixture.downloads("acme/net", "2.0.0"), 1);
+}
+
+#[test]
+fn mirror_rejects_its_destination_as_the_source() {
+    let outcome = fixture().mirror([NET, "--from", "mirror/../mirror"]).expect_code(2);
+
+    assert!(outcome.stderr.contains("both the source and the destination"), "{outcome}");
+}
+
+#[test]
+fn verify_needs_no_mirror_for_intact_packages() {
+    let mut fixture = fixture();
+    fixture.cx.env("PROVENDER_MIRROR", "mirror");
+    fixture.install([]).expect_code(0);
+
+    fs::remove_dir_all(fixture.cx.work_dir().join("mirror")).unwrap();
+
+    fixture.run(["verify", "--platform", LINUX]).expect_code(0);
+}
+
+#[test]
+fn lock_refuses_another_package_from_a_directory_in_the_checkout() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.run(["lock", "--platform", "darwin_arm64"]).expect_code(0);
+    let locked = fixture.lock_file();
+
+    let plugin = format!("terraform.d/plugins/{NET}/1.0.0/{LINUX}/terraform-provider-net");
+    fixture.cx.write(&plugin, "another program");
+    fixture.run(["lock", "--platform", LINUX]).expect_code(10);
+    assert_eq!(fixture.lock_file(), locked);
+
+    fixture.run(["lock", "--platform", LINUX, "--from", "registry"]).expect_code(0);
+}

@@ -1,0 +1,144 @@
+//! One obstacle holds back one dependency, and the others move.
+
+use insta::assert_snapshot;
+
+use crate::commands::fixture::{Fixture, HOST, LINUX, module};
+use crate::commands::install::modules::{call, scene};
+use crate::commands::upgrade::{
+    far, is_locked, net, publish_module, upgrade, upgrade_as_announced, with_module,
+};
+use crate::support::Reply;
+use crate::support::registry::paths;
+
+#[test]
+fn module_moves_to_its_newest_version_without_an_obstacle() {
+    for (text, reason) in [
+        (module([("acme/net", ">= 2.0")]), "needs `--major`"),
+        (module([("acme/net", "< 1.0")]), "is not available"),
+        (module([("acme/gone", "")]), "is not available"),
+        ("terraform { required_version = \">= 1.6\" }".to_owned(), "`required_version`"),
+        (call("inner", &format!("{HOST}/acme/gone/any")), "far.inner"),
+        ("module {".to_owned(), "main.tf"),
+    ] {
+        let fixture = scene();
+        fixture.registry.publish(&net().version("2.0.0"));
+        let releases = [("1.0.0", ""), ("1.1.0", ""), ("1.2.0", &text), ("1.3.0", &text)];
+        publish_module(&fixture, "far", &releases);
+        fixture.cx.write("main.tf", module([("acme/net", "1.0.0")]) + &far("\"1.0.0\""));
+        fixture.cx.write("tool.tf", "terraform { required_version = \"~> 1.5.0\" }");
+
+        let result = upgrade_as_announced(&fixture, &[]);
+
+        let start = "acme/far/any 1.0.0 1.1.0\nacme/net 1.0.0 1.2.0\nheld back: acme/far/any 1.3.0";
+        assert!(result.starts_with(start) && result.contains(reason), "{text}\n{result}");
+    }
+}
+
+#[test]
+fn release_without_a_locked_platform_is_held_back() {
+    let fixture = Fixture::with_providers([net().platforms([LINUX])]);
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.run(["lock", "--no-cache", "--platform", "linux_amd64,darwin_arm64"]).expect_code(0);
+
+    assert_snapshot!(upgrade_as_announced(&fixture, &[]), @"
+    acme/net 1.0.0 1.1.0
+    held back: acme/net 1.2.0 it is not published for `darwin_arm64`
+    ");
+
+    upgrade(&fixture, &["--missing-platform", "skip"]).expect_code(0);
+    assert!(is_locked(&fixture, ".", "1.2.0"));
+}
+
+#[test]
+fn unreachable_provider_keeps_its_lock_entry_and_fails_the_command() {
+    let fixture = with_module("");
+    fixture.root([("acme/net", "1.0.0"), ("acme/dns", "1.0.0")]);
+    fixture.run(["lock", "--no-cache", "--platform", LINUX]).expect_code(0);
+    fixture.registry.route(&paths::versions("acme/dns"), Reply::status(404));
+
+    upgrade(&fixture, &[]).expect_code(12);
+
+    assert_eq!(fixture.cx.read("main.tf"), module([("acme/net", "1.2.0"), ("acme/dns", "1.0.0")]));
+    assert!(is_locked(&fixture, ".", "1.2.0") && is_locked(&fixture, ".", "1.0.0"));
+}
+
+#[test]
+fn excepted_provider_holds_back_the_module_that_needs_it() {
+    let fixture = with_module(">= 1.1");
+    let text = |net| module([("acme/net", net)]) + &far("\"1.0.0\"");
+    fixture.cx.write("main.tf", text("1.0.0"));
+    fixture.run(["lock", "--platform", LINUX]).expect_code(0);
+    fixture.cx.write("main.tf", text("~> 1.0"));
+
+    let outcome = upgrade(&fixture, &["--except", &format!("{HOST}/acme/net")]).expect_code(0);
+    assert!(outcome.stderr.contains("which `--except` rules out"), "{outcome}");
+    assert_eq!(fixture.cx.read("main.tf"), text("~> 1.0"));
+
+    upgrade(&fixture, &["--except", "module.far"]).expect_code(0);
+    assert_eq!(fixture.cx.read("main.tf"), text("~> 1.2"));
+}
+
+#[test]
+fn file_of_a_root_module_outside_the_run_is_not_edited() {
+    let fixture = with_module("");
+    fixture.cx.write(".git/HEAD", "");
+    fixture.cx.write("shared/main.tf", far("\"1.0.0\""));
+    for dir in ["dev", "prod"] {
+        let text = module([("acme/net", "1.0.0")]) + &call("shared", "../shared");
+        fixture.cx.write(&format!("{dir}/main.tf"), text);
+        fixture.backend_in(dir);
+    }
+
+    for options in [&["-C", "dev"][..], &["--recursive", "--exclude", "prod"]] {
+        let result = upgrade_as_announced(&fixture, options);
+        assert!(result.contains("module `prod`; run `provender upgrade --recursive`"), "{result}");
+        assert_eq!(fixture.cx.read("shared/main.tf"), far("\"1.0.0\""));
+        assert!(is_locked(&fixture, "dev", "1.2.0"));
+    }
+
+    fixture.cx.write("prod/.terraform.lock.hcl", "invalid {");
+    upgrade(&fixture, &["--recursive"]).expect_code(1);
+    assert_eq!(fixture.cx.read("shared/main.tf"), far("\"1.0.0\""));
+
+    fixture.cx.write("prod/.terraform.lock.hcl", "");
+    upgrade_as_announced(&fixture, &["--recursive"]);
+    assert_eq!(fixture.cx.read("shared/main.tf"), far("\"1.1.0\""));
+}
+
+#[test]
+fn generated_versions_are_named_but_not_edited() {
+    let fixture = with_module("");
+    let versions = module([("acme/net", "1.0.0")]);
+    let arguments =
+        format!("path = \"v.tf\"\nif_exists = \"overwrite\"\ncontents = <<E\n{versions}E");
+    let files = [
+        ("terragrunt.hcl", format!("generate \"v\" {{\n{arguments}\n}}\n")),
+        ("v.tf", versions),
+        ("main.tf", format!("# Code generated by make.\n{}", far("\"1.0.0\""))),
+    ];
+    for (path, text) in &files {
+        fixture.cx.write(path, text);
+    }
+
+    let result = upgrade_as_announced(&fixture, &[]);
+
+    assert!(result.contains("main.tf:4`, because the file is generated"), "{result}");
+    assert!(result.contains("terragrunt.hcl`; edit it there"), "{result}");
+    for (path, text) in files {
+        assert_eq!(fixture.cx.read(path), text);
+    }
+}
+
+#[test]
+fn unreachable_module_limits_providers_by_its_locked_constraints() {
+    let fixture = with_module("< 1.2");
+    let text = |net| module([("acme/net", net)]) + &far("\"1.1.0\"");
+    fixture.cx.write("main.tf", text("1.0.0"));
+    fixture.run(["lock", "--platform", LINUX]).expect_code(0);
+    fixture.registry.route("/v1/modules/acme/far/any/1.1.0/module.zip", Reply::status(404));
+
+    upgrade(&fixture, &["--no-cache"]).expect_code(12);
+
+    assert_eq!(fixture.cx.read("main.tf"), text("1.1.0"));
+    fixture.run(["lock", "--check", "--platform", LINUX]).expect_code(0);
+}
