@@ -1,0 +1,57 @@
+#!/bin/bash
+# monorepo.sh PROVENDER...: how long commands take in a large repository where everything is locked, installed and cached.
+#
+# Prints seconds, CPU seconds and peak memory for each build, command and number of root modules, and the exponent by which CPU
+# time grew: 1 is linear, 2 quadratic. ROOTS (200 2000) are the sizes. 2,000 root modules take about 1 GiB in TMPDIR. Needs nginx,
+# GNU time, openssl, gpg, python3 (3.11) and terraform.
+set -euo pipefail
+here=$(cd "$(dirname "$0")" && pwd)/compare
+[ $# -ge 1 ] || { sed -n '2,/^set/{/^#/s/^# \?//p}' "$0" >&2; exit 2; }
+read -ra sizes <<<"${ROOTS:-200 2000}"
+
+dir=$(mktemp -d)
+reg=$dir/registry
+chmod 755 "$dir" # The web server's worker may be another user.
+stop() {
+  [ ! -f "$reg/nginx.pid" ] || "$here/nginx.sh" stop "$reg"
+  rm -rf "$dir"
+}
+trap stop EXIT
+trap 'exit 130' INT TERM
+
+echo '{"providers": [{"namespace": "acme", "type": "cloud", "copies": 5, "versions": ["1.0.0"], "platforms": 5, "mib": 0}]}' >"$dir/spec.json"
+python3 "$here/mkregistry.py" "$reg" "$dir/spec.json" >&2
+ports=$("$here/nginx.sh" start "$reg")
+for size in "${sizes[@]}"; do
+  python3 "$here/mkmonorepo.py" "$dir/$size" "$size" "$reg/www" "localhost:${ports% *}"
+done
+
+export HOME=$dir/home SSL_CERT_FILE=$reg/ca.pem TF_CLI_CONFIG_FILE=$dir/empty.tfrc PROVENDER_CACHE_DIR=$dir/cache
+mkdir "$HOME"
+: >"$TF_CLI_CONFIG_FILE"
+
+# run PROVENDER SIZE ARGUMENT...: leaves its figures in time.out.
+run() {
+  /usr/bin/time -q -f '%e\t%U\t%S\t%M' -o "$dir/time.out" "$1" -C "$dir/$2" "${@:3}" --recursive >"$dir/command.out" 2>&1 ||
+    { tail -n 5 "$dir/command.out" >&2; exit 1; }
+}
+
+for bin in "$@"; do
+  for size in "${sizes[@]}"; do
+    run "$bin" "$size" lock
+    run "$bin" "$size" install --locked
+  done
+
+  echo "$bin"
+  for job in "install --locked" "lock --check" outdated tree list; do
+    for size in "${sizes[@]}"; do
+      # shellcheck disable=SC2086
+      run "$bin" "$size" $job
+      printf '%s\t%s\n' "$size" "$(<"$dir/time.out")"
+    done | awk -v job="$job" '
+      { cpu = $3 + $4 + 0.01; row = row sprintf("%7d:%7.2f s%7.2f s%5d MiB", $1, $2, $3 + $4, $5 / 1024) }
+      NR > 1 { exponent = sprintf("%7.2f", log(cpu / last_cpu) / log($1 / last_size)) }
+      { last_cpu = cpu; last_size = $1 }
+      END { printf "  %-18s%s%s\n", job, row, exponent }'
+  done
+done
