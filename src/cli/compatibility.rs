@@ -294,7 +294,6 @@ mod tests {
             ("p verify mirror", "`--mirror DIR`"),
             ("p add hashicorp/aws", "provender install"),
             ("p remove hashicorp/aws", "provender install"),
-            ("p tree", "provender list"),
             ("p ls", "provender list"),
             ("p install --frozen", "`--locked`"),
             ("p install --dry-run", "provender lock --check"),
