@@ -153,7 +153,9 @@ impl Checkout {
         for record in manifest["Modules"].as_array().unwrap() {
             let field = |name: &str| record[name].as_str().map(str::to_owned);
             let dir = field("Dir").unwrap();
-            if Path::new(&dir).starts_with(".terraform") {
+
+            // After a failure, Terraform 1.15 may keep the record of a directory that it has deleted.
+            if Path::new(&dir).starts_with(".terraform") && self.path(root, &dir).is_dir() {
                 let module = InstalledModule {
                     source: field("Source").unwrap(),
                     version: field("Version"),
