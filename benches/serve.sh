@@ -5,6 +5,9 @@
 # 2. JSON requests for a provider with 50 versions and 4 platforms, against the same nginx.
 # 3. If BORING_REGISTRY names that program: the same requests against it. It needs a bucket, so both servers use one MinIO.
 #
+# If BASELINE names another build of `provender`, that replaces nginx in 1 and 2, and requests with a token are compared, too.
+# `ROUNDS=3 DURATION=1` then takes about a minute.
+#
 # The two sides of a row take turns, ROUNDS (3) times for DURATION (3) seconds, and share the cores with the client. No server
 # logs requests. The registry is built once in WORKDIR, which is a temporary directory unless given. Everything is on loopback.
 # Needs wrk, nginx, curl, openssl, gpg, python3 (3.11), minio for 3 and, to cut executables from, terraform.
@@ -13,6 +16,7 @@ here=$(cd "$(dirname "$0")" && pwd)/compare
 [ $# -ge 1 ] || { sed -n '2,/^set/{/^#/s/^# \?//p}' "$0" >&2; exit 2; }
 bin=$(realpath "$1")
 boring=${BORING_REGISTRY:+$(realpath "$BORING_REGISTRY")}
+baseline=${BASELINE:+$(realpath "$BASELINE")}
 rounds=${ROUNDS:-3} duration=${DURATION:-3}
 
 own=''
@@ -137,7 +141,8 @@ LUA
 measure() {
   local field=2
   if [ "$1" = MiB/s ]; then field=1; fi
-  wrk --threads 2 --connections "$connections" --duration "$duration" --timeout 60 --script report.lua "$2" >wrk.log ||
+  wrk --threads 2 --connections "$connections" --duration "$duration" --timeout 60 --script report.lua \
+    --header "$header" "$2" >wrk.log ||
     { echo "requests for $2 failed" >&2; cat wrk.log >&2; exit 1; }
   tail -n 1 wrk.log | cut -d ' ' -f $field
 }
@@ -147,7 +152,7 @@ heading() { printf '\n%-40s %10s %16s %8s\n' "$1" provender "$2" ratio; }
 
 # row NAME UNIT OUR_URL THEIR_URL
 row() {
-  curl -fsSo /dev/null "$3" -o /dev/null "$4"
+  curl -H "$header" -fsSo /dev/null "$3" -o /dev/null "$4"
   rm -f ours theirs
   for _ in $(seq "$rounds"); do
     measure "$2" "$3" >>ours
@@ -166,20 +171,40 @@ json_rows() {
 fill mirror "$host/acme/deep" "$host/acme/large"
 deep=$host/acme/deep
 package=$host/acme/large/terraform-provider-large_1.0.0_linux_amd64.zip
-start_nginx
+tls=(--tls-cert "$reg/server.pem" --tls-key "$reg/server.key")
+header='Accept: */*'
 serve http mirror && plain=$url
-serve https mirror --tls-cert "$reg/server.pem" --tls-key "$reg/server.key" && secure=$url
+serve https mirror "${tls[@]}" && secure=$url
 serve http mirror --upstream "$host" && pulling=$url
 for url in "$plain" "$secure" "$pulling"; do curl -fsS "$url/$package" | cmp - "mirror/$package"; done
 
-heading "from a directory" nginx
+if [ -n "$baseline" ]; then
+  # The builds may have different formats, so each has its own mirror.
+  bin=$baseline fill baseline "$host/acme/deep" "$host/acme/large"
+  bin=$baseline serve http baseline && their_plain=$url
+  bin=$baseline serve https baseline "${tls[@]}" && their_secure=$url
+  bin=$baseline serve http baseline --upstream "$host" && their_pulling=$url
+  heading "from a directory" baseline
+else
+  start_nginx
+  their_plain=$nginx their_secure=$nginx_tls their_pulling=$nginx
+  heading "from a directory" nginx
+fi
+
 connections=8
 size="$(($(wc -c <"mirror/$package") >> 20)) MiB"
-row "package of $size, http" MiB/s "$pulling/$package" "$nginx/$package"
-row "package of $size, https" MiB/s "$secure/$package" "$nginx_tls/$package"
+row "package of $size, http" MiB/s "$pulling/$package" "$their_pulling/$package"
+row "package of $size, https" MiB/s "$secure/$package" "$their_secure/$package"
 connections=32
-json_rows "$plain/$deep" "$nginx/$deep"
-json_rows "$pulling/$deep" "$nginx/$deep" ", pull-through"
+json_rows "$plain/$deep" "$their_plain/$deep"
+json_rows "$pulling/$deep" "$their_pulling/$deep" ", pull-through"
+
+if [ -n "$baseline" ]; then
+  openssl rand -hex 32 >tokens
+  serve http mirror --token-file tokens && with_token=$url
+  bin=$baseline serve http baseline --token-file tokens
+  header="Authorization: Bearer $(cat tokens)" json_rows "$with_token/$deep" "$url/$deep" ", with a token"
+fi
 
 [ -n "$boring" ] || { echo; echo "set BORING_REGISTRY to compare with boring-registry, too"; exit; }
 start_minio

@@ -252,7 +252,6 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('--client-key', '--client-key', [CompletionResultType]::ParameterName, 'Private key of `--client-cert`, unencrypted')
             [CompletionResult]::new('--allow-host', '--allow-host', [CompletionResultType]::ParameterName, 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable')
             [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)')
-            [CompletionResult]::new('--include-misses', '--include-misses', [CompletionResultType]::ParameterName, 'First mirror what the clients of the other mirror''s server have missed')
             [CompletionResult]::new('--offline', '--offline', [CompletionResultType]::ParameterName, 'Do not use the network')
             [CompletionResult]::new('--no-cache', '--no-cache', [CompletionResultType]::ParameterName, 'Do not read or write the package cache')
             [CompletionResult]::new('--trust-filenames', '--trust-filenames', [CompletionResultType]::ParameterName, 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)')
@@ -304,6 +303,7 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
         }
         'provender;mirror;settings' {
             [CompletionResult]::new('--mirror', '--mirror', [CompletionResultType]::ParameterName, 'Mirror that is served [default: `PROVENDER_MIRROR`, or `mirror` in the project file]')
+            [CompletionResult]::new('--include', '--include', [CompletionResultType]::ParameterName, 'Redirect this registry although that hides its other services; can be repeated')
             [CompletionResult]::new('-C', '-C ', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
             [CompletionResult]::new('--chdir', '--chdir', [CompletionResultType]::ParameterName, 'Run as if `provender` was started in DIR (the root module)')
             [CompletionResult]::new('--config', '--config', [CompletionResultType]::ParameterName, 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]')
@@ -380,7 +380,8 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('--tls-cert', '--tls-cert', [CompletionResultType]::ParameterName, 'PEM file with the server''s certificate chain, to serve https')
             [CompletionResult]::new('--tls-key', '--tls-key', [CompletionResultType]::ParameterName, 'PEM file with the private key of `--tls-cert`')
             [CompletionResult]::new('--upstream', '--upstream', [CompletionResultType]::ParameterName, 'Also pull from this registry or git server; implies `--pull-through`')
-            [CompletionResult]::new('--list-ttl', '--list-ttl', [CompletionResultType]::ParameterName, 'How long an upstream''s version lists and branches are used before it is asked again')
+            [CompletionResult]::new('--list-ttl', '--list-ttl', [CompletionResultType]::ParameterName, 'How long an upstream''s version lists are used before it is asked again [default: 5m]')
+            [CompletionResult]::new('--max-size', '--max-size', [CompletionResultType]::ParameterName, 'Keep the mirror''s packages within SIZE, e.g. `50GiB`, by evicting the least recently used ones that were pulled [default: no limit]')
             [CompletionResult]::new('--token-file', '--token-file', [CompletionResultType]::ParameterName, 'Require one of the tokens in this file, one per line; needs https or a loopback address')
             [CompletionResult]::new('--signing-secret-file', '--signing-secret-file', [CompletionResultType]::ParameterName, 'File with a secret that signs the URLs of downloads together with the client''s token; all replicas need the same')
             [CompletionResult]::new('--public-url', '--public-url', [CompletionResultType]::ParameterName, 'URL of the proxy or load balancer through which clients reach this server')
@@ -401,6 +402,7 @@ Register-ArgumentCompleter -Native -CommandName 'provender' -ScriptBlock {
             [CompletionResult]::new('--allow-host', '--allow-host', [CompletionResultType]::ParameterName, 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable')
             [CompletionResult]::new('--color', '--color', [CompletionResultType]::ParameterName, 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)')
             [CompletionResult]::new('--pull-through', '--pull-through', [CompletionResultType]::ParameterName, 'Add what clients request to the mirror, from the two public registries and `github.com`')
+            [CompletionResult]::new('--no-default-upstreams', '--no-default-upstreams', [CompletionResultType]::ParameterName, 'Pull only from the hosts of `--upstream`')
             [CompletionResult]::new('--offline', '--offline', [CompletionResultType]::ParameterName, 'Do not use the network')
             [CompletionResult]::new('--no-cache', '--no-cache', [CompletionResultType]::ParameterName, 'Do not read or write the package cache')
             [CompletionResult]::new('--trust-filenames', '--trust-filenames', [CompletionResultType]::ParameterName, 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)')

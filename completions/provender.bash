@@ -2531,7 +2531,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__mirror__subcmd__export)
-            opts="-C -j -q -v -h -V --since --include-misses --mirror --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --since --mirror --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2765,13 +2765,17 @@ _provender() {
             return 0
             ;;
         provender__subcmd__mirror__subcmd__settings)
-            opts="-C -j -q -v -h -V --mirror --nginx --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --mirror --include --nginx --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
             case "${prev}" in
                 --mirror)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --include)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -3035,7 +3039,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__serve)
-            opts="-C -j -q -v -h -V --listen --tls-cert --tls-key --pull-through --upstream --list-ttl --token-file --signing-secret-file --public-url --access-log --keys --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
+            opts="-C -j -q -v -h -V --listen --tls-cert --tls-key --pull-through --upstream --no-default-upstreams --list-ttl --max-size --token-file --signing-secret-file --public-url --access-log --keys --chdir --config --min-age --tool --jobs --offline --cache-dir --no-cache --link-mode --ca-file --client-cert --client-key --allow-host --trust-filenames --quiet --verbose --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -3058,6 +3062,10 @@ _provender() {
                     return 0
                     ;;
                 --list-ttl)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --max-size)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;

@@ -244,7 +244,6 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --client-key 'Private key of `--client-cert`, unencrypted'
             cand --allow-host 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable'
             cand --color 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)'
-            cand --include-misses 'First mirror what the clients of the other mirror''s server have missed'
             cand --offline 'Do not use the network'
             cand --no-cache 'Do not read or write the package cache'
             cand --trust-filenames 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
@@ -294,6 +293,7 @@ set edit:completion:arg-completer[provender] = {|@words|
         }
         &'provender;mirror;settings'= {
             cand --mirror 'Mirror that is served [default: `PROVENDER_MIRROR`, or `mirror` in the project file]'
+            cand --include 'Redirect this registry although that hides its other services; can be repeated'
             cand -C 'Run as if `provender` was started in DIR (the root module)'
             cand --chdir 'Run as if `provender` was started in DIR (the root module)'
             cand --config 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]'
@@ -368,7 +368,8 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --tls-cert 'PEM file with the server''s certificate chain, to serve https'
             cand --tls-key 'PEM file with the private key of `--tls-cert`'
             cand --upstream 'Also pull from this registry or git server; implies `--pull-through`'
-            cand --list-ttl 'How long an upstream''s version lists and branches are used before it is asked again'
+            cand --list-ttl 'How long an upstream''s version lists are used before it is asked again [default: 5m]'
+            cand --max-size 'Keep the mirror''s packages within SIZE, e.g. `50GiB`, by evicting the least recently used ones that were pulled [default: no limit]'
             cand --token-file 'Require one of the tokens in this file, one per line; needs https or a loopback address'
             cand --signing-secret-file 'File with a secret that signs the URLs of downloads together with the client''s token; all replicas need the same'
             cand --public-url 'URL of the proxy or load balancer through which clients reach this server'
@@ -389,6 +390,7 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --allow-host 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable'
             cand --color 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)'
             cand --pull-through 'Add what clients request to the mirror, from the two public registries and `github.com`'
+            cand --no-default-upstreams 'Pull only from the hosts of `--upstream`'
             cand --offline 'Do not use the network'
             cand --no-cache 'Do not read or write the package cache'
             cand --trust-filenames 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'

@@ -239,7 +239,6 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_s
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l include-misses -d 'First mirror what the clients of the other mirror\'s server have missed'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l offline -d 'Do not use the network'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l no-cache -d 'Do not read or write the package cache'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
@@ -281,6 +280,7 @@ complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_s
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l mirror -d 'Mirror that is served [default: `PROVENDER_MIRROR`, or `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l include -d 'Redirect this registry although that hides its other services; can be repeated' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
@@ -347,7 +347,8 @@ complete -c provender -n "__fish_provender_using_subcommand serve" -l listen -d 
 complete -c provender -n "__fish_provender_using_subcommand serve" -l tls-cert -d 'PEM file with the server\'s certificate chain, to serve https' -r -F
 complete -c provender -n "__fish_provender_using_subcommand serve" -l tls-key -d 'PEM file with the private key of `--tls-cert`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand serve" -l upstream -d 'Also pull from this registry or git server; implies `--pull-through`' -r
-complete -c provender -n "__fish_provender_using_subcommand serve" -l list-ttl -d 'How long an upstream\'s version lists and branches are used before it is asked again' -r
+complete -c provender -n "__fish_provender_using_subcommand serve" -l list-ttl -d 'How long an upstream\'s version lists are used before it is asked again [default: 5m]' -r
+complete -c provender -n "__fish_provender_using_subcommand serve" -l max-size -d 'Keep the mirror\'s packages within SIZE, e.g. `50GiB`, by evicting the least recently used ones that were pulled [default: no limit]' -r
 complete -c provender -n "__fish_provender_using_subcommand serve" -l token-file -d 'Require one of the tokens in this file, one per line; needs https or a loopback address' -r -F
 complete -c provender -n "__fish_provender_using_subcommand serve" -l signing-secret-file -d 'File with a secret that signs the URLs of downloads together with the client\'s token; all replicas need the same' -r -F
 complete -c provender -n "__fish_provender_using_subcommand serve" -l public-url -d 'URL of the proxy or load balancer through which clients reach this server' -r
@@ -371,6 +372,7 @@ complete -c provender -n "__fish_provender_using_subcommand serve" -l color -d '
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand serve" -l pull-through -d 'Add what clients request to the mirror, from the two public registries and `github.com`'
+complete -c provender -n "__fish_provender_using_subcommand serve" -l no-default-upstreams -d 'Pull only from the hosts of `--upstream`'
 complete -c provender -n "__fish_provender_using_subcommand serve" -l offline -d 'Do not use the network'
 complete -c provender -n "__fish_provender_using_subcommand serve" -l no-cache -d 'Do not read or write the package cache'
 complete -c provender -n "__fish_provender_using_subcommand serve" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'

@@ -30,8 +30,13 @@ def run(*arguments, **options):
 
 
 def make_certificates(out):
-    ca, ca_key, server, request = (str(out / name) for name in ("ca.pem", "ca.key", "server.pem", "server.csr"))
+    ca, ca_key = (str(out / name) for name in ("ca.pem", "ca.key"))
     run("openssl", "req", "-x509", *NEW_KEY, "-days", "30", "-subj", "/CN=fixture CA", "-keyout", ca_key, "-out", ca)
+    make_server_certificate(out)
+
+
+def make_server_certificate(out):
+    ca, ca_key, server, request = (str(out / name) for name in ("ca.pem", "ca.key", "server.pem", "server.csr"))
     extensions = out / "server.ext"
     extensions.write_text("subjectAltName=DNS:localhost,IP:127.0.0.1\nbasicConstraints=CA:FALSE\n")
     run("openssl", "req", *NEW_KEY, "-subj", "/CN=localhost", "-keyout", str(out / "server.key"), "-out", request)
@@ -100,11 +105,11 @@ def digest_of(path):
 
 
 class Registry:
-    def __init__(self, out):
+    def __init__(self, out, payload):
         self.www = out / "www"
         (self.www / ".well-known").mkdir(parents=True, exist_ok=True)
         (self.www / ".well-known/terraform.json").write_text(json.dumps({"providers.v1": "/v1/providers/"}))
-        self.signer, self.payload = Signer(out / "gnupg"), Payload()
+        self.signer, self.payload = Signer(out / "gnupg"), payload
 
     def publish(self, namespace, ty, versions, platforms, mib):
         bases = [self.www / api / namespace / ty for api in ("v1/providers", "with-h1")]
@@ -159,7 +164,7 @@ def main():
     out, spec = pathlib.Path(sys.argv[1]), json.loads(pathlib.Path(sys.argv[2]).read_text())
     out.mkdir(parents=True, exist_ok=True)
     make_certificates(out)
-    registry = Registry(out)
+    registry = Registry(out, Payload())
     for provider in spec["providers"]:
         platforms = PLATFORMS[:provider["platforms"]]
         for ty in types_of(provider):
@@ -168,4 +173,5 @@ def main():
     (out / "complete").touch()
 
 
-main()
+if __name__ == "__main__":
+    main()

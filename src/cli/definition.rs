@@ -10,6 +10,7 @@ use crate::cli::commands::{
     LoginArgs, LogoutArgs, ManArgs, MirrorArgs, OutdatedArgs, PruneArgs, ServeArgs, TreeArgs,
     UpgradeArgs, VerifyArgs, VersionsArgs,
 };
+use crate::cli::interrupt::OnHangup;
 use crate::cli::manual::ADDRESS_HELP;
 use crate::cli::output::SummaryFormat;
 use crate::cli::session::{CommandOptions, Recursion};
@@ -88,7 +89,11 @@ pub enum Command {
     /// Speaks the provider registry, module registry and network mirror protocols, and git's smart
     /// protocol. Prints how to set up a client. Shows changes of the mirror without a restart. With
     /// pull-through, stores what clients request. Ctrl-C or SIGTERM lets running downloads
-    /// finish.
+    /// finish. The certificate, the tokens and the rules are reloaded when their files change, and
+    /// on SIGHUP.
+    ///
+    /// Every option has a variable, such as `PROVENDER_SERVE_TOKEN_FILE` for `--token-file`. Set a
+    /// flag to `true` or `false`, and separate repeated values by commas.
     Serve(ServeArgs),
     /// Lock providers, for several platforms at once, and modules
     ///
@@ -268,6 +273,10 @@ impl Command {
     /// How long the command may take to stop by itself after a signal, if it does that.
     pub(super) fn drain_timeout(&self) -> Option<Duration> {
         matches!(self, Self::Serve(_)).then_some(ServeArgs::DRAIN_TIMEOUT)
+    }
+
+    pub(super) fn on_hangup(&self) -> OnHangup {
+        if matches!(self, Self::Serve(_)) { OnHangup::Continue } else { OnHangup::Stop }
     }
 
     /// The name of the command in reports, e.g. `cache gc`.

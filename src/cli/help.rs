@@ -46,7 +46,7 @@ const SHORT_HELP: &[(&str, &str, &str)] = &[
         "--recursive --to mirror --platform linux_amd64",
     ),
     ("mirror receipt", "mirror", "receipt.json"),
-    ("mirror export", "since include-misses mirror json", "update.tar --since receipt.json"),
+    ("mirror export", "since mirror json", "update.tar --since receipt.json"),
     ("mirror import", "digest to replace json", "update.tar --to mirror"),
     ("mirror settings", "mirror nginx tool", "https://mirror.example.com/"),
     ("prune", "mirror lock recursive wanted-within apply json", "--mirror mirror --apply"),

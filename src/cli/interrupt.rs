@@ -23,6 +23,14 @@ const FINAL_MESSAGE_TIMEOUT: Duration = Duration::from_millis(500);
 /// `timeout` sends its signal twice. Within this time, both count as one.
 const DEBOUNCE: Duration = Duration::from_millis(50);
 
+/// What SIGHUP does to a command.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum OnHangup {
+    Stop,
+    /// A server reloads its files instead.
+    Continue,
+}
+
 /// Resolves when the program is interrupted.
 pub(super) struct InterruptListener(oneshot::Receiver<()>);
 
@@ -34,24 +42,25 @@ impl InterruptListener {
     /// With a `drain_timeout`, the command has that long to stop by itself, or until another signal.
     pub(super) fn spawn(
         drain_timeout: Option<Duration>,
+        on_hangup: OnHangup,
         print_error: impl FnOnce(Diagnostic) + Send + 'static,
     ) -> io::Result<Self> {
         let (sender, receiver) = oneshot::channel();
         let runtime = Builder::new_current_thread().enable_all().build()?;
         thread::Builder::new().spawn(move || {
             runtime.block_on(async {
-                wait_for_signal().await;
+                wait_for_signal(on_hangup).await;
                 if has_foreground_command() {
                     std::future::pending::<()>().await;
                 }
                 if let Some(timeout) = drain_timeout {
                     tokio::time::sleep(DEBOUNCE).await;
-                    let _elapsed = tokio::time::timeout(timeout, wait_for_signal()).await;
+                    let _elapsed = tokio::time::timeout(timeout, wait_for_signal(on_hangup)).await;
                 }
 
                 let second_signal = async {
                     tokio::time::sleep(DEBOUNCE).await;
-                    wait_for_signal().await;
+                    wait_for_signal(on_hangup).await;
                 };
                 let _guard = tokio::select! {
                     guard = defer_interruption() => guard,
@@ -64,7 +73,7 @@ impl InterruptListener {
                 let _ended = sender.send(());
                 tokio::time::sleep(DEBOUNCE).await;
                 tokio::select! {
-                    () = wait_for_signal() => return,
+                    () = wait_for_signal(on_hangup) => return,
                     () = tokio::time::sleep(EXIT_TIMEOUT) => {}
                 }
                 run_with_timeout(move || print_error(interrupted()));
@@ -102,7 +111,7 @@ fn exit_now() {
 
 /// Resolves at the first signal after its first poll.
 #[cfg(unix)]
-pub(super) async fn wait_for_signal() {
+pub(super) async fn wait_for_signal(on_hangup: OnHangup) {
     use tokio::signal::unix::{SignalKind, signal};
     let streams = [SignalKind::terminate(), SignalKind::hangup(), SignalKind::quit()].map(signal);
     let [Ok(mut terminate), Ok(mut hang_up), Ok(mut quit)] = streams else {
@@ -111,7 +120,7 @@ pub(super) async fn wait_for_signal() {
     };
     tokio::select! {
         _ = terminate.recv() => {}
-        _ = hang_up.recv() => {}
+        _ = hang_up.recv(), if on_hangup == OnHangup::Stop => {}
         _ = quit.recv() => {}
         result = tokio::signal::ctrl_c() => wait_forever_on_error(result).await,
     }
@@ -135,7 +144,7 @@ pub(super) fn ignore_file_size_signal() {
 pub(super) fn ignore_file_size_signal() {}
 
 #[cfg(not(unix))]
-pub(super) async fn wait_for_signal() {
+pub(super) async fn wait_for_signal(_on_hangup: OnHangup) {
     wait_forever_on_error(tokio::signal::ctrl_c().await).await;
 }
 

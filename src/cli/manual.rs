@@ -143,6 +143,10 @@ const ENVIRONMENT: &[(&str, &str)] = &[
     ("PROVENDER_CACHE_DIR", "The directory of the package cache: same as `--cache-dir`."),
     ("PROVENDER_LINK_MODE", "How providers are installed from the cache: same as `--link-mode`."),
     (
+        "PROVENDER_SERVE_*",
+        "Any option of `serve`, e.g. `PROVENDER_SERVE_TOKEN_FILE` for `--token-file`. Set a flag to `true` or `false`, and separate repeated values by commas.",
+    ),
+    (
         "TF_CLI_CONFIG_FILE, TERRAFORM_CONFIG",
         "The CLI configuration file, which replaces all others. The second variable is used if the first is unset.",
     ),
@@ -194,6 +198,10 @@ const ENVIRONMENT: &[(&str, &str)] = &[
          arguments are ignored.",
     ),
     (
+        "GIT_LFS_SKIP_SMUDGE",
+        "With `1`, a module is added to a mirror, or installed from one, although its git-lfs files are missing.",
+    ),
+    (
         "GIT_SSH_COMMAND",
         "The SSH command of `git`, to which the `sshkey` of a module source is added. `git` gets your other variables, too.",
     ),
@@ -235,7 +243,8 @@ const ENVIRONMENT: &[(&str, &str)] = &[
     (
         "TMPDIR, TEMP",
         "The directory for temporary files (`TEMP` on Windows). Git repositories are cloned there, and \
-         `lock` and `verify` hash modules there, and without a package cache also providers.",
+         `lock` and `verify` hash modules there, and without a package cache also providers. \
+         A command that works on a directory mirror uses the parent of the mirror instead, if it can.",
     ),
     (
         "SSL_CERT_FILE, SSL_CERT_DIR",
@@ -433,10 +442,6 @@ const MIRROR_FILES: &[(&str, &str)] = &[
     ("archives/DIGEST/SHA256.bin", "A module from any other source."),
     (".../catalog.json", "The catalog without its requests, for `--from https://...`."),
     (".../unlisted/", "The packages of denied and pruned versions. Do not serve them."),
-    (
-        "catalogs/misses.json",
-        "What the clients of `serve` have asked for in vain, for `mirror receipt`. It may be deleted.",
-    ),
     ("catalogs/.lock", "Locked while `provender` changes a catalog."),
     (
         "catalogs/.lock-writers",
@@ -486,7 +491,7 @@ const JSON_FIELDS: &[(&str, &str)] = &[
     ),
     (
         "export",
-        "Only for `mirror export`: `digest` (null if nothing is new), `packages`, `bytes`, and the `misses` of the receipt, if any.",
+        "Only for `mirror export`: `digest` (null if nothing is new), `packages` and `bytes`.",
     ),
     (
         "policy",

@@ -5,7 +5,7 @@
 //! `session` and print through `output`. `args` has the arguments that commands share,
 //! `compatibility` translates command lines of `terraform`, `help` lays out the help, and
 //! `manual` has the prose of the man pages. `stand_in` is the program under the name `terraform`
-//! or `tofu`.
+//! or `tofu`. `serve_variables` reads the options of `serve` from the environment.
 
 mod args;
 mod commands;
@@ -19,6 +19,7 @@ mod output;
 mod panics;
 mod print_summary;
 mod run;
+mod serve_variables;
 mod session;
 mod stand_in;
 

@@ -23,6 +23,7 @@ use crate::cli::output::{
 };
 use crate::cli::panics::catch_panics;
 use crate::cli::print_summary::stdout_error;
+use crate::cli::serve_variables::add_serve_variables;
 use crate::cli::session::Session;
 use crate::cli::stand_in::{run_stand_in, tool_named};
 use crate::diagnostic::{Diagnostic, ExitCode, Hint, hint};
@@ -45,7 +46,16 @@ pub fn run(
     if let Some(tool) = args.first().map(Path::new).and_then(tool_named) {
         return run_stand_in(tool, &args[1..], environment);
     }
-    let args = translate_args(args);
+
+    let json = wants_json(&args);
+    let args = match add_serve_variables(translate_args(args), environment) {
+        Ok(args) => args,
+        Err(error) => {
+            report_failure(&plain_printer(json), "serve", &error);
+            return process::ExitCode::from(error.exit_code().number());
+        }
+    };
+
     let cli = match Cli::try_parse_from(&args) {
         Ok(cli) => cli,
         Err(error) => {
@@ -55,7 +65,12 @@ pub fn run(
         }
     };
     let printer = Printer::new(printer_options(&cli.global, environment));
-    install_logger(&printer);
+    if matches!(cli.command, Command::Serve(_)) {
+        install_logger(&printer.with_timestamps());
+    } else {
+        install_logger(&printer);
+    }
+
     running_command(&args).install();
     let code = match catch_panics(|| execute(&cli, &args, environment, &printer)) {
         Ok(code) => code,
@@ -127,7 +142,7 @@ fn execute(
         let session = Session::new(&cli.global, &options, environment, printer.clone())?;
         return exec.run(&session, args).map(|()| None);
     }
-    with_session(cli, environment, printer, async |session| dispatch(session, &cli.command).await)
+    with_session(cli, environment, printer, async |session| dispatch(session, cli).await)
 }
 
 /// Runs `work` in the session of a command, until it ends or a signal interrupts it.
@@ -148,10 +163,12 @@ pub(super) fn with_session<T>(
             .hint("write the number without a unit, or unset it"));
     }
     let (command, interrupt_printer) = (cli.command.name(), printer.clone());
-    let interrupt = InterruptListener::spawn(cli.command.drain_timeout(), move |error| {
-        interrupt_printer.show_bars(false);
-        report_failure(&interrupt_printer, command, &error);
-    });
+    let drain_timeout = cli.command.drain_timeout();
+    let interrupt =
+        InterruptListener::spawn(drain_timeout, cli.command.on_hangup(), move |error| {
+            interrupt_printer.show_bars(false);
+            report_failure(&interrupt_printer, command, &error);
+        });
     let interrupt = interrupt.map_err(|error| thread_start_error(&error))?;
     let session = Session::new(&cli.global, &cli.command.options(), environment, printer.clone())?;
     let runtime = build_runtime().map_err(|error| thread_start_error(&error))?;
@@ -177,16 +194,13 @@ pub(super) fn with_session<T>(
     result
 }
 
-async fn dispatch(
-    session: &Session<'_>,
-    command: &Command,
-) -> Result<Option<ExitCode>, Diagnostic> {
-    match command {
+async fn dispatch(session: &Session<'_>, cli: &Cli) -> Result<Option<ExitCode>, Diagnostic> {
+    match &cli.command {
         Command::Install(args) => args.run(session).await,
         Command::Exec(_) => unreachable!("`exec` needs no runtime"),
         Command::Mirror(args) => Box::pin(args.run(session)).await,
         Command::Prune(args) => args.run(session).await,
-        Command::Serve(args) => args.run(session).await,
+        Command::Serve(args) => Box::pin(args.run(session, &cli.global)).await,
         Command::Lock(args) => args.run(session).await,
         Command::Upgrade(args) => args.run(session).await,
         Command::Outdated(args) => args.run(session).await,

@@ -27,6 +27,11 @@ impl DiskError {
         matches!(self.source.get_ref(), Some(cause) if cause.is::<WalkLimitError>())
     }
 
+    /// Whether the disk or this user's quota is used up.
+    pub fn is_disk_full(&self) -> bool {
+        matches!(self.source.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
+    }
+
     /// Whether this user has no permission, or the file system is read-only.
     pub fn is_access_denied(&self) -> bool {
         let kind = self.source.kind();

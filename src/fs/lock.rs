@@ -122,7 +122,11 @@ pub(super) fn open_lock_file(path: &RootedPath) -> Result<File, DiskError> {
     let mut options = OpenOptions::new();
     options.read(true).write(true).create(true).truncate(false);
     system::set_no_follow(&mut options);
-    options.open(path.unchecked()).map_err(DiskError::wrap("open the lock file", path.unchecked()))
+
+    let opened = options.open(path.unchecked());
+    let file = opened.map_err(DiskError::wrap("open the lock file", path.unchecked()))?;
+    path.pass_access_to(path.unchecked());
+    Ok(file)
 }
 
 /// Interprets an attempt to lock: `Some(true)` if locked, `Some(false)` if the file system does not

@@ -51,6 +51,7 @@ mod read_root;
 mod resolved_path;
 mod rooted_path;
 mod safe_path;
+mod space;
 mod stale;
 mod temp;
 mod temp_name;
@@ -107,8 +108,11 @@ pub(crate) use resolved_path::{ResolvedPath, real_path, resolve_links, to_slash_
 pub use rooted_path::RootedPath;
 pub use safe_path::SafePath;
 pub(crate) use safe_path::UnsafePathReason;
+pub(crate) use space::{is_disk_full, is_mount_point};
 pub(crate) use stale::{remove_stale_temps, remove_stale_temps_below};
-pub(crate) use system::{canonicalize, dir_identity, is_owner_executable, name_to_bytes, read_at};
+pub(crate) use system::{
+    available_space, canonicalize, dir_identity, is_owner_executable, name_to_bytes, read_at,
+};
 pub use temp::TempFile;
 pub(crate) use temp_name::{is_temp_file, is_temp_name};
 pub(crate) use tree_digest::{TreeDigest, hash_tree};

@@ -23,13 +23,36 @@ use crate::fs::system;
 pub struct RootedPath {
     root: PathBuf,
     path: PathBuf,
+    /// See [`Self::inheriting_access`].
+    inherits_access: bool,
 }
 
 impl RootedPath {
     /// Creates a path from a directory that the user specified or this program owns.
     pub fn new(root: impl Into<PathBuf>) -> Self {
         let root = root.into();
-        Self { path: root.clone(), root }
+        Self { path: root.clone(), root, inherits_access: false }
+    }
+
+    /// Makes the directories, temporary files and lock files that the superuser creates through this
+    /// path as accessible as its root directory. Otherwise, `sudo` would lock out that one's owner.
+    #[must_use]
+    pub(crate) fn inheriting_access(self) -> Self {
+        Self { inherits_access: true, ..self }
+    }
+
+    /// Applies [`Self::inheriting_access`] to a new file or directory. A failure is only logged,
+    /// since some mounts have no owners.
+    pub(crate) fn pass_access_to(&self, created: &Path) {
+        if self.inherits_access
+            && let Err(error) = system::inherit_access(&self.root, created)
+        {
+            tracing::info!("cannot set the owner of `{}`: {error}", created.display());
+        }
+    }
+
+    fn with_path(&self, path: PathBuf) -> Self {
+        Self { root: self.root.clone(), path, inherits_access: self.inherits_access }
     }
 
     /// Creates a path from a file that the user specified. Its directory becomes the root.
@@ -46,7 +69,7 @@ impl RootedPath {
         // An absolute path would replace this one.
         let relative = relative.as_ref();
         let relative = relative.strip_prefix("/").unwrap_or(relative);
-        Self { root: self.root.clone(), path: self.path.join(relative) }
+        self.with_path(self.path.join(relative))
     }
 
     /// Converts a path that was found below this one.
@@ -112,14 +135,14 @@ impl RootedPath {
     /// Replaces the last component.
     #[must_use]
     pub fn with_file_name(&self, name: impl AsRef<OsStr>) -> Self {
-        Self { root: self.root.clone(), path: self.path.with_file_name(name) }
+        self.with_path(self.path.with_file_name(name))
     }
 
     /// The parent directory; `None` for the root.
     pub fn parent_dir(&self) -> Option<Self> {
         let is_root = self.path == self.root;
         let path = self.path.parent().filter(|_| !is_root)?.to_owned();
-        Some(Self { root: self.root.clone(), path })
+        Some(self.with_path(path))
     }
 
     /// Fails if there is a link or `..` between the root and the path. Does not check the last
@@ -159,7 +182,7 @@ impl RootedPath {
         if self.path != self.root {
             self.create_root()?;
         }
-        self.intermediate_dirs()?.iter().try_for_each(|dir| create_dir_if_missing(dir))
+        self.intermediate_dirs()?.iter().try_for_each(|dir| self.create_dir_if_missing(dir))
     }
 
     /// Creates the directory and its missing parents.
@@ -168,7 +191,7 @@ impl RootedPath {
             return self.create_root();
         }
         self.create_parents()?;
-        create_dir_if_missing(&self.path)
+        self.create_dir_if_missing(&self.path)
     }
 
     fn create_root(&self) -> Result<(), DiskError> {
@@ -191,15 +214,16 @@ impl RootedPath {
         dirs.reverse();
         Ok(dirs)
     }
-}
 
-/// Creates a directory unless it exists. Another task may have just created it.
-fn create_dir_if_missing(dir: &Path) -> Result<(), DiskError> {
-    match fs::create_dir(dir) {
-        Err(error) if error.kind() != io::ErrorKind::AlreadyExists => {
-            Err(DiskError::wrap("create the directory", dir)(error))
+    /// Creates a directory unless it exists. Another task may have just created it.
+    fn create_dir_if_missing(&self, dir: &Path) -> Result<(), DiskError> {
+        match fs::create_dir(dir) {
+            Ok(()) => self.pass_access_to(dir),
+            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
+            Err(error) => return Err(DiskError::wrap("create the directory", dir)(error)),
         }
-        Ok(()) | Err(_) => exists_as_non_symlink(dir).map(|_| ()),
+
+        exists_as_non_symlink(dir).map(drop)
     }
 }
 

@@ -44,7 +44,10 @@ impl TempFile {
     /// parents.
     pub fn create_beside(target: &RootedPath) -> Result<Self, DiskError> {
         target.create_parents()?;
-        Self::create(parent_or_current_dir(target.unchecked()), ReadableBy::All)
+
+        let file = Self::create(parent_or_current_dir(target.unchecked()), ReadableBy::All)?;
+        target.pass_access_to(file.path());
+        Ok(file)
     }
 
     /// Like [`Self::create_beside`], but only this user can read the file until it is moved into

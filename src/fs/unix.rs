@@ -41,6 +41,42 @@ pub(super) fn copy_owner(original: &Metadata, file: &File) {
     }
 }
 
+/// If this process runs as root, gives `path` the owner and group of the directory `model`, and at
+/// least its permissions. Does not follow a symlink at `path`.
+pub(super) fn inherit_access(model: &Path, path: &Path) -> io::Result<()> {
+    const STICKY: u32 = 0o1000;
+
+    if !rustix::process::geteuid().is_root() {
+        return Ok(());
+    }
+
+    let mut options = OpenOptions::new();
+    set_no_follow(options.read(true));
+    let file = options.open(path)?;
+    let current = file.metadata()?;
+    let model = model.metadata()?;
+
+    let mut inherited = model.mode() & if current.is_dir() { 0o777 } else { 0o666 };
+    if model.mode() & STICKY != 0 {
+        // The users of such a directory may not change each other's files.
+        inherited &= 0o755;
+    }
+
+    if (current.uid(), current.gid()) != (model.uid(), model.gid()) {
+        fchown(&file, Some(model.uid()), Some(model.gid()))?;
+    }
+    if current.mode() & inherited != inherited {
+        file.set_permissions(Permissions::from_mode((current.mode() & 0o7777) | inherited))?;
+    }
+    Ok(())
+}
+
+/// The bytes that an ordinary user can still write to the file system of `dir`, if known.
+pub(crate) fn available_space(dir: &Path) -> Option<u64> {
+    let status = rustix::fs::statvfs(dir).ok()?;
+    Some(status.f_bavail.saturating_mul(status.f_frsize))
+}
+
 /// Makes a new temporary directory inaccessible to others.
 pub(super) fn set_private_dir_mode(builder: &mut tempfile::Builder<'_, '_>) {
     builder.permissions(Permissions::from_mode(0o700));

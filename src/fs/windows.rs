@@ -37,6 +37,17 @@ pub(super) fn copy_mode(_original: &Metadata, _file: &File) {}
 
 pub(super) fn copy_owner(_original: &Metadata, _file: &File) {}
 
+/// New files inherit the access rules of their directory.
+#[expect(clippy::unnecessary_wraps, reason = "it can fail on other systems")]
+pub(super) fn inherit_access(_model: &Path, _path: &Path) -> io::Result<()> {
+    Ok(())
+}
+
+/// The standard library has no function for this.
+pub(crate) fn available_space(_dir: &Path) -> Option<u64> {
+    None
+}
+
 pub(super) fn set_owner_only(_builder: &mut DirBuilder) {}
 
 pub(super) fn set_world_readable(_options: &mut OpenOptions) {}

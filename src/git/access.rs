@@ -190,12 +190,28 @@ impl GitClient {
         Ok(pin_addresses_config(url, &addresses))
     }
 
+    /// Fails if git cannot run, or is too old to mirror what third parties name.
+    pub(crate) async fn check_version(&self) -> Result<(), GitError> {
+        let version = self.version().await?;
+        if supports_address_pinning(&version) {
+            return Ok(());
+        }
+
+        Err(ExitCode::Local.error(format!("git 2.37 or newer is needed, found {version}")).into())
+    }
+
+    /// For example `git version 2.39.5`.
+    async fn version(&self) -> Result<String, GitError> {
+        let workspace = self.create_empty_workspace().await?;
+        let version = workspace.git(CommandKind::Local, &["version"], GitInput::Nothing).await?;
+
+        Ok(String::from_utf8_lossy(&version).trim_end().to_owned())
+    }
+
     /// Fails if git would look up the address of `url` again, and could find one in the user's
     /// network.
     async fn require_address_pinning(&self, url: &Url) -> Result<(), GitError> {
-        let workspace = self.create_workspace(None).await?;
-        let version = workspace.git(CommandKind::Local, &["version"], GitInput::Nothing).await?;
-        let version = String::from_utf8_lossy(&version).trim_end().to_owned();
+        let version = self.version().await?;
         if supports_address_pinning(&version) {
             return Ok(());
         }

@@ -24,7 +24,7 @@ use crate::git::checkout_job::CheckoutJob;
 use crate::git::client::GitClient;
 use crate::git::command::GitWorkspace;
 use crate::git::error::GitError;
-use crate::git::lfs::warn_if_lfs_pointers;
+use crate::git::lfs::LfsPointers;
 use crate::git::repository::{GitRepository, require_utf8};
 use crate::git::source::GitSource;
 use crate::git::source_errors;
@@ -48,6 +48,7 @@ pub(crate) struct GitCheckout {
     usage: SizeCounter,
     pending: Vec<CheckoutJob>,
     submodule_count: usize,
+    lfs_pointers: LfsPointers,
 }
 
 /// The total size of a repository and its submodules.
@@ -67,7 +68,10 @@ impl GitClient {
         dest: &RootedPath,
         limits: ModuleLimits,
     ) -> Result<CommitId, GitError> {
-        let mut checkout = GitCheckout::new(source, dest, limits);
+        let is_for_mirror = self.publishing_client().is_some() && !source.is_local();
+        let pointers = if is_for_mirror { self.mirrored_lfs_pointers } else { LfsPointers::Warn };
+
+        let mut checkout = GitCheckout::new(source, dest, limits).with_lfs_pointers(pointers);
         let mut root_commit = None;
         while let Some(job) = checkout.next_job() {
             let (repository, commit) = self.clone_for_job(&job).await?;
@@ -87,7 +91,12 @@ impl GitCheckout {
             usage: SizeCounter::new(limits),
             pending: vec![CheckoutJob::root(source)],
             submodule_count: 0,
+            lfs_pointers: LfsPointers::Warn,
         }
+    }
+
+    pub(crate) fn with_lfs_pointers(self, lfs_pointers: LfsPointers) -> Self {
+        Self { lfs_pointers, ..self }
     }
 
     /// The next repository to check out. The caller clones it and passes it to `check_out`.
@@ -103,13 +112,13 @@ impl GitCheckout {
         repository: &GitRepository,
         commit: &CommitId,
     ) -> Result<(), GitError> {
-        let TreeListing { submodules, has_gitmodules, .. } =
+        let TreeListing { submodules, has_gitmodules, has_attributes, .. } =
             TreeListing::read(repository, commit, &mut self.usage).await?;
         let dir = self.prepare_dir(job.submodule_path.clone()).await?;
         self.write_files_limited(&repository.workspace, dir.unchecked(), &commit.to_string())
             .await?;
-        if repository.workspace.lfs_config.is_empty() {
-            warn_if_lfs_pointers(&job.source, dir.unchecked());
+        if has_attributes && repository.workspace.lfs_config.is_empty() {
+            self.lfs_pointers.check(&repository.workspace, &job.source, dir.unchecked()).await?;
         }
         if has_gitmodules && !submodules.is_empty() {
             let gitmodules = repository.read_submodules(dir.unchecked()).await?;
@@ -202,11 +211,19 @@ struct TreeListing<'c> {
     submodules: Vec<(String, CommitId)>,
     /// Whether there is a file `.gitmodules`.
     has_gitmodules: bool,
+    /// Whether any directory has a `.gitattributes`.
+    has_attributes: bool,
 }
 
 impl<'c> TreeListing<'c> {
     fn new(usage: &'c mut SizeCounter) -> Self {
-        Self { usage, partial_entry: Vec::new(), submodules: Vec::new(), has_gitmodules: false }
+        Self {
+            usage,
+            partial_entry: Vec::new(),
+            submodules: Vec::new(),
+            has_gitmodules: false,
+            has_attributes: false,
+        }
     }
 
     /// Fails as soon as the entries exceed the limits.
@@ -244,6 +261,7 @@ impl<'c> TreeListing<'c> {
             return Err(GitError::bad_source("it has a file with too many parent directories"));
         }
         self.has_gitmodules |= path == ".gitmodules" && head.starts_with("100");
+        self.has_attributes |= path.rsplit('/').next() == Some(".gitattributes");
         let mut fields = head.split_whitespace().skip(1);
         let (kind, object, size) = (fields.next(), fields.next(), fields.next());
         self.usage.add(size.and_then(|size| size.parse().ok()))?;

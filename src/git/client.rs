@@ -13,6 +13,7 @@ use crate::git::command::{
     CLONE_DIR, CommandKind, GitInput, GitWorkspace, ServerAccess, write_private,
 };
 use crate::git::error::GitError;
+use crate::git::lfs::LfsPointers;
 use crate::git::local_repository::create_sanitized_view;
 use crate::git::prompt::PromptTerminal;
 use crate::git::remote::{GitCredentials, GitRemote};
@@ -50,6 +51,8 @@ pub struct GitClient {
     /// Whether to ignore the user's `insteadOf` rules that lead to `provender serve`. A server
     /// whose user is also its client would fetch from itself.
     pub bypasses_servers: bool,
+    /// Applies to modules that are packed for a mirror, or checked out from one.
+    pub mirrored_lfs_pointers: LfsPointers,
 }
 
 impl Default for GitClient {
@@ -67,6 +70,7 @@ impl Default for GitClient {
             // GitHub strongly recommends staying below this size.
             max_repository_size: 5 << 30,
             bypasses_servers: false,
+            mirrored_lfs_pointers: LfsPointers::Refuse,
         }
     }
 }
@@ -229,13 +233,26 @@ impl GitClient {
         let outside_checkout = parse_config_list(
             &workspace.git_in_working_dir(&LIST_ARGUMENTS, repository.unchecked()).await?,
         );
-        let in_checkout = path_through(&self.working_dir, repository.unchecked());
+        let in_checkout = path_through(&self.working_dir, &self.download_path(&workspace)?);
         let all =
             parse_config_list(&workspace.git_in_working_dir(&LIST_ARGUMENTS, &in_checkout).await?);
         let is_added =
             |it: &&ConfigEntry| !outside_checkout.contains(it) && !it.0.starts_with("include");
         let checkout_only = all.iter().filter(is_added).cloned().collect();
         Ok(GitUserConfig { all, checkout_only })
+    }
+
+    /// A path to the repository of `workspace` that matches the user's settings for the tools'
+    /// download directory. A server leaves those out, since they may lead to itself.
+    fn download_path(&self, workspace: &GitWorkspace) -> Result<PathBuf, DiskError> {
+        let repository = workspace.git_dir();
+        if self.bypasses_servers {
+            return Ok(repository.unchecked().to_owned());
+        }
+
+        let modules = workspace.dir.path().join(".terraform").join("modules");
+        crate::fs::create_dir_all(&modules)?;
+        Ok(path_through(modules.unchecked(), repository.unchecked()))
     }
 }
 

@@ -375,7 +375,7 @@ impl GitWorkspace {
             let hint = "this redirect is suspicious; report it to the server's operator";
             return Err(ExitCode::Verification.error(error).hint(hint).into());
         }
-        Err(GitError::Failed { subcommand: subcommand_name, stderr: message })
+        Err(GitError::from_failure(subcommand_name, message, self.dir.path().unchecked()))
     }
 
     /// Returns an error once the server has sent too many objects, or neither output nor objects

@@ -1,6 +1,7 @@
 //! The errors of git sources, and how git's messages map to exit codes and hints.
 
 use std::io;
+use std::path::Path;
 use std::sync::LazyLock;
 
 use regex::Regex;
@@ -51,6 +52,19 @@ impl GitError {
         let hint = (cause.kind() == io::ErrorKind::NotFound)
             .then_some("install `git`, which is needed for modules from repositories");
         ExitCode::Local.error("cannot run `git`").caused_by(cause).with_hints(hint).into()
+    }
+
+    /// The error for a failed command in the temporary directory `workspace`. A full disk is not
+    /// [`Self::Failed`], which callers may take for a damaged repository.
+    pub(super) fn from_failure(subcommand: String, stderr: String, workspace: &Path) -> Self {
+        let kind = GitErrorKind::from_stderr(&stderr);
+        let error = Self::Failed { subcommand, stderr };
+        if kind != GitErrorKind::Disk {
+            return error;
+        }
+
+        let dir = workspace.parent().unwrap_or(workspace).display();
+        Diagnostic::from(error).hint(format!("git's temporary files are in `{dir}`")).into()
     }
 
     /// The error for a source that must not be passed to git.
@@ -138,6 +152,8 @@ impl GitErrorKind {
             Self::DubiousOwnership
         } else if contains_any(&[
             "No space left",
+            "Out of diskspace",
+            "Disk quota exceeded",
             "Read-only file system",
             "unable to create",
             "insufficient permission",

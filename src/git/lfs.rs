@@ -9,7 +9,8 @@ use std::path::Path;
 
 use url::Url;
 
-use crate::fs::ReadRoot;
+use crate::diagnostic::ExitCode;
+use crate::fs::{ReadRoot, run_blocking};
 use crate::git::client::GitClient;
 use crate::git::command::{CommandKind, GitInput, GitWorkspace};
 use crate::git::error::GitError;
@@ -35,6 +36,17 @@ const OFFLINE_CONFIG: &str = "lfs.url=file:///not/available/offline";
 const CD_TO_CLONE: &str = r#"cd "$GIT_DIR/.." && export GIT_WORK_TREE="$PWD" || exit;"#;
 
 const ATTRIBUTES_CAP: u64 = 1 << 20;
+
+/// A pointer is at most this long, and has this first line (the specification of git-lfs).
+const MAX_POINTER_LEN: u64 = 1024;
+const POINTER_VERSION: &[u8] = b"version https://git-lfs.github.com/spec/v1";
+
+/// What to do if a checkout has pointers in place of its large files.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum LfsPointers {
+    Warn,
+    Refuse,
+}
 
 impl GitClient {
     /// Enables git-lfs for the checkout of `commit`, if the user has set it up.
@@ -67,10 +79,12 @@ impl GitClient {
         Ok(())
     }
 
-    /// Whether the checkout in `dir` has pointers in place of its large files.
+    /// Whether the checkout in `dir` may have pointers in place of its large files.
     pub async fn has_lfs_pointers(&self, dir: &Path) -> bool {
         let has_lfs = |it: &GitUserConfig| FILTER_KEYS.iter().any(|key| it.value(key).is_some());
-        uses_lfs(dir) && !self.user_config().await.is_ok_and(has_lfs)
+        let accepts_pointers = self.mirrored_lfs_pointers == LfsPointers::Warn;
+
+        uses_lfs(dir) && (accepts_pointers || !self.user_config().await.is_ok_and(has_lfs))
     }
 }
 
@@ -90,12 +104,52 @@ fn uses_lfs(dir: &Path) -> bool {
     attributes.is_ok_and(|it| String::from_utf8_lossy(&it).contains("filter=lfs"))
 }
 
-/// Warns if the files in `dir`, which were written without git-lfs, need it.
-pub(crate) fn warn_if_lfs_pointers(source: &GitSource, dir: &Path) {
-    if uses_lfs(dir) {
-        let url = redact_url(&source.url);
-        tracing::warn!(
-            "`{url}` uses git-lfs, but its large files were not downloaded; `mirror` never does that, and other commands need `git lfs install`"
-        );
+impl LfsPointers {
+    /// Warns or fails if the files that `workspace` has just written to `dir` need git-lfs.
+    pub(super) async fn check(
+        self,
+        workspace: &GitWorkspace,
+        source: &GitSource,
+        dir: &Path,
+    ) -> Result<(), GitError> {
+        let Some(file) = find_pointer(workspace, dir).await? else {
+            return Ok(());
+        };
+
+        let problem = format!("`{}` uses git-lfs for `{file}`", redact_url(&source.url));
+        match self {
+            Self::Warn => {
+                tracing::warn!(
+                    "{problem}, which was not downloaded; mirrors have no such files, and other sources need `git lfs install`"
+                );
+                Ok(())
+            }
+            Self::Refuse => Err(ExitCode::Verification
+                .error(format!("{problem}, and a mirror cannot store such files"))
+                .hint("install the module from its origin, or set `GIT_LFS_SKIP_SMUDGE=1` if it works without them")
+                .into()),
+        }
     }
+}
+
+/// The first file in `dir` that git-lfs would have replaced.
+async fn find_pointer(workspace: &GitWorkspace, dir: &Path) -> Result<Option<String>, GitError> {
+    let mut command = workspace.command(&["-c", "core.attributesFile=/dev/null"]);
+    command.args(["--no-literal-pathspecs", "ls-files", "-z", "--", ":(attr:filter=lfs)"]);
+    command.env("GIT_WORK_TREE", dir);
+    let names =
+        workspace.capture_output(&mut command, CommandKind::Local, GitInput::Nothing).await?;
+
+    let dir = dir.to_owned();
+    let search = move || {
+        let names = String::from_utf8_lossy(&names);
+        names.split_terminator('\0').find(|name| is_pointer(&dir, name)).map(str::to_owned)
+    };
+    Ok(run_blocking(search).await)
+}
+
+/// A file that was committed before its attribute was set has its real content.
+fn is_pointer(dir: &Path, name: &str) -> bool {
+    let content = ReadRoot::new(dir).read_capped(&dir.join(name), MAX_POINTER_LEN);
+    content.is_ok_and(|content| content.starts_with(POINTER_VERSION))
 }

@@ -45,6 +45,7 @@ pub use client::GitClient;
 pub(crate) use command::GitWorkspace;
 pub(crate) use error::GitError;
 pub(crate) use ignore::IgnoredFile;
+pub use lfs::LfsPointers;
 pub(crate) use locked_commit::{CommitLookup, CommitScope, LockedCommit};
 pub(crate) use prompt::PromptTerminal;
 pub(crate) use refs::{BRANCH_PREFIX, Head, Refs, TAG_PREFIX};

@@ -127,6 +127,11 @@ impl AllowedHosts {
         self.0.is_empty()
     }
 
+    /// Whether any entry has the host of `url`, whatever its port and path.
+    pub(crate) fn names_host(&self, url: &Url) -> bool {
+        self.0.iter().any(|allowed| url.host_str() == Some(allowed.host.as_str()))
+    }
+
     /// Whether any entry covers the host, port and path of `url`.
     pub fn contains(&self, url: &Url) -> bool {
         self.0.iter().any(|allowed| allowed.contains(url))

@@ -56,6 +56,15 @@ impl<K: Eq + Hash, V> SingleFlightCache<K, V> {
         self.cells.lock()
     }
 
+    /// The keys of the finished values that meet `condition`.
+    pub(crate) fn keys_where(&self, condition: impl Fn(&V) -> bool) -> Vec<K>
+    where
+        K: Clone,
+    {
+        let is_match = |cell: &Cell<V>| cell.get().is_some_and(|value| condition(value));
+        self.cells().iter().filter(|(_, cell)| is_match(cell)).map(|(key, _)| key.clone()).collect()
+    }
+
     pub fn clear(&self) {
         self.cells().clear();
     }

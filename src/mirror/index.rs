@@ -11,9 +11,12 @@ use url::Url;
 use crate::address::{PackageId, Platform, ProviderAddr};
 use crate::hash::PackageHash;
 use crate::mirror::catalog::{
-    Catalog, CatalogId, Contents, Entry, EntryId, ModulePackage, ProviderRelease, Status,
+    Catalog, CatalogId, Checksums, Contents, Entry, EntryId, ModulePackage, ProviderPackage,
+    ProviderRelease, Status,
 };
-use crate::mirror::layout::{MODULE_ARCHIVE, MirrorPath, archive_name, shasums_name};
+use crate::mirror::layout::{
+    ChecksumsPart, MODULE_ARCHIVE, MirrorPath, checksums_path, provider_archive,
+};
 use crate::registry::{
     ArchiveEntry, GpgPublicKey, ListedPlatform, ListedVersion, MirrorIndex, PackageResponse,
     SigningKeys, VersionDocument, VersionsResponse,
@@ -163,22 +166,23 @@ fn version_document(
     release: &ProviderRelease,
 ) -> Option<IndexFile> {
     let path = id.index_dir().join(format_args!("{}.json", release.version));
-    (!release.packages.is_empty()).then(|| file(path, archives(addr, release).render()))
+    let urls = RelativeUrls::new(id, "");
+
+    (!release.packages.is_empty()).then(|| file(path, archives(addr, release, &urls).render()))
 }
 
 /// The contents of `VERSION.json`.
-pub(crate) fn archives(addr: &ProviderAddr, release: &ProviderRelease) -> VersionDocument {
+pub(crate) fn archives(
+    addr: &ProviderAddr,
+    release: &ProviderRelease,
+    urls: &dyn FileUrls,
+) -> VersionDocument {
     let archives = release.packages.iter().map(|(platform, package)| {
-        let url = archive_url(&package_id(addr, release, platform));
+        let url = urls.file(&provider_archive(&package_id(addr, release, platform)));
         let hashes = [package.h1.clone(), PackageHash::zh(package.sha256)];
         (platform.clone(), ArchiveEntry::new(url, hashes))
     });
     VersionDocument { archives: archives.collect() }
-}
-
-/// The URL of a package, relative to its `VERSION.json`.
-pub(crate) fn archive_url(id: &PackageId) -> String {
-    package_url(&CatalogId::Provider(id.addr.clone()), &archive_name(id))
 }
 
 /// SHA256SUMS, its signature, and the registry's response about each package that it lists.
@@ -188,50 +192,96 @@ fn registry_files(
     release: &ProviderRelease,
 ) -> Vec<IndexFile> {
     let Some(checksums) = &release.checksums else { return Vec::new() };
-    let key = checksums.key.and_then(|key| catalog.keys.get(&key));
+    let documents = [ChecksumsPart::Document, ChecksumsPart::Signature].map(|part| {
+        file(checksums_path(addr, &release.version, part), checksums_file(checksums, part))
+    });
+
+    let dir = catalog.id.index_dir().join(&release.version).join("download");
+    let urls = RelativeUrls::new(&catalog.id, "../../../");
+    let responses = release.checksummed().map(|(platform, package)| {
+        let id = package_id(addr, release, platform);
+        let response = package_response(catalog, release, &id, package, &urls);
+        file(dir.join(platform.os()).join(platform.arch()), to_json(&response))
+    });
+
+    documents.into_iter().chain(responses).collect()
+}
+
+/// The contents of SHA256SUMS or of its signature.
+pub(crate) fn checksums_file(checksums: &Checksums, part: ChecksumsPart) -> Vec<u8> {
+    match part {
+        ChecksumsPart::Document => checksums.document.clone(),
+        ChecksumsPart::Signature => checksums.signature.clone(),
+    }
+}
+
+/// The contents of `VERSION/download/OS/ARCH`, for a package that the release's SHA256SUMS lists.
+pub(crate) fn package_response(
+    catalog: &Catalog,
+    release: &ProviderRelease,
+    id: &PackageId,
+    package: &ProviderPackage,
+    urls: &dyn FileUrls,
+) -> PackageResponse {
+    let key = release.checksums.as_ref().and_then(|checksums| catalog.keys.get(&checksums.key?));
     let key = key.map(|key| GpgPublicKey {
         key_id: key.key_id.clone(),
         ascii_armor: key.ascii_armor.clone(),
     });
-    let (id, shasums) = (&catalog.id, shasums_name(addr, &release.version));
-    let url = |name: &str| format!("../../../{}", package_url(id, name));
-    let responses = release.checksummed().map(|(platform, package)| {
-        let (os, arch) = (platform.os(), platform.arch());
-        let response = PackageResponse {
-            protocols: release.protocols.clone(),
-            os: os.to_owned(),
-            arch: arch.to_owned(),
-            filename: package.filename.clone(),
-            download_url: url(&archive_name(&package_id(addr, release, platform))),
-            shasums_url: url(&shasums),
-            shasums_signature_url: format!("{}.sig", url(&shasums)),
-            shasum: package.sha256.to_string(),
-            signing_keys: SigningKeys { gpg_public_keys: Vec::from_iter(key.clone()) },
-            packages: BTreeMap::new(),
-        };
-        let path = id.index_dir().join(format_args!("{}/download/{os}/{arch}", release.version));
-        file(path, serde_json::to_vec(&response).expect("texts make JSON"))
-    });
-    let documents = [
-        file(id.package_dir().join(&shasums), checksums.document.clone()),
-        file(id.package_dir().join(format_args!("{shasums}.sig")), checksums.signature.clone()),
-    ];
-    documents.into_iter().chain(responses).collect()
+    let checksums_url = |part| urls.checksums(&checksums_path(&id.addr, &id.version, part));
+
+    PackageResponse {
+        protocols: release.protocols.clone(),
+        os: id.platform.os().to_owned(),
+        arch: id.platform.arch().to_owned(),
+        filename: package.filename.clone(),
+        download_url: urls.file(&provider_archive(id)),
+        shasums_url: checksums_url(ChecksumsPart::Document),
+        shasums_signature_url: checksums_url(ChecksumsPart::Signature),
+        shasum: package.sha256.to_string(),
+        signing_keys: SigningKeys { gpg_public_keys: Vec::from_iter(key) },
+        packages: BTreeMap::new(),
+    }
 }
 
 fn package_id(addr: &ProviderAddr, release: &ProviderRelease, platform: &Platform) -> PackageId {
     PackageId { addr: addr.clone(), version: release.version.clone(), platform: platform.clone() }
 }
 
-/// The URL of the file `name` in the package directory, relative to the index directory.
-fn package_url(id: &CatalogId, name: &str) -> String {
-    let dir = id.package_dir();
-    let (up, path) = if dir == id.index_dir() {
-        ("", name.to_owned())
-    } else {
-        ("../../../", format!("{dir}/{name}"))
-    };
-    let mut url = Url::parse("https://mirror.invalid/").expect("a valid URL");
-    url.path_segments_mut().expect("an https URL has a path").extend(path.split('/'));
-    format!("{up}{}", url.path().trim_start_matches('/'))
+/// Makes the URLs with which a document refers to the files of a provider.
+pub(crate) trait FileUrls {
+    fn file(&self, path: &MirrorPath) -> String;
+
+    /// The URL of SHA256SUMS or of its signature.
+    fn checksums(&self, path: &MirrorPath) -> String {
+        self.file(path)
+    }
+}
+
+/// URLs for an index file, which does not know the address of its web server.
+struct RelativeUrls {
+    /// With a final `/`.
+    index_dir: String,
+    /// Leads from the index file to `index_dir`.
+    to_index_dir: &'static str,
+}
+
+impl RelativeUrls {
+    fn new(id: &CatalogId, to_index_dir: &'static str) -> Self {
+        Self { index_dir: format!("{}/", id.index_dir()), to_index_dir }
+    }
+}
+
+impl FileUrls for RelativeUrls {
+    fn file(&self, path: &MirrorPath) -> String {
+        let (to_root, path) = match path.as_str().strip_prefix(&self.index_dir) {
+            Some(name) => ("", name),
+            None => ("../../../", path.as_str()),
+        };
+
+        let mut url = Url::parse("https://mirror.invalid/").expect("a valid URL");
+        url.path_segments_mut().expect("an https URL has a path").extend(path.split('/'));
+
+        format!("{}{to_root}{}", self.to_index_dir, url.path().trim_start_matches('/'))
+    }
 }

@@ -15,6 +15,7 @@ use std::path::Path;
 use crate::address::{Hostname, PackageId, Platform, ProviderAddr};
 use crate::hash::Sha256Digest;
 use crate::mirror::catalog::{CatalogId, Contents, Entry, EntryId};
+use crate::version::{ModuleVersion, Version};
 
 /// The directory of all catalogs. Web servers must not serve it.
 pub const CATALOGS_DIR: &str = "catalogs";
@@ -178,9 +179,9 @@ impl Entry {
     }
 }
 
-/// The list of what a server's clients have missed. It is as private as the catalogs.
-pub(super) fn misses_path() -> MirrorPath {
-    MirrorPath(format!("{CATALOGS_DIR}/misses.json"))
+/// The path of a listed package of a registry module. `version` has its normal form.
+pub(crate) fn module_archive(catalog: &CatalogId, version: &ModuleVersion) -> MirrorPath {
+    catalog.package_dir().join(version).join(MODULE_ARCHIVE)
 }
 
 /// The path of a listed provider package.
@@ -203,7 +204,25 @@ pub(super) fn archive_name(id: &PackageId) -> String {
     }
 }
 
-/// The name of a version's SHA256SUMS document. That of its signature adds `.sig`.
-pub(super) fn shasums_name(addr: &ProviderAddr, version: &impl fmt::Display) -> String {
-    format!("terraform-provider-{}_{version}_SHA256SUMS", addr.ty())
+/// The two files with which a publisher signs a provider version.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ChecksumsPart {
+    /// SHA256SUMS.
+    Document,
+    Signature,
+}
+
+/// The path of a version's SHA256SUMS document, or of its signature.
+pub(super) fn checksums_path(
+    addr: &ProviderAddr,
+    version: &Version,
+    part: ChecksumsPart,
+) -> MirrorPath {
+    let suffix = match part {
+        ChecksumsPart::Document => "",
+        ChecksumsPart::Signature => ".sig",
+    };
+
+    let dir = CatalogId::Provider(addr.clone()).package_dir();
+    dir.join(format_args!("terraform-provider-{}_{version}_SHA256SUMS{suffix}", addr.ty()))
 }

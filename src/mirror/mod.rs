@@ -13,17 +13,20 @@
 
 pub mod backend;
 pub mod catalog;
+mod evict;
 pub(crate) mod git;
+mod health;
+mod host_services;
 pub mod index;
 pub mod layout;
 pub(crate) mod list;
 mod location;
-pub(crate) mod misses;
 pub(crate) mod modules;
 mod plan;
 pub(crate) mod policy;
 pub(crate) mod providers;
 pub(crate) mod prune;
+mod read_only;
 pub(crate) mod source;
 mod staged_file;
 mod store;
@@ -32,9 +35,11 @@ pub mod trust;
 pub mod verify;
 
 pub use catalog::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
+pub(crate) use evict::Quota;
 pub use layout::{MirrorPath, PackageFile};
 pub(crate) use location::MirrorLocation;
 pub use plan::{IndexChange, IndexCheck, MirrorPlan, Observation, ObservedFile};
+pub use read_only::ReadOnlyMirror;
 pub(crate) use staged_file::StagedFile;
 pub(crate) use store::today;
 pub use store::{Mirror, Overwrite, Snapshot};

@@ -81,6 +81,9 @@ impl MirrorPlan {
                 }
             }
         }
+        for file in catalog.evicted_entries().flat_map(|entry| entry_files(catalog, entry)) {
+            plan.deletes.extend(observed.remove_entry(&file.path).map(|(path, _)| path));
+        }
         for file in list_files(catalog) {
             plan.compare_index(None, file, &mut observed);
         }

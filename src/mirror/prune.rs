@@ -10,6 +10,7 @@ use jiff::tz::Offset;
 use jiff::{SignedDuration, Timestamp};
 
 use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::mirror::index::entry_files;
 use crate::mirror::list::{Listing, no_catalogs};
 use crate::mirror::policy::is_old_enough;
 use crate::mirror::{Catalog, CatalogId, Entry, EntryId, Mirror, Snapshot, Status};
@@ -70,10 +71,57 @@ pub(crate) async fn prune(
             .error(format!("nothing in `{location}` is needed, so it would become empty"))
             .hint("pass `--apply --all` if that is what you want"));
     }
-    for id in affected {
-        prune_catalog(mirror, &id, request).await?;
+
+    if let Err(error) = prune_catalogs(mirror, &affected, request).await {
+        if !mirror.is_disk_full().await {
+            return Err(error);
+        }
+        prune_full_disk(mirror, &affected, request).await?;
     }
     Ok(outcome)
+}
+
+async fn prune_catalogs(
+    mirror: &Mirror,
+    ids: &[CatalogId],
+    request: &PruneRequest<'_>,
+) -> Result<(), Diagnostic> {
+    for id in ids {
+        prune_catalog(mirror, id, request).await?;
+    }
+    Ok(())
+}
+
+/// Writing a catalog needs space, so this starts with the files that the run would delete last. If
+/// it is interrupted, entries that nothing needs lack their files until the next run (promise 10).
+async fn prune_full_disk(
+    mirror: &Mirror,
+    ids: &[CatalogId],
+    request: &PruneRequest<'_>,
+) -> Result<(), Diagnostic> {
+    for id in ids {
+        let catalog = mirror.read(id).await?.catalog;
+        let mut entries = request.entries_to(Step::Delete, &catalog);
+        if request.grace.is_zero() {
+            entries.extend(request.entries_to(Step::Hide, &catalog));
+        }
+
+        let mut paths = Vec::new();
+        for entry in &entries {
+            paths.extend(entry_files(&catalog, entry).into_iter().map(|file| file.path));
+            paths.extend(
+                entry.files(id).into_iter().flat_map(|file| [file.other_path(), file.path]),
+            );
+        }
+        mirror.backend().delete(id, &paths).await?;
+    }
+
+    match prune_catalogs(mirror, ids, request).await {
+        Err(error) if !request.grace.is_zero() => Err(error.hint_first(
+            "pruned files are kept for a grace period; to delete them now, pass `--grace 0d`",
+        )),
+        result => result,
+    }
 }
 
 /// The outcome, and the catalogs that it changes or that an interrupted run may have left unpublished.

@@ -1,6 +1,7 @@
 //! [`Mirror`]: the operations that every command is made of.
 
 use std::collections::BTreeSet;
+use std::ops::Deref;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,23 +11,28 @@ use jiff::civil::Date;
 use jiff::tz::Offset;
 
 use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::fs::{LocalCopy, TempFile, run_blocking, run_cpu_bound, sha256_file};
-use crate::hash::Sha256Digest;
-use crate::mirror::backend::{MirrorBackend, Revision};
+use crate::fs::TempFile;
+use crate::mirror::backend::{MirrorWrite, Revision};
 use crate::mirror::catalog::{Catalog, CatalogId, EntryId};
+use crate::mirror::evict::{Quota, mark_pulled};
 use crate::mirror::layout::PackageFile;
 use crate::mirror::plan::{IndexCheck, MirrorPlan};
+use crate::mirror::read_only::ReadOnlyMirror;
 
 /// How often a change is tried while other writers come first.
-pub(super) const MAX_ATTEMPTS: u32 = 200;
+const MAX_ATTEMPTS: u32 = 200;
 
 /// Without locks, a writer counts as gone if the files of its catalog do not change for this long.
 const WRITER_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// An open mirror. Clones share the backend.
+/// A directory, bucket or OCI mirror, which can also be listed and changed.
+/// Clones share the backend.
 #[derive(Debug, Clone)]
 pub struct Mirror {
-    backend: Arc<dyn MirrorBackend>,
+    backend: Arc<dyn MirrorWrite>,
+    read_only: ReadOnlyMirror,
+    /// Only for the pull of a server.
+    quota: Option<Arc<dyn Quota>>,
 }
 
 /// A catalog as it was read. One that does not exist is empty, and has no revision.
@@ -45,33 +51,32 @@ pub enum Overwrite {
     Replace,
 }
 
+impl Deref for Mirror {
+    type Target = ReadOnlyMirror;
+
+    fn deref(&self) -> &ReadOnlyMirror {
+        &self.read_only
+    }
+}
+
 impl Mirror {
-    pub fn new(backend: Arc<dyn MirrorBackend>) -> Self {
-        Self { backend }
+    pub fn new(backend: Arc<dyn MirrorWrite>) -> Self {
+        let read_only = ReadOnlyMirror::new(backend.clone());
+        Self { backend, read_only, quota: None }
     }
 
-    pub fn backend(&self) -> &dyn MirrorBackend {
+    /// The same mirror for the pull of a server: packages need room from `quota`, and new entries
+    /// are marked as pulled.
+    pub(crate) fn for_pull(&self, quota: Arc<dyn Quota>) -> Self {
+        Self { quota: Some(quota), ..self.clone() }
+    }
+
+    pub fn backend(&self) -> &dyn MirrorWrite {
         &*self.backend
     }
 
-    /// Reads a catalog. Fails with exit code 10 if it is damaged.
-    pub async fn read(&self, id: &CatalogId) -> Result<Snapshot, Diagnostic> {
-        let Some((bytes, revision)) = self.backend.read_catalog(id).await? else {
-            return Ok(Snapshot { catalog: Arc::new(Catalog::new(id.clone())), revision: None });
-        };
-        let damaged = || {
-            let path = self.backend.display_path(&id.path());
-            ExitCode::Verification
-                .error(format!("the catalog `{path}` is damaged"))
-                .hint("restore it from a backup, or delete it and mirror its packages again")
-        };
-        match run_blocking(move || Catalog::parse(&bytes)).await {
-            Ok(catalog) if catalog.id == *id => {
-                Ok(Snapshot { catalog: Arc::new(catalog), revision: Some(revision) })
-            }
-            Ok(_) => Err(damaged()),
-            Err(error) => Err(damaged().caused_by(&error)),
-        }
+    pub(crate) fn into_read_only(self) -> ReadOnlyMirror {
+        self.read_only
     }
 
     /// Reads all catalogs in order, a few at a time.
@@ -81,16 +86,6 @@ impl Mirror {
         const READ_AHEAD: usize = 4;
         let ids = stream::iter(self.backend.catalog_ids().await?);
         Ok(ids.map(move |id| async move { self.read(&id).await }).buffered(READ_AHEAD).boxed())
-    }
-
-    /// Reads a catalog again if it has changed. Returns whether it had.
-    pub async fn refresh(&self, snapshot: &mut Snapshot) -> Result<bool, Diagnostic> {
-        let id = snapshot.catalog.id.clone();
-        if self.backend.revision(&id).await? == snapshot.revision {
-            return Ok(false);
-        }
-        *snapshot = self.read(&id).await?;
-        Ok(true)
     }
 
     /// Changes a catalog by compare-and-swap, then [publishes](Self::publish) it. Store the
@@ -105,6 +100,9 @@ impl Mirror {
             self.refresh(snapshot).await?;
             let mut catalog = Catalog::clone(&snapshot.catalog);
             let result = change(&mut catalog)?;
+            if self.quota.is_some() {
+                mark_pulled(&mut catalog, &snapshot.catalog, Timestamp::now());
+            }
             self.forget_deleted_packages(&mut catalog, &snapshot.catalog).await?;
             let changed = catalog.changed_since(&snapshot.catalog);
             let mut _lock = None;
@@ -204,6 +202,13 @@ impl Mirror {
         content: TempFile,
         overwrite: Overwrite,
     ) -> Result<(), Diagnostic> {
+        if let Some(quota) = &self.quota
+            && let Err(error) = quota.reserve(file).await
+        {
+            content.discard();
+            return Err(error);
+        }
+
         if overwrite == Overwrite::Replace {
             return self.backend.replace(file, content).await;
         }
@@ -221,37 +226,6 @@ impl Mirror {
             .hint("after finding the cause, run `provender verify --mirror MIRROR --fix`"))
     }
 
-    /// Finds a package at its path, or at the one that it had before its status changed.
-    pub async fn locate(&self, file: &PackageFile) -> Result<Option<PackageFile>, Diagnostic> {
-        for path in [file.path.clone(), file.other_path()] {
-            let file = PackageFile { path, ..file.clone() };
-            if self.backend.size(&file).await?.is_some() {
-                return Ok(Some(file));
-            }
-        }
-        Ok(None)
-    }
-
-    /// A package on this machine's disk. Fails with exit code 10 if it differs from its catalog.
-    pub async fn fetch_verified(&self, file: &PackageFile) -> Result<LocalCopy, Diagnostic> {
-        let path = self.backend.display_path(&file.path);
-        let error = |problem: &str| {
-            ExitCode::Verification
-                .error(format!("`{path}` {problem}"))
-                .hint("after finding the cause, run `provender verify --mirror MIRROR --fix`")
-        };
-        let found = self.locate(file).await?.ok_or_else(|| error("is missing"))?;
-        let copy = self.backend.fetch(&found).await?;
-        let (digest, copy) = run_cpu_bound(move || (sha256_file(&copy), copy)).await;
-        if digest? == file.sha256 { Ok(copy) } else { Err(error("differs from its catalog")) }
-    }
-
-    /// The digest of a stored package.
-    pub async fn digest(&self, file: &PackageFile) -> Result<Sha256Digest, Diagnostic> {
-        let copy = self.backend.fetch(file).await?;
-        Ok(run_cpu_bound(move || sha256_file(&copy)).await?)
-    }
-
     fn contention_error(&self, catalog: &Catalog) -> Diagnostic {
         let path = self.backend.display_path(&catalog.id.path());
         ExitCode::Local
@@ -261,7 +235,7 @@ impl Mirror {
 }
 
 /// A random wait that grows with the attempts, so that writers do not collide again.
-pub(super) fn backoff(attempt: u32) -> Duration {
+fn backoff(attempt: u32) -> Duration {
     let limit = 10 << attempt.min(6);
     Duration::from_millis(u64::from(getrandom::u32().unwrap_or(attempt) % limit))
 }

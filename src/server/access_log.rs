@@ -1,14 +1,17 @@
 //! One line for each request. It has no header and no query, which may be secret (promise 5).
 
 use std::net::IpAddr;
-use std::time::Instant;
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
 use axum::extract::Request;
 use axum::http::StatusCode;
+use axum::http::request::Parts;
 use jiff::Timestamp;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::json;
 
+use crate::server::access::Token;
 use crate::server::metrics::CacheResult;
 use crate::server::request::{Connection, header_text};
 use crate::server::settings::BaseUrl;
@@ -30,42 +33,76 @@ pub(crate) enum LogFormat {
 /// A request whose line is not written yet.
 pub(super) struct LogEntry {
     format: LogFormat,
-    began: Instant,
     client: Option<IpAddr>,
     method: String,
     path: String,
+    token: TokenName,
+}
+
+/// An extension of a logged request, in which the access check leaves the name of its token.
+#[derive(Clone, Default)]
+struct TokenName(Arc<OnceLock<String>>);
+
+/// Adds the name of `token` to the line of `request`, if there is an access log.
+pub(super) fn record_token(request: &Parts, token: &Token) {
+    if let Some(TokenName(name)) = request.extensions.get() {
+        name.get_or_init(|| field(token.name()));
+    }
 }
 
 impl LogEntry {
-    pub(super) fn new(format: LogFormat, request: &Request) -> Self {
-        let escape = |text| utf8_percent_encode(text, ESCAPED).flat_map(str::chars);
-        let field = |text| escape(text).take(MAX_FIELD_LEN).collect();
-        let (method, path) = (field(request.method().as_str()), field(request.uri().path()));
-        Self { format, began: Instant::now(), client: client_address(request), method, path }
+    pub(super) fn new(format: LogFormat, request: &mut Request) -> Self {
+        let token = TokenName::default();
+        request.extensions_mut().insert(token.clone());
+
+        Self {
+            format,
+            client: client_address(request),
+            method: field(request.method().as_str()),
+            path: field(request.uri().path()),
+            token,
+        }
     }
 
-    pub(super) fn write(&self, status: StatusCode, cache: Option<CacheResult>, bytes: u64) {
-        let Self { format, began, client, method, path } = self;
-        let (time, status) = (format!("{:.3}", Timestamp::now()), status.as_u16());
-        let millis = began.elapsed().as_millis();
+    pub(super) fn write(
+        &self,
+        status: StatusCode,
+        cache: Option<CacheResult>,
+        bytes: u64,
+        duration: Duration,
+    ) {
+        let Self { format, client, method, path, token } = self;
+        let time = format!("{:.3}", Timestamp::now());
+        let token = token.0.get();
+        let status = status.as_u16();
+        let millis = duration.as_millis();
+
         let line = match format {
             LogFormat::Json => json!({
-                "time": time, "client": client, "method": method, "path": path, "status": status,
-                "bytes": bytes, "duration_ms": millis, "cache": cache,
+                "time": time, "client": client, "token": token, "method": method, "path": path,
+                "status": status, "bytes": bytes, "duration_ms": millis, "cache": cache,
             })
             .to_string(),
             LogFormat::Text => {
-                let client = client.map_or_else(|| "-".to_owned(), |it| it.to_string());
+                let client = client.map_or_else(|| "-".to_owned(), |address| address.to_string());
+                let token = token.map_or("-", String::as_str);
                 let cache = match cache {
                     Some(CacheResult::Hit) => "hit",
                     Some(CacheResult::Miss) => "miss",
                     None => "-",
                 };
-                format!("{time} {client} {method} {path} {status} {bytes} {millis}ms {cache}")
+                format!(
+                    "{time} {client} {token} {method} {path} {status} {bytes} {millis}ms {cache}"
+                )
             }
         };
+
         tracing::info!(target: ACCESS_LOG_TARGET, "{line}");
     }
+}
+
+fn field(text: &str) -> String {
+    utf8_percent_encode(text, ESCAPED).flat_map(str::chars).take(MAX_FIELD_LEN).collect()
 }
 
 /// With a public URL, a proxy is in front, and appends its client to `X-Forwarded-For`.

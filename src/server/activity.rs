@@ -1,30 +1,34 @@
-//! [`Activity`]: writes down in the mirror what clients download, for `prune`, and what they miss,
-//! for the next export. Requests never wait for that, and do not notice if it fails.
+//! [`Activity`]: writes down in the mirror what clients use, for `prune` and the size limit.
+//! Requests never wait for that, and do not notice if it fails.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::mem;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::{FutureExt as _, StreamExt as _, stream};
 use jiff::civil::Date;
-use parking_lot::{Mutex, MutexGuard};
+use jiff::tz::Offset;
+use jiff::{SignedDuration, Timestamp};
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use crate::diagnostic::{Diagnostic, with_causes};
-use crate::mirror::misses::{MAX_MISSES, Miss};
-use crate::mirror::{Catalog, CatalogId, Entry, EntryId, Mirror, today};
+use crate::mirror::{Catalog, CatalogId, Entry, EntryId, Mirror};
+use crate::server::catalogs::CachedCatalog;
 
 /// The pause after a write, in which further events are collected.
 const WRITE_INTERVAL: Duration = Duration::from_secs(5);
+const MAX_CONCURRENT_WRITES: usize = 8;
 
 /// How a server may change its mirror.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ActivityMode {
     /// Not at all, because an untrusted project file has named the mirror (promise 2).
     ReadOnly,
-    /// It records requests and misses, while other processes fill the mirror.
+    /// It records requests, while other processes fill the mirror.
     Record,
-    /// It fills the mirror itself, so it has no misses to record.
+    /// It fills the mirror itself, and records requests.
     PullThrough,
 }
 
@@ -36,106 +40,163 @@ pub(crate) struct Activity(Arc<Shared>);
 struct Shared {
     mirror: Mirror,
     mode: ActivityMode,
-    log: Mutex<DayLog>,
+    log: Mutex<UseLog>,
     has_pending: Notify,
     /// Held during a write, so that a server that stops can wait for it.
     writing: tokio::sync::Mutex<()>,
 }
 
 #[derive(Debug, Default)]
-struct DayLog {
-    day: Date,
-    /// Each event is written at most once a day, also if that fails.
-    seen: Events,
-    pending: Events,
+struct UseLog {
+    catalogs: HashMap<CatalogId, BTreeMap<EntryId, Use>>,
+    /// The catalogs to write.
+    pending: BTreeSet<CatalogId>,
+    /// How far a stored time may lag behind. The first use of a day is always written.
+    max_delay: Option<SignedDuration>,
 }
 
-#[derive(Debug, Default)]
-struct Events {
-    requests: BTreeSet<(CatalogId, EntryId)>,
-    misses: BTreeSet<Miss>,
+/// The last use of an entry on this server.
+#[derive(Debug, Clone, Copy)]
+struct Use {
+    time: Timestamp,
+    /// The last time that was written, also if that has failed.
+    written: Option<Timestamp>,
 }
 
 impl Activity {
     pub(crate) fn new(mirror: Mirror, mode: ActivityMode) -> Self {
-        let (log, has_pending, writing) = Default::default();
-        Self(Arc::new(Shared { mirror, mode, log, has_pending, writing }))
+        Self(Arc::new(Shared {
+            mirror,
+            mode,
+            log: Mutex::default(),
+            has_pending: Notify::new(),
+            writing: tokio::sync::Mutex::default(),
+        }))
     }
 
     /// Records that a client downloads a stored entry.
     pub(super) fn record_request(&self, catalog: &CatalogId, entry: &Entry) {
-        if self.0.mode == ActivityMode::ReadOnly || entry.requested >= Some(today()) {
+        if self.0.mode == ActivityMode::ReadOnly {
             return;
         }
-        let (mut log, request) = (self.log(), (catalog.clone(), entry.id()));
-        if log.seen.requests.insert(request.clone()) {
-            log.pending.requests.insert(request);
+
+        let now = Timestamp::now();
+        let mut log = self.0.log.lock();
+        let max_delay = log.max_delay;
+
+        let stored = entry.used.filter(|used| entry.requested >= Some(day(*used)));
+        let uses = log.catalogs.entry(catalog.clone()).or_default();
+        let last = uses.entry(entry.id()).or_insert(Use { time: now, written: None });
+        last.time = now;
+
+        if is_due(last.written.max(stored), now, max_delay) {
+            last.written = Some(now);
+            log.pending.insert(catalog.clone());
             self.0.has_pending.notify_one();
         }
     }
 
-    /// Records that the mirror lacks something, if `miss` finds a valid address in the request.
-    pub(super) fn record_miss(&self, miss: impl FnOnce() -> Option<Miss>) {
-        let Some(miss) = (self.0.mode == ActivityMode::Record).then(miss).flatten() else { return };
-        let mut log = self.log();
-        if log.seen.misses.len() < MAX_MISSES && log.seen.misses.insert(miss.clone()) {
-            log.pending.misses.insert(miss);
-            self.0.has_pending.notify_one();
+    /// Records a request for a version list as a use of the version that was downloaded last. A
+    /// client that has that version asks for nothing else.
+    pub(super) fn record_list(&self, cached: &CachedCatalog) {
+        let catalog = &cached.catalog;
+        let own = {
+            let log = self.0.log.lock();
+            let uses = log.catalogs.get(&catalog.id).into_iter().flatten();
+            let last = uses.max_by_key(|(_, last)| last.time);
+            last.and_then(|(id, last)| Some((last.time, catalog.get(id)?)))
+        };
+
+        let stored = cached.last_used.as_ref().and_then(|id| catalog.get(id));
+        let stored = stored.and_then(|entry| Some((entry.used?, entry)));
+
+        if let Some((_, entry)) = own.into_iter().chain(stored).max_by_key(|(time, _)| *time)
+            && entry.status.is_listed()
+        {
+            self.record_request(&catalog.id, entry);
         }
     }
 
-    fn log(&self) -> MutexGuard<'_, DayLog> {
-        let (day, mut log) = (today(), self.0.log.lock());
-        if log.day != day {
-            (log.day, log.seen) = (day, Events::default());
-        }
-        log
+    /// The last use of an entry on any server, as far as this one knows.
+    pub(super) fn last_use(&self, catalog: &CatalogId, entry: &Entry) -> Option<Timestamp> {
+        let log = self.0.log.lock();
+        let own = log.catalogs.get(catalog).and_then(|uses| uses.get(&entry.id()));
+
+        entry.used.max(own.map(|last| last.time))
+    }
+
+    /// Makes a use be written if the stored one is older than `delay`.
+    pub(super) fn set_max_delay(&self, delay: SignedDuration) {
+        self.0.log.lock().max_delay = Some(delay);
     }
 
     /// Writes events as they come. Never returns.
     pub(super) async fn keep_writing(self) {
         loop {
             self.0.has_pending.notified().await;
-            self.flush().await;
+            self.write_pending().await;
             tokio::time::sleep(WRITE_INTERVAL).await;
         }
     }
 
-    /// Returns when all earlier events are written.
+    /// Returns when all earlier events are written, also those that were not due.
     pub(super) async fn flush(&self) {
-        let _guard = self.0.writing.lock().await;
-        let Events { requests, misses } = mem::take(&mut self.0.log.lock().pending);
-        let mut by_catalog: BTreeMap<CatalogId, Vec<EntryId>> = BTreeMap::new();
-        for (catalog, entry) in requests {
-            by_catalog.entry(catalog).or_default().push(entry);
+        {
+            let mut log = self.0.log.lock();
+            let UseLog { catalogs, pending, .. } = &mut *log;
+            for (id, uses) in &*catalogs {
+                if uses.values().any(|last| last.written < Some(last.time)) {
+                    pending.insert(id.clone());
+                }
+            }
         }
-        for (catalog, entries) in by_catalog {
-            log_failure("requests", self.write_requests(&catalog, &entries).await);
-        }
-        if !misses.is_empty() {
-            log_failure("misses", self.0.mirror.record_misses(&misses).await);
-        }
+
+        self.write_pending().await;
     }
 
-    async fn write_requests(&self, id: &CatalogId, entries: &[EntryId]) -> Result<(), Diagnostic> {
-        let Shared { mirror, mode, .. } = &*self.0;
+    async fn write_pending(&self) {
+        let _guard = self.0.writing.lock().await;
+
+        let pending = mem::take(&mut self.0.log.lock().pending);
+        let write = |id: CatalogId| async move {
+            // Not a warning, since many servers may only read their mirror.
+            if let Err(error) = self.write_uses(&id).await {
+                tracing::debug!("cannot record requests in the mirror: {}", with_causes(&error));
+            }
+        };
+        stream::iter(pending).for_each_concurrent(MAX_CONCURRENT_WRITES, write).boxed().await;
+    }
+
+    async fn write_uses(&self, id: &CatalogId) -> Result<(), Diagnostic> {
+        let Shared { mirror, mode, log, .. } = &*self.0;
+
         // The write could undo one of `mirror` or `import` (promise 10).
         if *mode == ActivityMode::Record && !mirror.backend().allows_concurrent_writers().await? {
             return Ok(());
         }
-        let request = |catalog: &mut Catalog| {
-            for entry in entries {
-                catalog.request(entry, today(), &BTreeSet::new());
+
+        let record = |catalog: &mut Catalog| {
+            let mut log = log.lock();
+            let uses = log.catalogs.entry(id.clone()).or_default();
+            uses.retain(|entry, _| catalog.get(entry).is_some());
+
+            for (entry, last) in uses {
+                catalog.record_use(entry, last.time);
+                last.written = Some(last.time);
             }
             Ok(())
         };
-        mirror.update(&mut mirror.read(id).await?, request).await
+        mirror.update(&mut mirror.read(id).await?, record).await
     }
 }
 
-/// Not a warning, since many servers may only read their mirror.
-fn log_failure(events: &str, result: Result<(), Diagnostic>) {
-    if let Err(error) = result {
-        tracing::info!("cannot record {events} in the mirror: {}", with_causes(&error));
-    }
+/// Whether a use at `now` has to be written, given the time that was `written` last.
+fn is_due(written: Option<Timestamp>, now: Timestamp, max_delay: Option<SignedDuration>) -> bool {
+    written.is_none_or(|written| {
+        day(written) < day(now) || max_delay.is_some_and(|max| now.duration_since(written) > max)
+    })
+}
+
+fn day(time: Timestamp) -> Date {
+    Offset::UTC.to_datetime(time).date()
 }

@@ -3,32 +3,61 @@
 //! The tools have no setting for these, so a request arrives only if the origin's name resolves to
 //! this server, or if this server is the client's `HTTP_PROXY`. Nothing is forwarded.
 
+use std::sync::Arc;
+
+use axum::http::Uri;
 use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
+use url::Url;
 
-use crate::mirror::EntryId;
 use crate::mirror::modules::archive_id;
+use crate::mirror::{CatalogId, Contents, EntryId};
 use crate::server::download::send_package;
+use crate::server::files::listed_entry;
 use crate::server::refusal::Refusal;
+use crate::server::reply::MODULE_LOCATION;
 use crate::server::request::requested_origin;
-use crate::server::routes::ServerState;
+use crate::server::state::ServerState;
+use crate::server::urls::Urls;
 
-/// Responds as the origin of the archive at the request's URL would.
-pub(super) async fn get(state: &ServerState, request: &Parts) -> Result<Response, Refusal> {
+/// Responds as the origin of an archive would. `uri` is the request's target as it has arrived.
+pub(super) async fn get(
+    state: &Arc<ServerState>,
+    uri: &Uri,
+    request: &Parts,
+) -> Result<Response, Refusal> {
     let base = requested_origin(request)?;
-    let target = request.uri.path_and_query().and_then(|it| it.as_str().strip_prefix('/'));
+    let target = uri.path_and_query().and_then(|target| target.as_str().strip_prefix('/'));
     let id = target.and_then(|target| archive_id(&format!("{base}{target}")));
     let id = id.ok_or_else(Refusal::not_found)?;
+
     let catalog = &state.catalogs.get(&id).await?.catalog;
-    let entry = catalog.get(&EntryId::Source).ok_or_else(Refusal::not_found)?;
-    Refusal::unless_listed(catalog, entry)?;
+    let entry = listed_entry(catalog, &EntryId::Source)?;
     let file = entry.files(&id).pop().ok_or_else(Refusal::not_found)?;
     if !asks_for_location(request) {
         return send_package(state, entry, &file, request).await;
     }
+
     // The origin named another source. The mirror has a zip of the directory that it named, which
-    // the tools treat as the whole package (facts/modules 2.5).
-    Ok([("x-terraform-get", format!("{base}{}?archive=zip", file.path))].into_response())
+    // the tools treat as the whole package (facts/modules 2.5). They send their login again.
+    Ok([(MODULE_LOCATION, Urls::new(base, None).zip(&file.path))].into_response())
+}
+
+/// Whether `id` is a stored archive whose origin is the host that the request names.
+pub(super) async fn is_from_requested_host(
+    state: &ServerState,
+    id: &CatalogId,
+    request: &Parts,
+) -> Result<bool, Refusal> {
+    let requested = requested_origin(request)?;
+    let catalog = state.catalog_or_empty(id).await?;
+
+    let contents = catalog.get(&EntryId::Source).map(|entry| &entry.contents);
+    let Some(Contents::Archive(archive)) = contents else { return Ok(false) };
+
+    // A source may force its getter, as in `https::https://…`.
+    let source = archive.source.trim_start_matches("https::").trim_start_matches("http::");
+    Ok(Url::parse(source).is_ok_and(|url| url.host() == requested.as_url().host()))
 }
 
 /// Whether the client expects the location of a package instead of an archive.

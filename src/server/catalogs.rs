@@ -8,19 +8,25 @@ use std::time::Instant;
 use bytes::Bytes;
 use parking_lot::Mutex;
 
+use crate::address::Platform;
 use crate::diagnostic::{Diagnostic, with_causes};
-use crate::mirror::{Catalog, CatalogId, Mirror, MirrorPath, Snapshot};
+use crate::mirror::{Catalog, CatalogId, Entry, EntryId, Mirror, Snapshot};
+use crate::server::attention::Attention;
 use crate::server::policy::{LivePolicy, PolicyView};
 use crate::server::refusal::Refusal;
+use crate::server::routes::ProviderList;
+use crate::server::settings::BaseUrl;
+use crate::version::Version;
 
-/// How many rendered index files are kept for each catalog.
-const MAX_INDEX_FILES: usize = 64;
+/// How many rendered documents are kept for each catalog.
+const MAX_DOCUMENTS: usize = 64;
 
 /// Holds only catalogs that exist, so that unknown names take no memory.
 #[derive(Debug)]
 pub(super) struct CatalogCache {
     mirror: Mirror,
     policy: LivePolicy,
+    attention: Attention,
     slots: Mutex<HashMap<CatalogId, Arc<tokio::sync::Mutex<Slot>>>>,
 }
 
@@ -36,13 +42,25 @@ struct Slot {
 #[derive(Debug)]
 pub(super) struct CachedCatalog {
     pub(super) catalog: Arc<Catalog>,
+    /// The entry with the latest stored use.
+    pub(super) last_used: Option<EntryId>,
     view: PolicyView,
-    index_files: Mutex<HashMap<MirrorPath, Bytes>>,
+    documents: Mutex<HashMap<DocumentKey, Bytes>>,
+}
+
+/// All that a rendered document depends on, besides its catalog.
+#[derive(Debug, PartialEq, Eq, Hash)]
+pub(super) enum DocumentKey {
+    Catalog,
+    ModuleList,
+    ProviderList(ProviderList),
+    Archives(BaseUrl, Version),
+    Metadata(BaseUrl, Version, Platform),
 }
 
 impl CatalogCache {
-    pub(super) fn new(mirror: Mirror, policy: LivePolicy) -> Self {
-        Self { mirror, policy, slots: Mutex::default() }
+    pub(super) fn new(mirror: Mirror, policy: LivePolicy, attention: Attention) -> Self {
+        Self { mirror, policy, attention, slots: Mutex::default() }
     }
 
     /// The catalog as it is now. Concurrent requests share one comparison. If that fails, the last
@@ -63,9 +81,19 @@ impl CatalogCache {
             return Err(Refusal::not_found());
         }
         if !self.policy.is_current(&slot.cached.view) {
-            slot.cached = CachedCatalog::new(&slot.snapshot, &self.policy);
+            slot.cached = self.accept(&slot.snapshot);
         }
         Ok(Arc::clone(&slot.cached))
+    }
+
+    /// Like [`Self::get`], but returns an empty catalog if the mirror has none.
+    pub(super) async fn get_or_empty(&self, id: &CatalogId) -> Result<Arc<CachedCatalog>, Refusal> {
+        match self.get(id).await {
+            Err(refusal) if refusal.is_unknown_path() => {
+                Ok(CachedCatalog::new(&Arc::new(Catalog::new(id.clone())), &self.policy))
+            }
+            result => result,
+        }
     }
 
     async fn load(
@@ -77,15 +105,22 @@ impl CatalogCache {
         if snapshot.revision.is_none() {
             return Ok(None);
         }
-        let slot = Slot { cached: CachedCatalog::new(&snapshot, &self.policy), snapshot, checked };
+        let slot = Slot { cached: self.accept(&snapshot), snapshot, checked };
         let mut slots = self.slots.lock();
         Ok(Some(Arc::clone(slots.entry(id.clone()).or_insert_with(|| Arc::new(slot.into())))))
+    }
+
+    /// Applies the policy to a revision, and updates what needs attention.
+    fn accept(&self, snapshot: &Snapshot) -> Arc<CachedCatalog> {
+        let cached = CachedCatalog::new(&snapshot.catalog, &self.policy);
+        self.attention.observe(&cached.catalog);
+        cached
     }
 
     async fn refresh(&self, slot: &mut Slot) {
         let began = Instant::now();
         match self.mirror.refresh(&mut slot.snapshot).await {
-            Ok(true) => slot.cached = CachedCatalog::new(&slot.snapshot, &self.policy),
+            Ok(true) => slot.cached = self.accept(&slot.snapshot),
             Ok(false) => {}
             Err(error) => tracing::warn!("serving the last good catalog: {}", with_causes(&error)),
         }
@@ -94,31 +129,37 @@ impl CatalogCache {
 }
 
 impl CachedCatalog {
-    fn new(snapshot: &Snapshot, policy: &LivePolicy) -> Arc<Self> {
-        let view = policy.apply(&snapshot.catalog);
-        Arc::new(Self { catalog: Arc::clone(&view.catalog), view, index_files: Mutex::default() })
+    fn new(stored: &Arc<Catalog>, policy: &LivePolicy) -> Arc<Self> {
+        let view = policy.apply(stored);
+        let last_used = stored.entries().max_by_key(|entry| entry.used).map(Entry::id);
+
+        Arc::new(Self {
+            catalog: Arc::clone(&view.catalog),
+            last_used,
+            view,
+            documents: Mutex::default(),
+        })
     }
 
-    /// The index file at `path`, if it was requested recently.
-    pub(super) fn rendered(&self, path: &MirrorPath) -> Option<Bytes> {
-        self.index_files.lock().get(path).cloned()
-    }
-
-    /// The index file at `path`. Calls `render` unless it is [rendered](Self::rendered).
-    pub(super) fn index_file(
+    /// Calls `render`, unless the document `key` was requested recently. Keeps none without a key.
+    pub(super) fn document(
         &self,
-        path: &MirrorPath,
-        render: impl FnOnce() -> Option<Bytes>,
-    ) -> Option<Bytes> {
-        if let Some(bytes) = self.rendered(path) {
-            return Some(bytes);
+        key: Option<DocumentKey>,
+        render: impl FnOnce(&Catalog) -> Result<Bytes, Refusal>,
+    ) -> Result<Bytes, Refusal> {
+        let Some(key) = key else { return render(&self.catalog) };
+        if let Some(bytes) = self.documents.lock().get(&key) {
+            return Ok(bytes.clone());
         }
-        let bytes = render()?;
-        let mut files = self.index_files.lock();
-        if files.len() >= MAX_INDEX_FILES {
-            files.clear();
+
+        let bytes = render(&self.catalog)?;
+
+        let mut documents = self.documents.lock();
+        if documents.len() >= MAX_DOCUMENTS {
+            documents.clear();
         }
-        files.insert(path.clone(), bytes.clone());
-        Some(bytes)
+        documents.insert(key, bytes.clone());
+
+        Ok(bytes)
     }
 }

@@ -1,6 +1,7 @@
 //! Streams a package, with `HEAD`, ranges and entity tags (RFC 9110, sections 13 and 14).
 
 use std::ops::Range;
+use std::sync::Arc;
 
 use axum::body::Body;
 use axum::http::header::{
@@ -13,14 +14,16 @@ use axum::response::{AppendHeaders, IntoResponse, Response};
 use futures_util::TryStreamExt as _;
 
 use crate::diagnostic::with_causes;
+use crate::mirror::backend::ByteStream;
 use crate::mirror::{CatalogId, Entry, PackageFile};
+use crate::server::pull_through::pull_again;
 use crate::server::refusal::Refusal;
 use crate::server::request::header_text;
-use crate::server::routes::ServerState;
+use crate::server::state::ServerState;
 
 /// Responds with a package. Its digest is the entity tag, which is equal on all replicas.
 pub(super) async fn send_package(
-    state: &ServerState,
+    state: &Arc<ServerState>,
     entry: &Entry,
     file: &PackageFile,
     request: &Parts,
@@ -53,10 +56,31 @@ pub(super) async fn send_package(
     let body = if request.method == Method::HEAD {
         Body::empty()
     } else {
-        let bytes = state.mirror.backend().open(file, range).await?;
+        let in_use = state.capacity.protect(&file.catalog, &file.entry);
+        let bytes = in_use.attach(open(state, file, range).await?);
         Body::from_stream(bytes.inspect_err(|error| tracing::warn!("{}", with_causes(error))))
     };
     Ok((status, headers, AppendHeaders(content_range), body).into_response())
+}
+
+/// Opens a package. One that is lost, or was evicted a moment ago, is pulled again.
+async fn open(
+    state: &Arc<ServerState>,
+    file: &PackageFile,
+    range: Range<u64>,
+) -> Result<ByteStream, Refusal> {
+    state.capacity.retry_unfinished(&file.catalog);
+
+    let backend = state.mirror.backend();
+    let opened = backend.open(file, range.clone()).await;
+    if opened.is_ok() || state.pull_through.is_none() {
+        return Ok(opened?);
+    }
+
+    if backend.size(file).await?.is_none() {
+        Box::pin(pull_again(state, file)).await?;
+    }
+    Ok(backend.open(file, range).await?)
 }
 
 fn content_type(catalog: &CatalogId) -> &'static str {

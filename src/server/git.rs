@@ -3,8 +3,7 @@
 use std::io::Read as _;
 use std::sync::Arc;
 
-use axum::body::Body;
-use axum::extract::State;
+use axum::body::{Body, to_bytes};
 use axum::http::StatusCode;
 use axum::http::header::{CACHE_CONTROL, CONTENT_ENCODING, CONTENT_TYPE};
 use axum::http::request::Parts;
@@ -16,17 +15,17 @@ use tokio::sync::Semaphore;
 
 use crate::diagnostic::Diagnostic;
 use crate::git::{GitClient, GitSource, WireProtocol};
-use crate::mirror::git::{RepositoryCopies, RepositoryCopy, repository_id, repository_name};
-use crate::mirror::misses::Miss;
+use crate::mirror::git::{RepositoryCopies, RepositoryCopy, repository_id};
 use crate::mirror::{Catalog, CatalogId, EntryId};
 use crate::server::metrics::mark_miss;
 use crate::server::refusal::Refusal;
 use crate::server::request::{decode_path, header_text};
-use crate::server::routes::ServerState;
+use crate::server::routes::GitRoute;
+use crate::server::state::ServerState;
 use crate::server::{files, pull_through};
 
 /// The largest request, in bytes: about 80,000 object ids.
-pub(super) const MAX_REQUEST_LEN: usize = 4 << 20;
+const MAX_REQUEST_LEN: usize = 4 << 20;
 /// Further requests wait.
 const MAX_PROCESSES: usize = 32;
 
@@ -47,37 +46,36 @@ impl Repositories {
         let processes = Arc::new(Semaphore::new(MAX_PROCESSES));
         Self { git, copies: RepositoryCopies::default(), processes }
     }
-}
 
-/// Lists refs or capabilities. The catalogs and bundles of repositories are below `git`, too.
-pub(super) async fn get(
-    state: State<Arc<ServerState>>,
-    request: Parts,
-) -> Result<Response, Refusal> {
-    let Some(path) = request.uri.path().strip_suffix("/info/refs") else {
-        return Ok(files::get(state, request).await);
-    };
-    if request.uri.query().and_then(|it| it.strip_prefix("service=")) != Some(SERVICE) {
-        return Err(read_only());
+    /// Deletes the private copy of a repository, if there is one.
+    pub(super) async fn discard_copy(&self, id: &CatalogId) {
+        *self.copies.lock(id).await = None;
     }
-    upload_pack(state.0, path, protocol(&request), None).await
 }
 
-/// Sends objects.
-pub(super) async fn post(
-    State(state): State<Arc<ServerState>>,
-    request: Parts,
-    body: Bytes,
+/// Lists the refs or capabilities of the repository `HOST/PATH`, or sends its objects.
+pub(super) async fn respond(
+    state: &Arc<ServerState>,
+    address: &str,
+    route: GitRoute,
+    request: &Parts,
+    body: Body,
 ) -> Result<Response, Refusal> {
-    let (path, _) =
-        request.uri.path().rsplit_once('/').filter(|it| it.1 == SERVICE).ok_or_else(read_only)?;
-    let is_compressed = header_text(&request.headers, CONTENT_ENCODING) == Some("gzip");
-    let body = if is_compressed { decompress(&body)? } else { body };
-    upload_pack(state, path, protocol(&request), Some(body)).await
+    let body = match route {
+        GitRoute::Refs => None,
+        GitRoute::UploadPack => Some(read_body(request, body).await?),
+    };
+
+    upload_pack(Arc::clone(state), address, protocol(request), body).await
 }
 
-fn read_only() -> Refusal {
-    Refusal::new(StatusCode::FORBIDDEN, "this mirror allows only fetching, by the smart protocol")
+async fn read_body(request: &Parts, body: Body) -> Result<Bytes, Refusal> {
+    let body = to_bytes(body, MAX_REQUEST_LEN).await.map_err(|_| {
+        Refusal::new(StatusCode::PAYLOAD_TOO_LARGE, "the request is too large or incomplete")
+    })?;
+
+    let is_compressed = header_text(&request.headers, CONTENT_ENCODING) == Some("gzip");
+    if is_compressed { decompress(&body) } else { Ok(body) }
 }
 
 fn protocol(request: &Parts) -> WireProtocol {
@@ -100,11 +98,11 @@ fn decompress(body: &[u8]) -> Result<Bytes, Refusal> {
 
 async fn upload_pack(
     state: Arc<ServerState>,
-    path: &str,
+    address: &str,
     protocol: WireProtocol,
     request: Option<Bytes>,
 ) -> Result<Response, Refusal> {
-    let address = path.strip_prefix("/git/").ok_or_else(Refusal::not_found)?;
+    let _in_use = state.capacity.protect(&parse_repository(address)?, &EntryId::Source);
     let is_miss = pull_through::git::prepare(&state, address, request.as_deref()).await?;
     let catalog = find_repository(&state, address).await?;
     let kind = if request.is_some() { "result" } else { "advertisement" };
@@ -127,15 +125,9 @@ pub(super) fn parse_repository(address: &str) -> Result<CatalogId, Refusal> {
 
 async fn find_repository(state: &ServerState, name: &str) -> Result<Arc<Catalog>, Refusal> {
     let id = parse_repository(name)?;
-    let cached = state.catalogs.get(&id).await;
-    if cached.as_ref().is_err_and(Refusal::is_unknown_path) {
-        state
-            .activity
-            .record_miss(|| Miss::repository(&repository_name(&format!("ssh://{name}"))?));
-    }
-    let catalog = Arc::clone(&cached?.catalog);
-    let entry = catalog.get(&EntryId::Source).ok_or_else(Refusal::not_found)?;
-    Refusal::unless_listed(&catalog, entry)?;
+    let catalog = state.catalog_or_empty(&id).await?;
+
+    let entry = files::listed_entry(&catalog, &EntryId::Source)?;
     state.activity.record_request(&id, entry);
     Ok(catalog)
 }
@@ -174,5 +166,7 @@ async fn start_git(
     let output = copy.workspace().upload_pack(protocol, request)?.inspect(move |_| {
         let _held_until_the_end = &permit;
     });
-    Ok(Body::from_stream(stream::iter(service_line).chain(output)))
+
+    let in_use = state.capacity.protect(&catalog.id, &EntryId::Source);
+    Ok(Body::from_stream(stream::iter(service_line).chain(in_use.attach(output))))
 }

@@ -2,7 +2,6 @@
 
 use std::error::Error;
 use std::net::{IpAddr, SocketAddr};
-use std::path::PathBuf;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,20 +17,25 @@ use hyper_util::service::TowerToHyperService;
 use rustls::ServerConfig;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::watch;
+use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
 
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::git::GitClient;
-use crate::http::{crypto_provider, read_certificates, read_private_key};
 use crate::mirror::Mirror;
 use crate::server::access::Access;
 use crate::server::access_log::LogFormat;
 use crate::server::activity::Activity;
+use crate::server::capacity::maintain;
+use crate::server::host_check::HostCheck;
+use crate::server::pipeline::router;
 use crate::server::policy::LivePolicy;
 use crate::server::pull_through::PullThroughOptions;
+use crate::server::reload::Reloadable;
 use crate::server::request::Connection;
-use crate::server::routes::router;
 use crate::server::settings::BaseUrl;
+use crate::server::state::ServerState;
 use crate::server::write_timeout::WriteTimeout;
 
 /// The pause after `accept` has failed, usually for lack of file descriptors.
@@ -43,7 +47,8 @@ const MAX_BUFFER_LEN: usize = 64 << 10;
 /// How a server is reached.
 #[derive(Debug)]
 pub(crate) struct ServerOptions {
-    pub(crate) access: Access,
+    pub(crate) access: Reloadable<Access>,
+    pub(crate) host_check: HostCheck,
     pub(crate) activity: Activity,
     pub(crate) policy: LivePolicy,
     pub(crate) access_log: Option<LogFormat>,
@@ -52,18 +57,11 @@ pub(crate) struct ServerOptions {
     /// `None` if the server hands out only what its mirror has.
     pub(crate) pull_through: Option<PullThroughOptions>,
     pub(crate) listen: SocketAddr,
-    pub(crate) tls: Option<TlsFiles>,
+    pub(crate) tls: Option<Reloadable<ServerConfig>>,
     /// How long a client may take for the handshake or the headers, or pause in a body.
     pub(crate) timeout: Duration,
     /// Runs git on private copies of repositories.
     pub(crate) git: GitClient,
-}
-
-/// PEM files with a certificate chain and its private key.
-#[derive(Debug)]
-pub(crate) struct TlsFiles {
-    pub(crate) certificate: PathBuf,
-    pub(crate) key: PathBuf,
 }
 
 /// A server that has its port, but does not respond yet.
@@ -71,23 +69,24 @@ pub(crate) struct Server {
     listener: TcpListener,
     url: BaseUrl,
     service: Service,
-    activity: Activity,
-    policy: LivePolicy,
+    state: Arc<ServerState>,
 }
 
 /// What each connection needs.
 #[derive(Clone)]
 struct Service {
     router: Router,
-    tls: Option<TlsAcceptor>,
+    tls: Option<Reloadable<ServerConfig>>,
     timeout: Duration,
 }
 
 impl Server {
-    /// Fails if the address is in use, or the certificate is unusable.
+    /// Fails if the address is in use.
     pub(crate) async fn bind(mirror: Mirror, options: ServerOptions) -> Result<Self, Diagnostic> {
-        let (listen, timeout) = (options.listen, options.timeout);
-        let tls = options.tls.as_ref().map(TlsFiles::load).transpose()?;
+        let listen = options.listen;
+        let timeout = options.timeout;
+        let tls = options.tls.clone();
+
         let cannot_listen = |cause: std::io::Error| {
             let error = ExitCode::Local.error(format!("cannot listen on `{listen}`"));
             error.caused_by(&cause).hint("choose another address with `--listen`")
@@ -95,9 +94,10 @@ impl Server {
         let listener = TcpListener::bind(listen).await.map_err(cannot_listen)?;
         let url =
             BaseUrl::from_socket(listener.local_addr().map_err(cannot_listen)?, tls.is_some());
-        let (activity, policy) = (options.activity.clone(), options.policy.clone());
-        let router = router(mirror, options);
-        Ok(Self { listener, url, activity, policy, service: Service { router, tls, timeout } })
+
+        let state = Arc::new(ServerState::new(mirror, options));
+        let router = router(Arc::clone(&state), timeout);
+        Ok(Self { listener, url, state, service: Service { router, tls, timeout } })
     }
 
     /// Where a client on this machine reaches the server.
@@ -107,8 +107,17 @@ impl Server {
 
     /// Serves until `stop` resolves, then waits for the running requests.
     pub(crate) async fn run(self, stop: impl Future<Output = ()>) {
-        let watcher = tokio::spawn(self.policy.watch());
-        let writer = tokio::spawn(self.activity.clone().keep_writing());
+        let mut tasks = JoinSet::new();
+        tasks.spawn(self.state.activity.clone().keep_writing());
+        self.state.policy.watch(&mut tasks);
+        self.state.access.watch(&mut tasks, || ());
+        if let Some(tls) = &self.state.tls {
+            tls.watch(&mut tasks, || ());
+        }
+
+        let (stop_maintenance, is_stopped) = watch::channel(false);
+        tokio::spawn(maintain(Arc::clone(&self.state), is_stopped));
+
         let connections = GracefulShutdown::new();
         let mut stop = pin!(stop);
         loop {
@@ -125,11 +134,15 @@ impl Server {
                 }
             }
         }
+
         drop(self.listener);
+        tracing::info!("stopping after the running downloads; interrupt again to stop now");
         connections.shutdown().await;
-        self.activity.flush().await;
-        watcher.abort();
-        writer.abort();
+
+        stop_maintenance.send_replace(true);
+        stop_maintenance.closed().await;
+        self.state.activity.flush().await;
+        tasks.abort_all();
     }
 }
 
@@ -155,7 +168,9 @@ impl Service {
         let Some(tls) = &self.tls else {
             return Ok(self.respond(socket, peer, watcher).await?);
         };
-        let socket = tokio::time::timeout(self.timeout, tls.accept(socket)).await??;
+
+        let handshake = TlsAcceptor::from(tls.current()).accept(socket);
+        let socket = tokio::time::timeout(self.timeout, handshake).await??;
         Ok(self.respond(socket, peer, watcher).await?)
     }
 
@@ -178,22 +193,5 @@ impl Service {
             .max_buf_size(MAX_BUFFER_LEN)
             .serve_connection(TokioIo::new(socket), service);
         watcher.watch(connection).await
-    }
-}
-
-impl TlsFiles {
-    fn load(&self) -> Result<TlsAcceptor, Diagnostic> {
-        let (chain, key) = (read_certificates(&self.certificate)?, read_private_key(&self.key)?);
-        let config = ServerConfig::builder_with_provider(Arc::new(crypto_provider()))
-            .with_safe_default_protocol_versions()
-            .and_then(|builder| builder.with_no_client_auth().with_single_cert(chain, key));
-        let config = config.map_err(|cause| {
-            let (certificate, key) = (self.certificate.display(), self.key.display());
-            ExitCode::Usage
-                .error(format!("cannot use the certificate `{certificate}` with the key `{key}`"))
-                .caused_by(&cause)
-                .hint("put the server's certificate first in its file, and give its own key")
-        })?;
-        Ok(TlsAcceptor::from(Arc::new(config)))
     }
 }

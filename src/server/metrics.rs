@@ -1,27 +1,39 @@
-//! Counters for Prometheus. No label comes from a request, so clients cannot add series.
+//! Metrics for Prometheus. No label comes from a request, so clients cannot add series.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 use axum::http::header::{ACCEPT_RANGES, CONTENT_TYPE};
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
-use parking_lot::Mutex;
+use prometheus::core::Collector;
+use prometheus::{
+    Histogram, HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge, Opts, Registry,
+    TEXT_FORMAT, TextEncoder,
+};
 use serde::Serialize;
 
-/// The counters of one server. Clones share them.
-#[derive(Debug, Clone, Default)]
-pub(super) struct Metrics(Arc<Counters>);
+use crate::server::capacity::Usage;
 
-#[derive(Debug, Default)]
-struct Counters {
-    requests: AtomicU64,
-    hits: AtomicU64,
-    misses: AtomicU64,
-    sent_bytes: AtomicU64,
-    upstream_errors: AtomicU64,
-    refusals: Mutex<BTreeMap<StatusCode, u64>>,
+/// In seconds: from a cached list to the download of a large provider.
+const DURATION_BUCKETS: [f64; 10] = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10.0, 30.0, 120.0, 600.0];
+
+/// The metrics of one server. Clones share them.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Metrics(Arc<Collectors>);
+
+#[derive(Debug)]
+struct Collectors {
+    registry: Registry,
+    requests: IntCounter,
+    hits: IntCounter,
+    misses: IntCounter,
+    sent_bytes: IntCounter,
+    upstream_errors: IntCounter,
+    refusals: IntCounterVec,
+    hit_durations: Histogram,
+    miss_durations: Histogram,
+    other_durations: Histogram,
 }
 
 /// Whether the mirror had the package or repository that a client downloads.
@@ -50,51 +62,101 @@ impl CacheResult {
 
 impl Metrics {
     pub(super) fn response(&self, status: StatusCode, cache: Option<CacheResult>) {
-        add(&self.0.requests, 1);
+        self.0.requests.inc();
+
         match cache {
-            Some(CacheResult::Hit) => add(&self.0.hits, 1),
-            Some(CacheResult::Miss) => add(&self.0.misses, 1),
+            Some(CacheResult::Hit) => self.0.hits.inc(),
+            Some(CacheResult::Miss) => self.0.misses.inc(),
             None => {}
         }
+
         if status.is_client_error() || status.is_server_error() {
-            *self.0.refusals.lock().entry(status).or_default() += 1;
+            self.0.refusals.with_label_values(&[status.as_str()]).inc();
         }
+    }
+
+    /// Records the time from a request to the end of its response.
+    pub(super) fn duration(&self, duration: Duration, cache: Option<CacheResult>) {
+        let histogram = match cache {
+            Some(CacheResult::Hit) => &self.0.hit_durations,
+            Some(CacheResult::Miss) => &self.0.miss_durations,
+            None => &self.0.other_durations,
+        };
+        histogram.observe(duration.as_secs_f64());
     }
 
     pub(super) fn sent_bytes(&self, bytes: u64) {
-        add(&self.0.sent_bytes, bytes);
+        self.0.sent_bytes.inc_by(bytes);
     }
 
     pub(super) fn upstream_error(&self) {
-        add(&self.0.upstream_errors, 1);
+        self.0.upstream_errors.inc();
     }
 
-    /// The response to `/metrics`, in the text format of Prometheus.
-    pub(super) fn render(&self) -> Response {
-        let Counters { requests, hits, misses, sent_bytes, upstream_errors, refusals } = &*self.0;
-        let total = |counter: &AtomicU64| vec![format!(" {}", counter.load(Ordering::Relaxed))];
-        let labelled =
-            |(status, n): (&StatusCode, _)| format!("{{status=\"{}\"}} {n}", status.as_str());
-        let refusals: Vec<_> = refusals.lock().iter().map(labelled).collect();
-        let families = [
-            family("requests", "Requests of any kind.", &total(requests)),
-            family("hits", "Downloads that the mirror had.", &total(hits)),
-            family("misses", "Downloads that needed an upstream.", &total(misses)),
-            family("sent_bytes", "Bytes in the bodies of responses.", &total(sent_bytes)),
-            family("upstream_errors", "Failed requests to upstreams.", &total(upstream_errors)),
-            family("refusals", "Responses with an error status.", &refusals),
-        ];
-        ([(CONTENT_TYPE, "text/plain; version=0.0.4")], families.concat()).into_response()
+    /// The response to `/metrics`. Without `usage`, it lacks the metrics of the storage.
+    pub(super) fn render(&self, usage: Option<&Usage>) -> Response {
+        let mut families = self.0.registry.gather();
+        if let Some(usage) = usage {
+            families.extend(storage_metrics(usage).gather());
+        }
+
+        let text = TextEncoder::new().encode_to_string(&families);
+        let text = text.expect("gathered metrics have names and samples");
+        ([(CONTENT_TYPE, TEXT_FORMAT)], text).into_response()
     }
 }
 
-fn add(counter: &AtomicU64, amount: u64) {
-    counter.fetch_add(amount, Ordering::Relaxed);
+impl Default for Collectors {
+    fn default() -> Self {
+        let registry = Registry::new();
+
+        let refusals = describe("refusals_total", "Responses with an error status.");
+        let refusals = register(&registry, IntCounterVec::new(refusals, &["status"]));
+
+        let durations = describe("request_duration_seconds", "Time to the end of the response.");
+        let durations = HistogramOpts::from(durations).buckets(DURATION_BUCKETS.to_vec());
+        let durations = register(&registry, HistogramVec::new(durations, &["cache"]));
+
+        Self {
+            requests: counter(&registry, "requests", "Requests of any kind."),
+            hits: counter(&registry, "hits", "Downloads that the mirror had."),
+            misses: counter(&registry, "misses", "Downloads that needed an upstream."),
+            sent_bytes: counter(&registry, "sent_bytes", "Bytes in the bodies of responses."),
+            upstream_errors: counter(&registry, "upstream_errors", "Failed requests to upstreams."),
+            refusals,
+            hit_durations: durations.with_label_values(&["hit"]),
+            miss_durations: durations.with_label_values(&["miss"]),
+            other_durations: durations.with_label_values(&["none"]),
+            registry,
+        }
+    }
 }
 
-/// Each of `samples` is what follows the name in a line.
-fn family(name: &str, help: &str, samples: &[String]) -> String {
-    let name = format!("provender_{name}_total");
-    let lines = samples.iter().map(|sample| format!("{name}{sample}\n"));
-    [format!("# HELP {name} {help}\n# TYPE {name} counter\n")].into_iter().chain(lines).collect()
+fn storage_metrics(usage: &Usage) -> Registry {
+    let registry = Registry::new();
+
+    let stored = IntGauge::with_opts(describe("stored_bytes", "Size of the stored packages."));
+    register(&registry, stored).set(i64::try_from(usage.stored_bytes).unwrap_or(i64::MAX));
+
+    counter(&registry, "evictions", "Evictions for the size limit.").inc_by(usage.evictions);
+    counter(&registry, "evicted_bytes", "Size of what was evicted.").inc_by(usage.evicted_bytes);
+
+    registry
+}
+
+fn describe(name: &str, help: &str) -> Opts {
+    Opts::new(name, help).namespace("provender")
+}
+
+fn counter(registry: &Registry, name: &str, help: &str) -> IntCounter {
+    register(registry, IntCounter::with_opts(describe(&format!("{name}_total"), help)))
+}
+
+fn register<C: Collector + Clone + 'static>(
+    registry: &Registry,
+    metric: prometheus::Result<C>,
+) -> C {
+    let metric = metric.expect("the name is valid");
+    registry.register(Box::new(metric.clone())).expect("the name is unique");
+    metric
 }

@@ -1,7 +1,8 @@
-//! What happens around every request: access control, metrics and the access log. It is one layer,
+//! What happens around every request: metrics and the access log. It is one layer,
 //! since each layer costs time.
 
 use std::sync::Arc;
+use std::time::Instant;
 
 use axum::body::{Body, HttpBody as _};
 use axum::extract::{Request, State};
@@ -15,24 +16,30 @@ use http_body_util::BodyExt as _;
 
 use crate::server::access_log::LogEntry;
 use crate::server::metrics::{CacheResult, Metrics};
-use crate::server::routes::ServerState;
+use crate::server::state::ServerState;
 
 pub(super) async fn around_request(
     State(state): State<Arc<ServerState>>,
     mut request: Request,
     next: Next,
 ) -> Response {
+    let began = Instant::now();
     if let Some(url) = &state.public_url {
         request.extensions_mut().insert(url.clone());
     }
-    let (method, uri) = (request.method().clone(), request.uri().clone());
-    let log = state.access_log.map(|format| LogEntry::new(format, &request));
-    let mut response = state.access.guard(request, next).await;
+
+    let method = request.method().clone();
+    let uri = request.uri().clone();
+    let log = state.access_log.map(|format| LogEntry::new(format, &mut request));
+
+    let mut response = next.run(request).await;
     response.headers_mut().insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
-    let (status, cache) =
-        (response.status(), CacheResult::from_response(&method, uri.path(), &response));
+
+    let status = response.status();
+    let cache = CacheResult::from_response(&method, uri.path(), &response);
     state.metrics.response(status, cache);
-    let transfer = Transfer { metrics: state.metrics.clone(), log, status, cache, bytes: 0 };
+
+    let transfer = Transfer { metrics: state.metrics.clone(), began, log, status, cache, bytes: 0 };
     if method == Method::HEAD {
         // The router takes an empty body for a length of zero, unless the response has a length
         // (facts/serving 2.4).
@@ -44,6 +51,7 @@ pub(super) async fn around_request(
 /// A response that is being sent. It is logged when dropped, also if the client has hung up.
 struct Transfer {
     metrics: Metrics,
+    began: Instant,
     log: Option<LogEntry>,
     status: StatusCode,
     cache: Option<CacheResult>,
@@ -71,8 +79,11 @@ impl Transfer {
 
 impl Drop for Transfer {
     fn drop(&mut self) {
+        let duration = self.began.elapsed();
+        self.metrics.duration(duration, self.cache);
+
         if let Some(log) = &self.log {
-            log.write(self.status, self.cache, self.bytes);
+            log.write(self.status, self.cache, self.bytes, duration);
         }
     }
 }

@@ -1,16 +1,18 @@
 //! The server of `provender serve`: hands a mirror out to unmodified tools, from any backend.
 //!
-//! URLs are the paths of a mirror in a directory, so a client cannot tell the server from a static
-//! web server. But a request never names a stored file: it selects a catalog, and the response is
-//! an index file or a listed package of that catalog (promise 9).
+//! A request never names a stored file: it selects a catalog, and the response is a document about
+//! that catalog or one of its listed packages (promise 9).
 //!
-//! - `listener` accepts connections, with TLS and timeouts.
-//! - `middleware` runs `access`, `metrics` and `access_log` for every request.
-//! - `routes` maps requests to `files` (the registry and network mirror protocols), `git`,
-//!   `archives`, `discovery` and `settings`.
+//! - `listener` accepts connections, with `tls` and timeouts. `reload` follows changing files.
+//! - `middleware` runs `metrics` and `access_log` for every request.
+//! - `routes` lists all requests. `pipeline` parses one, applies `host_check` and `access`, and calls
+//!   `providers`, `modules`, `git`, `archives`, `files`, `discovery` or `settings`.
+//! - `reply` has the responses of the registry protocols, and `urls` makes the URLs in them.
 //! - `pull_through` adds what the mirror lacks, from the allowed upstreams.
+//! - `capacity` keeps the mirror within its size limit, and finishes interrupted pulls.
 //! - `catalogs` keeps catalogs in memory, and is the only code that looks for them.
-//! - `policy` applies the project file to them, and `activity` records requests and misses.
+//! - `policy` applies the project file to them, and `activity` records requests.
+//! - `attention` logs and keeps the problems with packages, each with its remedy.
 //! - `page` is the site for browsers.
 //! - `download` streams a package, and `refusal` is every response that is not a success.
 
@@ -18,27 +20,42 @@ mod access;
 mod access_log;
 mod activity;
 mod archives;
+mod attention;
+mod capacity;
 mod catalogs;
 mod discovery;
 mod download;
 mod files;
 mod git;
+mod host_check;
 mod listener;
 mod metrics;
 mod middleware;
+mod modules;
 mod page;
+mod pipeline;
 mod policy;
+mod providers;
 mod pull_through;
+mod readiness;
 mod refusal;
+mod reload;
+mod reply;
 mod request;
 mod routes;
 mod settings;
+mod state;
+mod tls;
+mod urls;
 mod write_timeout;
 
 pub(crate) use access::{Access, parse_token_file};
 pub(crate) use access_log::{ACCESS_LOG_TARGET, LogFormat};
 pub(crate) use activity::{Activity, ActivityMode};
-pub(crate) use listener::{Server, ServerOptions, TlsFiles};
+pub(crate) use host_check::HostCheck;
+pub(crate) use listener::{Server, ServerOptions};
 pub(crate) use policy::{LivePolicy, PolicyFiles};
 pub(crate) use pull_through::{OriginFactory, Origins, PullThroughOptions, Upstreams};
-pub(crate) use settings::{BaseUrl, CLI_CONFIG_NAME, ClientSettings};
+pub(crate) use reload::Reloadable;
+pub(crate) use settings::{BaseUrl, ClientSettings, ClientSetup};
+pub(crate) use tls::TlsFiles;

@@ -1,6 +1,7 @@
 //! Responses that are not a success, in the form in which the tools show them (facts/serving 6.3).
 
-use axum::http::StatusCode;
+use axum::http::header::{ALLOW, WWW_AUTHENTICATE};
+use axum::http::{HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
 use hyper::ext::ReasonPhrase;
 
@@ -80,6 +81,15 @@ impl IntoResponse for Refusal {
         if let Ok(phrase) = ReasonPhrase::try_from(self.reason) {
             response.extensions_mut().insert(phrase);
         }
+
+        let headers = response.headers_mut();
+        if self.status == StatusCode::UNAUTHORIZED {
+            // The challenge makes git and browsers ask for a password.
+            headers.insert(WWW_AUTHENTICATE, HeaderValue::from_static("Basic realm=\"provender\""));
+        } else if self.status == StatusCode::METHOD_NOT_ALLOWED {
+            headers.insert(ALLOW, HeaderValue::from_static("GET, HEAD"));
+        }
+
         response
     }
 }

@@ -13,6 +13,8 @@ use crate::server::settings::BaseUrl;
 /// Leaves room for a suffix in the 255 bytes that file systems allow for a name.
 const MAX_SEGMENT_LEN: usize = 240;
 const MAX_PATH_LEN: usize = 900;
+/// The longest name in DNS, with a port.
+const MAX_HOST_LEN: usize = 260;
 
 /// The connection on which a request has arrived.
 #[derive(Debug, Clone, Copy)]
@@ -55,7 +57,9 @@ pub(super) fn requested_origin(request: &Parts) -> Result<BaseUrl, Refusal> {
     let is_https = request.extensions.get::<Connection>().is_some_and(|it| it.is_encrypted)
         || header_text(&request.headers, "x-forwarded-proto") == Some("https");
     let scheme = if is_https { "https" } else { "http" };
-    let host = header_text(&request.headers, header::HOST).filter(|it| !it.contains('/'));
+
+    let host = header_text(&request.headers, header::HOST)
+        .filter(|host| host.len() <= MAX_HOST_LEN && !host.contains(['/', '\\']));
     let url = host.and_then(|host| format!("{scheme}://{host}/").parse().ok());
     url.ok_or_else(|| Refusal::bad_request("the header `Host` is missing or invalid"))
 }

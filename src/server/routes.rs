@@ -1,128 +1,409 @@
-//! The routes of the server, and the layers around them.
+//! [`Route`]: every request that the server understands. No other code reads the path of a request.
+//!
+//! The paths of packages are those of a mirror in a directory. But a route has only parsed
+//! addresses and versions, so a request cannot name a stored file (promise 9).
 
-use std::sync::Arc;
+use axum::http::{Method, StatusCode, Uri};
+use url::form_urlencoded;
 
-use axum::Router;
-use axum::extract::{DefaultBodyLimit, State};
-use axum::http::header::CACHE_CONTROL;
-use axum::http::request::Parts;
-use axum::middleware;
-use axum::response::{IntoResponse, Response};
-use axum::routing::get;
-use tower_http::catch_panic::CatchPanicLayer;
-use tower_http::timeout::RequestBodyTimeoutLayer;
-
-use crate::mirror::backend::PULL_PATH;
-use crate::mirror::{Catalog, CatalogId, Mirror};
-use crate::server::access::{Access, HEALTH_PATH};
-use crate::server::access_log::LogFormat;
-use crate::server::activity::Activity;
-use crate::server::catalogs::CatalogCache;
-use crate::server::discovery::{self, DEFAULT_MODULES_PATH, DISCOVERY_PATH};
-use crate::server::git::Repositories;
-use crate::server::listener::ServerOptions;
-use crate::server::metrics::Metrics;
-use crate::server::middleware::around_request;
-use crate::server::page::{self, Directory};
-use crate::server::policy::LivePolicy;
-use crate::server::pull_through::{PullThrough, pull};
+use crate::address::{Hostname, ModuleAddr, PackageId, Platform, ProviderAddr};
+use crate::hash::Sha256Digest;
+use crate::mirror::backend::{PULL_PATH, PullTarget};
+use crate::mirror::layout::{ChecksumsPart, MODULE_ARCHIVE};
+use crate::mirror::{CatalogId, MirrorPath};
 use crate::server::refusal::Refusal;
-use crate::server::request::base_url;
-use crate::server::settings::{BaseUrl, CLI_CONFIG_PATH, ClientSettings, GIT_CONFIG_PATH};
-use crate::server::{files, git};
+use crate::server::request::decode_path;
+use crate::server::settings::{CLI_CONFIG_PATH, GIT_CONFIG_PATH};
+use crate::version::{ModuleVersion, Version};
 
-/// What all requests share.
+/// Replaces `HOST` in the paths that service discovery returns. No host has this name.
+pub(super) const DEFAULT_HOST: &str = "_default";
+/// The query parameter for [`ChecksumsRoute::platform`].
+pub(super) const PLATFORM_PARAMETER: &str = "platform";
+/// The query parameter for [`ChecksumsRoute::digest`].
+pub(super) const DIGEST_PARAMETER: &str = "digest";
+
+/// What a request asks for. Any other URL can only be that of a module archive at its origin.
 #[derive(Debug)]
-pub(super) struct ServerState {
-    pub(super) access: Access,
-    pub(super) directory: Directory,
-    pub(super) activity: Activity,
-    pub(super) policy: LivePolicy,
-    pub(super) access_log: Option<LogFormat>,
-    pub(super) public_url: Option<BaseUrl>,
-    pub(super) metrics: Metrics,
-    pub(super) pull_through: Option<PullThrough>,
-    pub(super) mirror: Mirror,
-    pub(super) catalogs: CatalogCache,
-    pub(super) repositories: Repositories,
+pub(super) enum Route {
+    Health,
+    Readiness,
+    Metrics,
+    CliConfig,
+    GitConfig,
+    Page(PageRoute),
+    /// `[HOST/].well-known/terraform.json`: the services of this server, or of one registry in it.
+    Discovery(Option<Hostname>),
+    /// `HOST/NAMESPACE/TYPE/…`
+    Provider(ProviderAddr, ProviderRoute),
+    /// `modules/HOST/NAMESPACE/NAME/SYSTEM/…`
+    Module(ModuleAddr, ModuleRoute),
+    /// A provider or module whose `HOST` is [`DEFAULT_HOST`].
+    Unqualified(UnqualifiedRoute),
+    /// `git/HOST/PATH/…`, with `HOST/PATH` as the client has spelled it.
+    Git(String, GitRoute),
+    /// `…/catalog.json`, for `provender`.
+    Catalog(CatalogId),
+    /// `git/DIGEST/FILE` or `archives/DIGEST/FILE`: a bundle or an archive.
+    SourceFile(CatalogId, MirrorPath),
+    /// `pull?QUERY`, for `provender`.
+    Pull(PullTarget),
 }
 
-pub(super) fn router(mirror: Mirror, options: ServerOptions) -> Router {
-    let metrics = Metrics::default();
-    let catalogs = CatalogCache::new(mirror.clone(), options.policy.clone());
-    let state = Arc::new(ServerState {
-        access: options.access,
-        directory: Directory::default(),
-        pull_through: options.pull_through.map(|it| PullThrough::new(it, &metrics)),
-        activity: options.activity,
-        policy: options.policy,
-        access_log: options.access_log,
-        public_url: options.public_url,
-        catalogs,
-        repositories: Repositories::new(options.git),
-        metrics,
-        mirror,
-    });
-    Router::new()
-        .merge(page::routes())
-        .route(&format!("/{CLI_CONFIG_PATH}"), get(cli_config))
-        .route(&format!("/{GIT_CONFIG_PATH}"), get(git_config))
-        .route(DISCOVERY_PATH, get(discovery::services))
-        .route(&format!("/{DEFAULT_MODULES_PATH}{{*path}}"), get(discovery::default_module_file))
-        .route(HEALTH_PATH, get("ok\n"))
-        .route("/metrics", get(render_metrics))
-        .route("/git/{*path}", get(git::get).post(git::post))
-        .route(&format!("/{PULL_PATH}"), get(pull::get))
-        .fallback(get(files::get))
-        .layer(DefaultBodyLimit::max(git::MAX_REQUEST_LEN))
-        .layer(RequestBodyTimeoutLayer::new(options.timeout))
-        .layer(CatchPanicLayer::new())
-        .layer(middleware::from_fn_with_state(Arc::clone(&state), around_request))
-        .with_state(state)
+/// The provider registry protocol and the network mirror protocol.
+#[derive(Debug)]
+pub(super) enum ProviderRoute {
+    List(ProviderList),
+    /// `VERSION.json` of a network mirror.
+    Archives(Version),
+    /// `VERSION/download/OS/ARCH` of a registry.
+    Metadata(PackageId),
+    /// `terraform-provider-TYPE_VERSION_SHA256SUMS[.sig]`
+    Checksums(ChecksumsRoute),
+    /// `[VERSION/]terraform-provider-TYPE_VERSION_OS_ARCH.zip`
+    Package(PackageId),
 }
 
-async fn render_metrics(State(state): State<Arc<ServerState>>) -> Response {
-    state.metrics.render()
+/// The formats of a provider's version list.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum ProviderList {
+    /// `versions`
+    Registry,
+    /// `index.json`
+    NetworkMirror,
 }
 
-async fn cli_config(
-    State(state): State<Arc<ServerState>>,
-    request: Parts,
-) -> Result<Response, Refusal> {
-    let (url, settings) = (base_url(&request)?, state.client_settings().await?);
-    let token = state.access.token(&request.headers);
-    Ok(settings_file(settings.cli_config(&url), token.map(|it| settings.cli_credentials(&url, it))))
+/// A request for SHA256SUMS or its signature.
+#[derive(Debug)]
+pub(super) struct ChecksumsRoute {
+    pub(super) version: Version,
+    pub(super) part: ChecksumsPart,
+    /// Selects the upstream's document, which can differ by platform. `None` for the stored one.
+    pub(super) platform: Option<Platform>,
+    /// Selects the document and the signature that belong to the key which the client has.
+    pub(super) digest: Option<Sha256Digest>,
 }
 
-async fn git_config(
-    State(state): State<Arc<ServerState>>,
-    request: Parts,
-) -> Result<Response, Refusal> {
-    let (url, settings) = (base_url(&request)?, state.client_settings().await?);
-    let token = state.access.token(&request.headers);
-    let credentials = token.map(|it| ClientSettings::git_credentials(&url, it));
-    Ok(settings_file(settings.git_config(&url), credentials))
+/// The module registry protocol. Versions have their normal form.
+#[derive(Debug)]
+pub(super) enum ModuleRoute {
+    /// `versions`
+    Versions,
+    /// `VERSION/download`
+    Location(ModuleVersion),
+    /// `VERSION/module.zip`
+    Package(ModuleVersion),
 }
 
-fn settings_file(text: String, credentials: Option<String>) -> Response {
-    ([(CACHE_CONTROL, "no-store")], text + &credentials.unwrap_or_default()).into_response()
+/// Git's smart HTTP protocol, for fetching only (`gitprotocol-http(5)`).
+#[derive(Debug, Clone, Copy)]
+pub(super) enum GitRoute {
+    /// `GET info/refs?service=git-upload-pack`
+    Refs,
+    /// `POST git-upload-pack`
+    UploadPack,
 }
 
-impl ServerState {
-    /// The catalog with its current statuses, which is empty if the mirror lacks it.
-    pub(super) async fn catalog_or_empty(&self, id: &CatalogId) -> Result<Arc<Catalog>, Refusal> {
-        match self.catalogs.get(id).await {
-            Ok(cached) => Ok(Arc::clone(&cached.catalog)),
-            Err(refusal) if refusal.is_unknown_path() => Ok(Arc::new(Catalog::new(id.clone()))),
-            Err(refusal) => Err(refusal),
+/// `/`, and everything below `/-/`, which no host can be called.
+#[derive(Debug)]
+pub(super) enum PageRoute {
+    Home,
+    Setup,
+    Style,
+    Script,
+    Icon,
+    /// `None` if the path is not the name of a catalog.
+    Package(Option<CatalogId>),
+}
+
+/// A request of a registry protocol that does not say which registry it means.
+#[derive(Debug)]
+pub(super) struct UnqualifiedRoute {
+    pub(super) service: Service,
+    pub(super) namespace: String,
+    /// The path below the namespace.
+    rest: String,
+}
+
+/// The services that discovery offers.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Service {
+    Providers,
+    Modules,
+}
+
+impl Route {
+    /// Parses a request whose path has no prefix. Fails with 404 if the path is unknown, with 400 or
+    /// 414 if it is invalid, and with 403 or 405 if the request would write.
+    pub(super) fn parse(method: &Method, uri: &Uri) -> Result<Self, Refusal> {
+        let query = uri.query().unwrap_or_default();
+
+        // The names of repositories may have characters that other paths must not have.
+        if let Some(path) = uri.path().strip_prefix("/git/")
+            && (method == Method::POST || path.ends_with("/info/refs"))
+        {
+            return Self::from_git_path(method, path, query);
+        }
+        if method != Method::GET && method != Method::HEAD {
+            return Err(Refusal::new(StatusCode::METHOD_NOT_ALLOWED, "this mirror is read-only"));
+        }
+        if uri.path() == "/" {
+            return Ok(Self::Page(PageRoute::Home));
+        }
+
+        match decode_path(uri.path())?.as_str() {
+            "healthz" => Ok(Self::Health),
+            "readyz" => Ok(Self::Readiness),
+            "metrics" => Ok(Self::Metrics),
+            CLI_CONFIG_PATH => Ok(Self::CliConfig),
+            GIT_CONFIG_PATH => Ok(Self::GitConfig),
+            PULL_PATH => PullTarget::from_query(query)
+                .map(Self::Pull)
+                .ok_or_else(|| Refusal::bad_request("the query is invalid")),
+            path => Self::from_path(path, query).ok_or_else(Refusal::not_found),
         }
     }
 
-    pub(super) async fn client_settings(&self) -> Result<ClientSettings, Refusal> {
-        let mut settings = ClientSettings::read(&self.mirror).await?;
-        if let Some(pull) = &self.pull_through {
-            settings.add_upstreams(&pull.upstreams);
+    fn from_path(path: &str, query: &str) -> Option<Self> {
+        let segments: Vec<&str> = path.split('/').collect();
+
+        Some(match segments.as_slice() {
+            ["-", rest @ ..] => Self::Page(PageRoute::parse(rest)),
+
+            [".well-known", "terraform.json"] => Self::Discovery(None),
+            [host, ".well-known", "terraform.json"] => Self::Discovery(Some(parse_host(host)?)),
+            [DEFAULT_HOST, namespace, rest @ ..] => {
+                Self::Unqualified(UnqualifiedRoute::new(Service::Providers, namespace, rest))
+            }
+            ["modules", DEFAULT_HOST, namespace, rest @ ..] => {
+                Self::Unqualified(UnqualifiedRoute::new(Service::Modules, namespace, rest))
+            }
+
+            [kind @ ("git" | "archives"), digest, rest @ ..] => {
+                Self::in_catalog(&[kind, digest], rest, query)?
+            }
+            ["modules", host, namespace, name, system, rest @ ..] => {
+                Self::in_catalog(&["modules", host, namespace, name, system], rest, query)?
+            }
+            [host, namespace, ty, rest @ ..] if host.is_ascii() => {
+                Self::in_catalog(&["providers", host, namespace, ty], rest, query)?
+            }
+            // Provider packages are below the Unicode form of a host.
+            [host, namespace, ty, rest @ ..] => {
+                let host = parse_host(host)?;
+                Self::in_catalog(&["providers", host.for_comparison(), namespace, ty], rest, query)?
+            }
+            _ => return None,
+        })
+    }
+
+    /// The route for the path `rest` in the directory of a catalog.
+    fn in_catalog(catalog: &[&str], rest: &[&str], query: &str) -> Option<Self> {
+        let id: CatalogId = catalog.join("/").parse().ok()?;
+        if rest == ["catalog.json"] {
+            return Some(Self::Catalog(id));
         }
-        Ok(settings)
+
+        Some(match id {
+            CatalogId::Provider(addr) => {
+                let route = ProviderRoute::parse(&addr, rest, query)?;
+                Self::Provider(addr, route)
+            }
+            CatalogId::Module(addr) => Self::Module(addr, ModuleRoute::parse(rest)?),
+            CatalogId::Repository(_) | CatalogId::Archive(_) => {
+                let path = MirrorPath::new(&format!("{id}/{}", rest.join("/")))?;
+                Self::SourceFile(id, path)
+            }
+        })
+    }
+
+    fn from_git_path(method: &Method, path: &str, query: &str) -> Result<Self, Refusal> {
+        if let Some(address) = path.strip_suffix("/info/refs")
+            && (method == Method::GET || method == Method::HEAD)
+            && query == "service=git-upload-pack"
+        {
+            return Ok(Self::Git(address.to_owned(), GitRoute::Refs));
+        }
+        if let Some(address) = path.strip_suffix("/git-upload-pack") {
+            return Ok(Self::Git(address.to_owned(), GitRoute::UploadPack));
+        }
+
+        let reason = "this mirror allows only fetching, by the smart protocol";
+        Err(Refusal::new(StatusCode::FORBIDDEN, reason))
+    }
+
+    /// Whether the route needs no token. A 401 from discovery would end `terraform login`.
+    pub(super) fn is_public(&self) -> bool {
+        matches!(self, Self::Health | Self::Readiness | Self::Discovery(_))
+    }
+
+    /// The registry whose packages the route opens, if it opens nothing else.
+    pub(super) fn registry_host(&self) -> Option<&Hostname> {
+        if let Self::Provider(addr, _) = self {
+            return Some(addr.hostname());
+        }
+        if let Self::Module(addr, _) = self {
+            return Some(addr.hostname());
+        }
+
+        None
+    }
+}
+
+impl ProviderRoute {
+    fn parse(addr: &ProviderAddr, segments: &[&str], query: &str) -> Option<Self> {
+        match segments {
+            ["versions"] => Some(Self::List(ProviderList::Registry)),
+            ["index.json"] => Some(Self::List(ProviderList::NetworkMirror)),
+            [version, "download", os, arch] => {
+                package_id(addr, version, os, arch).map(Self::Metadata)
+            }
+            [name] => match name.strip_suffix(".json") {
+                Some(version) => version.parse().ok().map(Self::Archives),
+                None => Self::from_file_name(addr, name, query),
+            },
+            [version, name] if name.split('_').nth(1) == Some(*version) => {
+                Self::from_file_name(addr, name, query)
+            }
+            _ => None,
+        }
+    }
+
+    fn from_file_name(addr: &ProviderAddr, name: &str, query: &str) -> Option<Self> {
+        let name = name.strip_prefix("terraform-provider-")?.strip_prefix(addr.ty())?;
+        let (version, rest) = name.strip_prefix('_')?.split_once('_')?;
+
+        let part = match rest {
+            "SHA256SUMS" => ChecksumsPart::Document,
+            "SHA256SUMS.sig" => ChecksumsPart::Signature,
+            _ => {
+                let (os, arch) = rest.strip_suffix(".zip")?.split_once('_')?;
+                return package_id(addr, version, os, arch).map(Self::Package);
+            }
+        };
+
+        let parameter = |wanted: &str| {
+            let mut pairs = form_urlencoded::parse(query.as_bytes());
+            pairs.find(|(name, _)| name == wanted).map(|(_, value)| value)
+        };
+        let platform = parameter(PLATFORM_PARAMETER).and_then(|value| value.parse().ok());
+        let digest = parameter(DIGEST_PARAMETER).and_then(|value| value.parse().ok());
+
+        Some(Self::Checksums(ChecksumsRoute {
+            version: version.parse().ok()?,
+            part,
+            platform,
+            digest,
+        }))
+    }
+}
+
+impl ChecksumsRoute {
+    /// The package whose checksums are requested, if the URL names a platform.
+    pub(super) fn package(&self, addr: &ProviderAddr) -> Option<PackageId> {
+        let platform = self.platform.clone()?;
+        Some(PackageId { addr: addr.clone(), version: self.version.clone(), platform })
+    }
+}
+
+impl ModuleRoute {
+    fn parse(segments: &[&str]) -> Option<Self> {
+        let normalize = |text: &str| Some(text.parse::<ModuleVersion>().ok()?.normalized());
+
+        match segments {
+            ["versions"] => Some(Self::Versions),
+            [version, "download"] => normalize(version).map(Self::Location),
+            [version, MODULE_ARCHIVE] => normalize(version).map(Self::Package),
+            _ => None,
+        }
+    }
+}
+
+impl PageRoute {
+    fn parse(segments: &[&str]) -> Self {
+        match segments {
+            ["setup"] => Self::Setup,
+            ["style.css"] => Self::Style,
+            ["copy.js"] => Self::Script,
+            ["icon.svg"] => Self::Icon,
+            catalog => Self::Package(catalog.join("/").parse().ok()),
+        }
+    }
+}
+
+impl UnqualifiedRoute {
+    fn new(service: Service, namespace: &str, rest: &[&str]) -> Self {
+        Self { service, namespace: namespace.to_owned(), rest: rest.join("/") }
+    }
+
+    /// The same request for the registry `host`, which is in its comparison form.
+    pub(super) fn on_host(&self, host: &str) -> Option<Route> {
+        let path = format!("{}{}/{}", self.service.path(host), self.namespace, self.rest);
+        Route::from_path(&path, "")
+    }
+}
+
+impl Service {
+    /// The directory of the service for `host`, with a final `/`.
+    pub(super) fn path(self, host: &str) -> String {
+        match self {
+            Self::Providers => format!("{host}/"),
+            Self::Modules => format!("modules/{host}/"),
+        }
+    }
+}
+
+/// Parses a host in its Unicode or its punycode form.
+pub(super) fn parse_host(text: &str) -> Option<Hostname> {
+    let (name, port) = text.split_at(text.find(':').unwrap_or(text.len()));
+    format!("{}{port}", idna::domain_to_unicode(name).0).parse().ok()
+}
+
+fn package_id(addr: &ProviderAddr, version: &str, os: &str, arch: &str) -> Option<PackageId> {
+    let version = version.parse().ok()?;
+    let platform = format!("{os}_{arch}").parse().ok()?;
+
+    Some(PackageId { addr: addr.clone(), version, platform })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn parse(path: &str) -> Option<Route> {
+        Route::parse(&Method::GET, &path.parse().unwrap()).ok()
+    }
+
+    #[test]
+    fn only_package_routes_belong_to_a_registry() {
+        let plain = Some("a.test");
+        for (path, expected) in [
+            ("/a.test/acme/net/versions", plain),
+            ("/a.test/acme/net/1.0.0.json", plain),
+            ("/a.test/acme/net/1.0.0-RC1/download/linux/arm", plain),
+            ("/a.test/acme/net/1.0.0-RC1/terraform-provider-net_1.0.0-RC1_linux_arm.zip", plain),
+            ("/a.test/acme/net/terraform-provider-net_1.0.0_SHA256SUMS.sig", plain),
+            ("/b%C3%BCcher.test/acme/net/index.json", Some("xn--bcher-kva.test")),
+            ("/modules/a.test/acme/vpc/aws/1.2.0/module.zip", plain),
+            ("/modules/_default/acme/vpc/aws/versions", None),
+            ("/git/a.test/acme/net/info/refs?service=git-upload-pack", None),
+            ("/-/providers/a.test/acme/net", None),
+        ] {
+            let route = parse(path).expect(path);
+            assert_eq!(route.registry_host().map(Hostname::for_comparison), expected, "{path}");
+        }
+    }
+
+    #[test]
+    fn other_files_of_a_mirror_have_no_route() {
+        for path in [
+            "/a.test/acme/net",
+            "/a.test/acme/net/unlisted/terraform-provider-net_1.0.0_linux_arm.zip",
+            "/a.test/acme/net/terraform-provider-dns_1.0.0_linux_arm.zip",
+            "/modules/a.test/acme/vpc/aws/unlisted/1.2.0/module.zip",
+            "/catalogs/providers/a.test/acme/net.json",
+        ] {
+            assert!(parse(path).is_none(), "{path}");
+        }
     }
 }

@@ -109,6 +109,9 @@ pub const ATMOS_COMPONENTS_TERRAFORM_COMMAND: &str = "ATMOS_COMPONENTS_TERRAFORM
 /// The registry of Terragrunt's `tfr:///` sources. Ignored if empty.
 pub const TG_TF_DEFAULT_REGISTRY_HOST: &str = "TG_TF_DEFAULT_REGISTRY_HOST";
 
+/// Accepts pointers in place of the git-lfs files of a mirrored module.
+pub const GIT_LFS_SKIP_SMUDGE: &str = "GIT_LFS_SKIP_SMUDGE";
+
 /// The ssh command that git uses. The key of a module source is added to it.
 pub const GIT_SSH_COMMAND: &str = "GIT_SSH_COMMAND";
 
@@ -139,6 +142,9 @@ pub const PROVENDER_CONFIG: &str = "PROVENDER_CONFIG";
 
 /// The mirror to read from and write to, like `mirror` in the project file. Ignored if empty.
 pub const PROVENDER_MIRROR: &str = "PROVENDER_MIRROR";
+
+/// The prefix of variables that set options of `serve`, e.g. `PROVENDER_SERVE_LISTEN`.
+pub const PROVENDER_SERVE_PREFIX: &str = "PROVENDER_SERVE_";
 
 /// The options of `provender exec`, for its shims. Ignored if empty.
 pub const PROVENDER_EXEC: &str = "PROVENDER_EXEC";

@@ -9,6 +9,7 @@ mod global;
 mod keys;
 mod location;
 mod search;
+mod size;
 mod variables;
 
 pub(crate) use exclude::ExcludeArgs;
@@ -17,4 +18,5 @@ pub(crate) use global::{ColorChoice, GlobalArgs, ToolName, parse_positive};
 pub(crate) use keys::KeyArgs;
 pub(crate) use location::not_a_directory;
 pub(crate) use search::SearchArgs;
+pub(crate) use size::parse_size;
 pub(crate) use variables::VariableArgs;

@@ -17,7 +17,7 @@ use crate::cli::stand_in::{
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs;
 use crate::process::{replace_with, run_and_exit, user_command};
-use crate::settings::{environment, temp_dir, user_data_dir};
+use crate::settings::{environment, user_data_dir};
 
 #[derive(Debug, Args)]
 pub struct ExecArgs {
@@ -93,7 +93,7 @@ fn detect_bypass(session: &Session<'_>, program: &Path) -> Option<TempPath> {
         return None;
     }
 
-    match NamedTempFile::with_prefix_in("provender-", temp_dir(session.environment)) {
+    match NamedTempFile::with_prefix_in("provender-", session.temp_dir()) {
         Ok(file) => Some(file.into_temp_path()),
         Err(error) => {
             tracing::info!("cannot check whether the command calls a shim: {error}");
@@ -148,7 +148,7 @@ fn stand_in_dir(
             Err(error) => tracing::info!("{error}"),
         }
     }
-    let dir = tempfile::TempDir::with_prefix_in("provender-", temp_dir(session.environment));
+    let dir = tempfile::TempDir::with_prefix_in("provender-", session.temp_dir());
     let dir = dir.map_err(|error| {
         let hint = "set `HOME` or `TMPDIR` to a writable directory";
         ExitCode::Local.error("cannot create the shims").caused_by(&error).hint(hint)

@@ -19,7 +19,6 @@ use crate::project::{
     ensure_separate_data_dirs, install_into_directory, install_roots,
 };
 use crate::provider::LockMode;
-use crate::settings::temp_dir;
 
 const UNITS_NOTE: &str =
     "note: for Terragrunt units this only fills the cache; use `provender exec -- terragrunt ...`";
@@ -121,7 +120,7 @@ impl InstallArgs {
             link_mode: session.cache.link_mode,
             jobs: session.settings.jobs,
             scope: DependencyScope::from_flags(self.providers_only, self.modules_only),
-            temp_dir: temp_dir(session.environment),
+            temp_dir: session.temp_dir(),
         };
         let mut results = install_roots(&fetcher, &request).await;
         let roots = request.roots;

@@ -13,7 +13,6 @@ use crate::configuration::DiscoveredRootModule;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::mirror::list::list_mirror;
 use crate::project::{ListedPackage, list_root, list_roots, resolve_inventories};
-use crate::settings::temp_dir;
 
 #[derive(Debug, Args)]
 pub struct ListArgs {
@@ -105,7 +104,7 @@ impl ListArgs {
         let reporter = session.reporter();
         let cache = session.writable_cache();
         let fetcher = roots.fetcher(&reporter, cache.as_ref());
-        let temp_dir = temp_dir(session.environment);
+        let temp_dir = session.temp_dir();
         let result =
             resolve_inventories(&fetcher, &contexts, session.settings.jobs, &temp_dir).await;
         drop(reporter);

@@ -14,7 +14,6 @@ use crate::project::{
     DependencyScope, LockOptions, LockRequest, ModuleSelector, UnusedEntries, lock_roots,
 };
 use crate::report::WriteMode;
-use crate::settings::temp_dir;
 
 #[derive(Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
@@ -103,7 +102,7 @@ impl LockArgs {
                 write_mode: if self.check { WriteMode::DryRun } else { WriteMode::Write },
                 missing_platform: self.missing_platform.policy(),
                 jobs: session.settings.jobs,
-                temp_dir: temp_dir(session.environment),
+                temp_dir: session.temp_dir(),
             },
         };
         let reporter = session.reporter();

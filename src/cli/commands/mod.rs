@@ -20,6 +20,7 @@ mod outdated;
 mod prune;
 mod serve;
 mod serve_access;
+mod serve_checks;
 mod serve_policy;
 mod serve_pull_through;
 mod tree;

@@ -15,7 +15,6 @@ use crate::project::{
 };
 use crate::provider::MissingPlatformPolicy;
 use crate::report::WriteMode;
-use crate::settings::temp_dir;
 
 #[derive(Debug, Args)]
 pub struct OutdatedArgs {
@@ -75,7 +74,7 @@ impl OutdatedArgs {
                 write_mode: WriteMode::DryRun,
                 missing_platform: MissingPlatformPolicy::Error,
                 jobs: session.settings.jobs,
-                temp_dir: temp_dir(session.environment),
+                temp_dir: session.temp_dir(),
             },
             find_other_roots: &|| find_other_roots(session, &roots),
         };

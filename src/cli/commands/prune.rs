@@ -21,7 +21,7 @@ use crate::mirror::{CatalogId, EntryId, Mirror};
 use crate::project::Completeness;
 use crate::provider::{ProviderRequirement, VersionLimit};
 use crate::report::WriteMode;
-use crate::settings::{parse_age, temp_dir};
+use crate::settings::parse_age;
 
 #[derive(Debug, Args)]
 pub struct PruneArgs {
@@ -151,7 +151,7 @@ impl Needed {
             let session = &group.session;
             let targets = group.targets()?;
             self.providers.extend(targets.requirements);
-            let temporary = temp_dir(session.environment);
+            let temporary = session.temp_dir();
             let empty = MirrorModulesRequest::empty(session.tool, session.settings.jobs, temporary);
             // The mirror need not have all modules that the project file names.
             let request = MirrorModulesRequest { modules: targets.modules, ..empty.clone() };

@@ -6,20 +6,21 @@ use std::time::Duration;
 
 use clap::Args;
 
+use crate::cli::args::GlobalArgs;
 use crate::cli::commands::serve_access::{AccessArgs, Exposure};
+use crate::cli::commands::serve_checks::{check_global_settings, check_pulling, check_serving};
 use crate::cli::commands::serve_policy::{PolicyArgs, activity_mode};
 use crate::cli::commands::serve_pull_through::PullThroughArgs;
-use crate::cli::interrupt::wait_for_signal;
+use crate::cli::interrupt::{OnHangup, wait_for_signal};
 use crate::cli::output::Lines;
 use crate::cli::session::{MirrorAccess, Session};
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::git::GitClient;
 use crate::mirror::{Mirror, MirrorLocation};
 use crate::server::{
-    Access, Activity, ClientSettings, PullThroughOptions, Server, ServerOptions, TlsFiles,
-    Upstreams,
+    Activity, ClientSetup, PullThroughOptions, Server, ServerOptions, TlsFiles, Upstreams,
 };
-use crate::settings::{temp_dir, user_data_dir};
+use crate::settings::user_data_dir;
 
 #[derive(Debug, Args)]
 pub struct ServeArgs {
@@ -55,31 +56,41 @@ impl ServeArgs {
     /// How long running downloads may take after a signal.
     pub(crate) const DRAIN_TIMEOUT: Duration = Duration::from_secs(300);
 
-    pub(crate) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
+    pub(crate) async fn run(
+        &self,
+        session: &Session<'_>,
+        global: &GlobalArgs,
+    ) -> Result<Option<ExitCode>, Diagnostic> {
+        check_global_settings(global, session.environment);
+
         let (mirror, pull_through) = self.open_mirror(session).await?;
-        let exposure = self.exposure(session, pull_through.is_some());
-        let access = self.access.load(session, &exposure).await?;
-        let requires_token = access.requires_token();
-        let location = mirror.backend().location();
+        let pulls = pull_through.is_some();
         let setup = describe_setup(session, pull_through.as_ref());
-        let options = self.options(session, pull_through, access, &mirror)?;
+        let options = self.options(session, pull_through, &mirror).await?;
+
+        session.warn_if_temp_dir_is_unusable();
+        if pulls {
+            check_pulling(&mirror, &options.git).await;
+        } else {
+            self.pull.warn_unused(session);
+            check_serving(&mirror, session.environment).await;
+        }
+
+        let requires_token = options.access.current().requires_token();
+        let location = mirror.backend().location();
         let server = Server::bind(mirror, options).await?;
+
         let url = server.url().clone();
-        let stop = async {
-            wait_for_signal().await;
-            session
-                .printer
-                .note("stopping after the running downloads; interrupt again to stop now");
-        };
         let announce = async {
             session.printer.output(format!("Serving {location} at {url}"));
             let public_url = self.access.public_url.as_ref().unwrap_or(&url);
-            let instructions = ClientSettings::instructions(public_url, requires_token);
+            let instructions = ClientSetup { url: public_url, requires_token }.instructions(pulls);
             let lines = setup.iter().map(String::as_str).chain([""]).chain(instructions.lines());
             session.printer.summary(lines.collect::<Lines>());
         };
+
         // In this order, signals are caught before anybody learns the address.
-        tokio::join!(server.run(stop), announce);
+        tokio::join!(server.run(wait_for_signal(OnHangup::Continue)), announce);
         Ok(None)
     }
 
@@ -97,8 +108,10 @@ impl ServeArgs {
             Some(named) => named,
             None => default_mirror(session)?,
         };
+
+        let mirror = session.open_mirror(&location).await?;
         let options = session.is_online().then(|| self.pull.options(session)).transpose()?;
-        Ok((session.open_mirror(&location).await?, options))
+        Ok((mirror, options))
     }
 
     fn exposure(&self, session: &Session<'_>, pulls: bool) -> Exposure {
@@ -111,30 +124,36 @@ impl ServeArgs {
         }
     }
 
-    fn options(
+    async fn options(
         &self,
         session: &Session<'_>,
         pull_through: Option<PullThroughOptions>,
-        access: Access,
         mirror: &Mirror,
     ) -> Result<ServerOptions, Diagnostic> {
+        let exposure = self.exposure(session, pull_through.is_some());
+        let access = self.access.load(session, &exposure).await?;
+        let host_check = self.access.host_check(&exposure).await;
+
         let tls = self.tls_cert.as_ref().zip(self.tls_key.as_ref());
         let tls = tls.map(|(certificate, key)| TlsFiles {
             certificate: session.resolve_path(certificate),
             key: session.resolve_path(key),
         });
-        let temp_dir = temp_dir(session.environment);
+
+        let temp_dir = session.temp_dir();
         let git = GitClient { working_dir: temp_dir.clone(), temp_dir, ..GitClient::default() };
         let mode = activity_mode(session, self.mirror.as_deref(), pull_through.is_some());
+
         Ok(ServerOptions {
             access,
+            host_check,
             activity: Activity::new(mirror.clone(), mode),
             policy: self.policy.load(session)?,
             pull_through,
             access_log: self.access.log_format(),
             public_url: self.access.public_url.clone(),
             listen: self.listen,
-            tls,
+            tls: tls.map(TlsFiles::load).transpose()?,
             timeout: session.stall_timeout(),
             git,
         })
@@ -144,7 +163,7 @@ impl ServeArgs {
 /// Where the server pulls from, and which file has its rules.
 fn describe_setup(session: &Session<'_>, pull_through: Option<&PullThroughOptions>) -> [String; 2] {
     let upstreams = pull_through.map_or("none".to_owned(), |it| {
-        let hosts = it.upstreams.registries().union(it.upstreams.git_hosts());
+        let hosts = it.upstreams.hosts();
         hosts.map(ToString::to_string).collect::<Vec<_>>().join(", ")
     });
     let rules = session.project.path().map(|path| path.display().to_string());

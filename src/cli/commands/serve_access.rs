@@ -10,7 +10,7 @@ use crate::cli::session::Session;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs::read_capped;
 use crate::http::{is_https_or_loopback, is_loopback, is_private_ip, resolve_host};
-use crate::server::{Access, BaseUrl, LogFormat, parse_token_file};
+use crate::server::{Access, BaseUrl, HostCheck, LogFormat, Reloadable, parse_token_file};
 
 const HEADING: &str = "Access and logging";
 const MAX_FILE_LEN: u64 = 1 << 20;
@@ -18,6 +18,8 @@ const MAX_FILE_LEN: u64 = 1 << 20;
 #[derive(Debug, Args)]
 pub(super) struct AccessArgs {
     /// Require one of the tokens in this file, one per line; needs https or a loopback address
+    ///
+    /// A comment names a token in the access log, as in `TOKEN # ci`.
     #[arg(long, value_name = "FILE", help_heading = HEADING)]
     token_file: Option<PathBuf>,
 
@@ -59,19 +61,31 @@ impl AccessArgs {
         })
     }
 
+    /// Promise 6: without tokens, a web page could read private sources through a server on loopback.
+    pub(super) async fn host_check(&self, exposure: &Exposure) -> HostCheck {
+        let is_unprotected =
+            self.token_file.is_none() && exposure.listen.ip().to_canonical().is_loopback();
+
+        if is_unprotected && exposure.refuse_private_upstreams().await.is_err() {
+            HostCheck::OwnNames
+        } else {
+            HostCheck::AnyName
+        }
+    }
+
     /// Reads the tokens. Fails if the server would expose them, or private packages.
     pub(super) async fn load(
         &self,
         session: &Session<'_>,
         exposure: &Exposure,
-    ) -> Result<Access, Diagnostic> {
+    ) -> Result<Reloadable<Access>, Diagnostic> {
         let public_url = self.public_url.as_ref().map(BaseUrl::as_url);
         let listens_locally = exposure.listen.ip().to_canonical().is_loopback();
         let Some(path) = &self.token_file else {
             if !listens_locally || !public_url.is_none_or(is_loopback) {
                 exposure.refuse_private_upstreams().await?;
             }
-            return Ok(Access::default());
+            return Reloadable::load("tokens", Vec::new(), || Ok(Access::default()));
         };
         // Promise 5.
         if !public_url.map_or(exposure.has_tls || listens_locally, is_https_or_loopback) {
@@ -79,20 +93,51 @@ impl AccessArgs {
                 .error("clients would send their tokens over the network without TLS")
                 .hint("add `--tls-cert` and `--tls-key`, or name a proxy that has TLS with `--public-url https://HOST`"));
         }
-        self.read_tokens(session, path)
-    }
 
-    fn read_tokens(&self, session: &Session<'_>, path: &Path) -> Result<Access, Diagnostic> {
-        let read = |path: &Path| read_capped(&session.resolve_path(path), MAX_FILE_LEN);
-        let secret = self.signing_secret_file.as_deref().map(read).transpose()?.unwrap_or_default();
-        let tokens = parse_token_file(&String::from_utf8_lossy(&read(path)?), secret.trim_ascii());
+        let files = TokenFiles {
+            name: path.clone(),
+            tokens: session.resolve_path(path),
+            signing_secret: self
+                .signing_secret_file
+                .as_ref()
+                .map(|file| session.resolve_path(file)),
+        };
+        let paths = files.signing_secret.iter().chain([&files.tokens]).cloned().collect();
+        Reloadable::load("tokens", paths, move || files.read())
+    }
+}
+
+struct TokenFiles {
+    /// `tokens` as the user wrote it.
+    name: PathBuf,
+    tokens: PathBuf,
+    signing_secret: Option<PathBuf>,
+}
+
+impl TokenFiles {
+    fn read(&self) -> Result<Access, Diagnostic> {
+        let secret = self.signing_secret.as_deref().map(read_signing_secret).transpose()?;
+        let text = read_capped(&self.tokens, MAX_FILE_LEN)?;
+
+        let tokens = parse_token_file(&String::from_utf8_lossy(&text), &secret.unwrap_or_default());
         tokens.map(Access::new).map_err(|cause| {
             ExitCode::Usage
-                .error(format!("cannot use the token file `{}`", path.display()))
+                .error(format!("cannot use the token file `{}`", self.name.display()))
                 .caused_by(&cause)
                 .hint("write one token per line, such as the output of `openssl rand -hex 32`")
         })
     }
+}
+
+fn read_signing_secret(path: &Path) -> Result<Vec<u8>, Diagnostic> {
+    let secret = read_capped(path, MAX_FILE_LEN)?.trim_ascii().to_vec();
+
+    if secret.is_empty() {
+        return Err(ExitCode::Usage
+            .error(format!("the signing secret in `{}` is empty", path.display()))
+            .hint("write the output of `openssl rand -hex 32` into the file"));
+    }
+    Ok(secret)
 }
 
 impl Exposure {

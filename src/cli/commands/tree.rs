@@ -7,7 +7,6 @@ use crate::cli::output::{JsonReport, inverted_tree_lines, mermaid_lines, tree_li
 use crate::cli::session::{Purpose, RootModules, SearchMode, Session};
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::project::{TreeRequest, resolve_trees};
-use crate::settings::temp_dir;
 
 #[derive(Debug, Args)]
 pub struct TreeArgs {
@@ -66,7 +65,7 @@ impl TreeArgs {
             target: self.invert.as_deref(),
             depth: self.depth.unwrap_or(usize::MAX),
             jobs: session.settings.jobs,
-            temp_dir: temp_dir(session.environment),
+            temp_dir: session.temp_dir(),
         };
         let (reporter, cache) = (session.reporter(), session.writable_cache());
         let fetcher = roots.fetcher(&reporter, cache.as_ref());

@@ -16,7 +16,6 @@ use crate::project::{
     Goal, LockOptions, UpgradeGoals, UpgradeReport, UpgradeRequest, upgrade_roots,
 };
 use crate::report::{Summary, WriteMode};
-use crate::settings::temp_dir;
 
 #[derive(Debug, Args)]
 pub struct UpgradeArgs {
@@ -91,7 +90,7 @@ impl UpgradeArgs {
                 write_mode: self.write_mode(),
                 missing_platform: self.missing_platform.policy(),
                 jobs: session.settings.jobs,
-                temp_dir: temp_dir(session.environment),
+                temp_dir: session.temp_dir(),
             },
             find_other_roots: &|| find_other_roots(session, &roots),
         };

@@ -2,7 +2,7 @@
 //!
 //! `warn!` is a warning. `info!` needs `-v` and `debug!` needs `-vv`; their lines start with the
 //! label of the innermost span, which names the package that is being worked on. The server's
-//! access log goes to stdout.
+//! `info!` needs no `-v`, and its access log goes to stdout.
 
 use std::fmt;
 
@@ -15,6 +15,8 @@ use tracing_subscriber::registry::{LookupSpan, Registry};
 
 use crate::cli::output::printer::{Printer, Verbosity};
 use crate::server::ACCESS_LOG_TARGET;
+
+const SERVER_TARGET: &str = concat!(env!("CARGO_CRATE_NAME"), "::server");
 
 struct PrinterLayer {
     printer: Printer,
@@ -44,6 +46,9 @@ impl<S: Subscriber + for<'a> LookupSpan<'a>> Layer<S> for PrinterLayer {
             // Without a label, so that a warning that several packages cause is printed once.
             return self.printer.warning(&text);
         }
+        if level == Level::INFO && event.metadata().target().starts_with(SERVER_TARGET) {
+            return self.printer.note(&text);
+        }
         if let Some(span) = context.event_span(event)
             && let Some(Label(label)) = span.extensions().get()
         {
@@ -63,6 +68,7 @@ pub(crate) fn install_logger(printer: &Printer) {
     // The HTTP crates log headers, which may contain secrets (promise 5).
     let own_events = Targets::new().with_target(env!("CARGO_CRATE_NAME"), level);
     let own_events = own_events.with_target(ACCESS_LOG_TARGET, Level::INFO);
+    let own_events = own_events.with_target(SERVER_TARGET, level.max(Level::INFO));
     let layer = PrinterLayer { printer: printer.clone() };
     let subscriber = Registry::default().with(layer).with(own_events);
     // Fails only if there is one already.

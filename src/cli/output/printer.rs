@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use indicatif::{MultiProgress, ProgressDrawTarget};
+use jiff::Timestamp;
 use parking_lot::Mutex;
 use serde::Serialize;
 
@@ -66,6 +67,7 @@ pub(crate) struct Printer {
     stderr: Arc<Mutex<dyn Write + Send>>,
     /// Where messages on stderr wrap; `None` if it is not a terminal.
     stderr_width: Option<usize>,
+    has_timestamps: bool,
     write_error: Arc<Mutex<Option<io::Error>>>,
     finished: Arc<Mutex<Vec<JsonPackage>>>,
     warned: Arc<Mutex<HashMap<String, Instant>>>,
@@ -93,10 +95,16 @@ impl Printer {
             stdout,
             stderr,
             stderr_width: None,
+            has_timestamps: false,
             write_error: Arc::default(),
             finished: Arc::default(),
             warned: Arc::default(),
         }
+    }
+
+    /// A printer for a log: each message on stderr is one line that starts with the time.
+    pub(crate) fn with_timestamps(&self) -> Self {
+        Self { has_timestamps: true, stderr_width: None, ..self.clone() }
     }
 
     pub(crate) fn verbosity(&self) -> Verbosity {
@@ -306,8 +314,14 @@ impl Printer {
 
     /// Writes text that has already been escaped.
     fn write_stderr_line(&self, text: &str) {
+        let line = if self.has_timestamps {
+            format!("{:.3} {text}\n", Timestamp::now())
+        } else {
+            format!("{text}\n")
+        };
+
         // If stderr fails, there is nowhere to report it.
-        let write = || drop(Self::write(&self.stderr, &format!("{text}\n")));
+        let write = || drop(Self::write(&self.stderr, &line));
         match &self.bars {
             Some(bars) => bars.suspend(write),
             None => write(),

@@ -17,7 +17,7 @@ use crate::cli::session::purpose::{Purpose, SourceKind};
 use crate::configuration::{RootModule, plugin_dirs};
 use crate::diagnostic::Diagnostic;
 use crate::fs::RootedPath;
-use crate::git::{GitClient, PromptTerminal, secrets_in_address};
+use crate::git::{GitClient, LfsPointers, PromptTerminal, secrets_in_address};
 use crate::http::{AccessRules, Client, RetryPolicy};
 use crate::mirror::MirrorLocation;
 use crate::mirror::trust::TrustPolicy;
@@ -28,9 +28,7 @@ use crate::provider::{
     SignaturePolicy, UnlockedEntryPolicy,
 };
 use crate::report::Reporter;
-use crate::settings::{
-    CliConfig, UnsupportedSetting, environment, home_dir, netrc_passwords, temp_dir,
-};
+use crate::settings::{CliConfig, UnsupportedSetting, environment, home_dir, netrc_passwords};
 use crate::signature::{ExpiredKeyPolicy, GpgEnforcement, KnownSigners};
 
 /// The clients that fetch providers and modules for one tool.
@@ -122,8 +120,12 @@ impl Session<'_> {
             secrets: secrets.collect(),
             terminal: is_interactive()
                 .then(|| PromptTerminal::new(move |show| printer.show_bars(show))),
-            temp_dir: temp_dir(self.environment),
+            temp_dir: self.temp_dir(),
             stall_timeout: self.settings.retry.stall_timeout,
+            mirrored_lfs_pointers: match variable(environment::GIT_LFS_SKIP_SMUDGE) {
+                Some("1" | "true") => LfsPointers::Warn,
+                _ => LfsPointers::Refuse,
+            },
             ..GitClient::default()
         }
     }
@@ -163,6 +165,14 @@ impl Session<'_> {
         &self,
         purpose: Purpose<'_>,
     ) -> Result<PackageSources, Diagnostic> {
+        self.package_sources_with(purpose, self.cli_config())
+    }
+
+    pub(super) fn package_sources_with(
+        &self,
+        purpose: Purpose<'_>,
+        mut config: CliConfig,
+    ) -> Result<PackageSources, Diagnostic> {
         let kind = self.source_kind(purpose)?;
         if let SourceKind::Mirror(MirrorLocation::Dir(dir), _) = &kind
             && purpose != Purpose::VerifyInstalled
@@ -172,7 +182,6 @@ impl Session<'_> {
         }
 
         let tool = self.tool;
-        let mut config = self.cli_config();
         if purpose == Purpose::VerifyRegistry {
             self.remove_checkout_host_blocks(&mut config);
         }

@@ -14,6 +14,7 @@ use crate::cli::session::command_options::CommandOptions;
 use crate::cli::session::package_sources::NetworkMode;
 use crate::cli::session::remote_mirrors::RemoteMirrors;
 use crate::cli::session::settings::Settings;
+use crate::cli::session::temp_dir::TempLocation;
 use crate::configuration::{ChosenBy, RootModule, ToolChoice};
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::provider::{ReleasePolicy, SeenSigners};
@@ -44,6 +45,7 @@ pub(crate) struct Session<'e> {
     /// The signers of everything that this run installs or locks.
     pub(super) signers: SeenSigners,
     pub(super) remote_mirrors: RemoteMirrors,
+    pub(super) temp: Arc<TempLocation>,
 }
 
 impl<'e> Session<'e> {
@@ -76,6 +78,7 @@ impl<'e> Session<'e> {
         Abbreviations::set_tool(settings.second_tool.is_none().then_some(choice.tool));
 
         let working_dir = &settings.working_dir;
+        let temp = Arc::new(TempLocation::new(environment));
         Ok(Self {
             environment,
             printer,
@@ -88,7 +91,8 @@ impl<'e> Session<'e> {
             policies: Arc::default(),
             revocations: RevokedKeys::default(),
             signers: SeenSigners::default(),
-            remote_mirrors: RemoteMirrors::new(environment, choice.tool, working_dir),
+            remote_mirrors: RemoteMirrors::new(environment, choice.tool, working_dir, &temp),
+            temp,
             dir,
             settings: Arc::new(settings),
         })

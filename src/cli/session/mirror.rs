@@ -1,11 +1,9 @@
 //! Finds the mirror of a command, and opens it.
 
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 use crate::cli::args::not_a_directory;
 use crate::cli::session::context::Session;
-use crate::cli::session::credentials::CredentialsPaths;
 use crate::cli::session::package_sources::is_same_dir;
 use crate::cli::session::purpose::{Purpose, SourceKind};
 use crate::cli::session::settings::{Origin, Setting, SourceOption};
@@ -97,24 +95,14 @@ impl Session<'_> {
         })
     }
 
-    /// Opens a directory, bucket or OCI mirror, which may be new.
+    /// Opens a directory, bucket or OCI mirror, which may be new. Call it before building clients,
+    /// since it decides on [`Self::temp_dir`].
     pub(crate) async fn open_mirror(
         &self,
         location: &MirrorLocation,
     ) -> Result<Mirror, Diagnostic> {
-        if !location.has_file_access() {
-            return Err(ExitCode::Usage
-                .error(format!("this command cannot use a mirror at `{location}`"))
-                .hint("use a directory, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX`"));
-        }
-
         let MirrorLocation::Dir(dir) = location else {
-            let credentials =
-                CredentialsPaths::new(self).credentials(self.environment, &self.cli_config());
-            return self
-                .remote_mirrors
-                .open(location, &self.http_client()?, &Arc::new(credentials))
-                .await;
+            return self.remote_mirrors.open(location, &self.http_client()?).await;
         };
 
         let temp_dir = temp_dir(self.environment);
@@ -123,6 +111,11 @@ impl Session<'_> {
                 .error(format!("the temporary directory `{}` is in the mirror", temp_dir.display()))
                 .hint("temporary files can contain secrets; set `TMPDIR` to another directory"));
         }
+
+        if self.may_write_beside(dir) {
+            self.temp.prefer_beside(&resolve(dir));
+        }
+
         let mirror = Mirror::in_directory(dir);
         mirror.backend().check().await?;
         Ok(mirror)
@@ -139,6 +132,21 @@ impl Session<'_> {
             return Err(not_a_directory(dir));
         }
         self.open_mirror(location).await
+    }
+
+    /// Whether temporary files may lie beside the mirror in `dir`.
+    fn may_write_beside(&self, dir: &Path) -> bool {
+        // A file that came with the checkout does not choose where to write (promise 2).
+        if let Ok(Some(Setting { value, origin: Origin::Checkout(_) })) =
+            self.settings.configured_mirror(&self.project)
+            && value == MirrorLocation::Dir(dir.to_owned())
+        {
+            return false;
+        }
+
+        // In a working tree, the secrets that a killed run leaves could be committed (promise 5).
+        let existing = dir.ancestors().find(|dir| dir.is_dir()).unwrap_or(dir);
+        find_repository_root(existing, home_dir(self.environment).as_deref()).is_none()
     }
 
     /// Whether `location` is a directory in the working tree of the repository around `dir`.

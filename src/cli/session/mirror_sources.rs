@@ -40,7 +40,7 @@ impl PackageSources {
         let reader = self.reader(location);
         let others: Box<dyn PackageSource> = match location {
             MirrorLocation::Dir(dir) => return self.local_mirror(reader, dir.clone(), layouts),
-            MirrorLocation::Bucket(_) => Box::new(ListedArchives::new(Arc::clone(&reader))),
+            MirrorLocation::Bucket(_) => Box::new(self.listed_archives(&reader, location)),
             MirrorLocation::Oci(registry) => self.oci_mirror(registry.template()),
             MirrorLocation::Http(url) => self.network_mirror(url.clone(), HashTrust::Matching),
         };
@@ -60,7 +60,7 @@ impl PackageSources {
 
     /// A filesystem mirror. If it has a catalog, packages must match their entries.
     pub(super) fn directory_source(&self, dir: PathBuf) -> Box<dyn PackageSource> {
-        let mirror = Mirror::in_directory(&dir);
+        let mirror = Mirror::in_directory(&dir).into_read_only();
         let reader = MirrorReader::new(dir.display().to_string(), async { Ok(mirror) });
         let options = SourceOptions {
             layouts: AcceptedLayouts::Any,
@@ -105,6 +105,18 @@ impl PackageSources {
         Box::new(MirrorSource { reader, uncataloged, trust, options })
     }
 
+    fn listed_archives(
+        &self,
+        reader: &Arc<MirrorReader>,
+        location: &MirrorLocation,
+    ) -> ListedArchives {
+        let location = location.clone();
+        let mirrors = self.remote_mirrors.clone();
+        let http = self.http.clone();
+
+        ListedArchives::new(Arc::clone(reader), async move { mirrors.open(&location, &http).await })
+    }
+
     fn reader(&self, location: &MirrorLocation) -> Arc<MirrorReader> {
         let name = location.to_string();
         let location = location.clone();
@@ -112,7 +124,7 @@ impl PackageSources {
         let http = self.http.clone();
         let credentials = Arc::clone(&self.credentials);
 
-        let open = async move { mirrors.open(&location, &http, &credentials).await };
+        let open = async move { mirrors.open_read_only(&location, &http, &credentials).await };
         Arc::new(MirrorReader::new(name, open))
     }
 }

@@ -8,6 +8,7 @@
 //!
 //! `http`, `mirror` and `signing` build HTTP clients, mirror stores and trust policies.
 //! `credentials` serves `login`, `logout` and `auth`, and `origins` a pull-through server.
+//! `temp_dir` chooses the directory for large temporary files.
 
 mod cache;
 mod clients;
@@ -26,6 +27,7 @@ mod root_sources;
 pub(crate) mod roots;
 mod settings;
 mod signing;
+mod temp_dir;
 
 pub(crate) use clients::Clients;
 pub(crate) use command_options::{CommandOptions, Recursion};

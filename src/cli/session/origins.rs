@@ -11,7 +11,8 @@ use crate::http::RetryPolicy;
 use crate::module::{ModuleFetcher, ModuleResolver, ModuleVersionCache};
 use crate::provider::{OriginPolicy, OriginSource};
 use crate::registry::{DiscoveryClient, ModuleRegistryClient, ProviderRegistryClient};
-use crate::server::{CLI_CONFIG_NAME, OriginFactory, Origins, Upstreams};
+use crate::server::{OriginFactory, Origins, Upstreams};
+use crate::settings::InstallationMethodKind;
 
 impl Session<'_> {
     /// Reads the CLI configuration once. Upstreams may be on a private network, and the locations
@@ -20,11 +21,12 @@ impl Session<'_> {
         &self,
         upstreams: &Upstreams,
     ) -> Result<OriginFactory, Diagnostic> {
-        let mut sources = self.package_sources(Purpose::PublishOnRequest)?;
-        // The settings that a server hands out may lead to this one.
-        sources.config.hosts.retain(|_, block| !block.location.file.ends_with(CLI_CONFIG_NAME));
+        let config = self.cli_config().without_server_settings(self.tool, self.environment);
+        let sources = self.package_sources_with(Purpose::PublishOnRequest, config)?;
+        self.warn_about_ignored_config(&sources, upstreams);
+
         let template = self.module_resolver(&sources, None);
-        template.trust_hosts(upstreams.registries().union(upstreams.git_hosts()));
+        template.trust_hosts(upstreams.hosts());
         let mut getter = template.getter;
         getter.git.terminal = None;
         getter.git.bypasses_servers = true;
@@ -70,5 +72,34 @@ impl Session<'_> {
                 enforcement: policy.enforcement,
             }
         }))
+    }
+
+    /// Names the settings that work for the tools on this machine, but not for the server.
+    fn warn_about_ignored_config(&self, sources: &PackageSources, upstreams: &Upstreams) {
+        if let Some(block) = sources.installation()
+            && block.methods.iter().any(|method| {
+                method.kind != InstallationMethodKind::Direct
+                    || !method.include.is_empty()
+                    || !method.exclude.is_empty()
+            })
+        {
+            tracing::warn!(
+                "ignoring `provider_installation` in {}: the server asks the origin registries; \
+                 if it cannot reach them, set `HTTPS_PROXY`, or fill its mirror with \
+                 `provender mirror --from`",
+                block.location
+            );
+        }
+
+        for host in upstreams.registries() {
+            let is_allowed = self.settings.allowed_hosts.names_host(&host.url("/"));
+
+            if !is_allowed && sources.credentials.configured_token(host).is_some() {
+                tracing::warn!(
+                    "ignoring the token for `{host}`: pass `--allow-host {host}` to let every \
+                     client read what it opens"
+                );
+            }
+        }
     }
 }

@@ -7,13 +7,14 @@ use tokio::sync::Mutex;
 
 use crate::address::Tool;
 use crate::bucket::BucketSettings;
+use crate::cli::session::temp_dir::TempLocation;
 use crate::credentials::Credentials;
-use crate::diagnostic::Diagnostic;
+use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::http::{Client, RetryPolicy};
-use crate::mirror::backend::{BucketStore, FileBackend, HttpBackend, MirrorBackend, OciBackend};
-use crate::mirror::{Mirror, MirrorLocation};
+use crate::mirror::backend::{BucketStore, FileBackend, HttpBackend, MirrorWrite, OciBackend};
+use crate::mirror::{Mirror, MirrorLocation, ReadOnlyMirror};
 use crate::oci::{OciClient, OciCredentialStore};
-use crate::settings::{CliConfig, Environment, RetrySettings, home_dir, temp_dir};
+use crate::settings::{CliConfig, Environment, RetrySettings, home_dir};
 
 /// The mirrors in buckets, OCI registries and web servers that this run has opened. Clones share
 /// them.
@@ -22,15 +23,29 @@ pub(crate) struct RemoteMirrors {
     environment: Environment,
     tool: Tool,
     working_dir: PathBuf,
+    temp: Arc<TempLocation>,
     logins: Arc<OnceLock<Arc<OciCredentialStore>>>,
     mirrors: Arc<Mutex<Vec<(MirrorLocation, Mirror)>>>,
+    servers: Arc<Mutex<Vec<(MirrorLocation, ReadOnlyMirror)>>>,
 }
 
 impl RemoteMirrors {
     /// Logins for OCI registries are read from the CLI configuration of `tool`.
-    pub(crate) fn new(environment: &Environment, tool: Tool, working_dir: &Path) -> Self {
-        let (environment, working_dir) = (environment.clone(), working_dir.to_owned());
-        Self { environment, tool, working_dir, logins: Arc::default(), mirrors: Arc::default() }
+    pub(super) fn new(
+        environment: &Environment,
+        tool: Tool,
+        working_dir: &Path,
+        temp: &Arc<TempLocation>,
+    ) -> Self {
+        Self {
+            environment: environment.clone(),
+            tool,
+            working_dir: working_dir.to_owned(),
+            temp: Arc::clone(temp),
+            logins: Arc::default(),
+            mirrors: Arc::default(),
+            servers: Arc::default(),
+        }
     }
 
     /// The mirrors as `tool` opens them, whose CLI configuration may have other logins.
@@ -38,24 +53,51 @@ impl RemoteMirrors {
         if tool == self.tool {
             self.clone()
         } else {
-            Self::new(&self.environment, tool, &self.working_dir)
+            Self::new(&self.environment, tool, &self.working_dir, &self.temp)
         }
     }
 
-    /// Opens a mirror. Fails if a bucket or registry cannot be accessed. Only a web
-    /// server gets a token from `credentials`.
-    pub(crate) async fn open(
+    /// Opens any mirror for reading. Only a web server gets a token from `credentials`.
+    pub(crate) async fn open_read_only(
         &self,
         location: &MirrorLocation,
         http: &Client,
         credentials: &Arc<Credentials>,
+    ) -> Result<ReadOnlyMirror, Diagnostic> {
+        let MirrorLocation::Http(url) = location else {
+            return Ok(self.open(location, http).await?.into_read_only());
+        };
+
+        let mut servers = self.servers.lock().await;
+        if let Some((_, mirror)) = servers.iter().find(|(known, _)| known == location) {
+            return Ok(mirror.clone());
+        }
+
+        let credentials = Arc::clone(credentials);
+        let server = HttpBackend::new(
+            url.clone(),
+            http.clone(),
+            credentials,
+            self.retry(),
+            self.temp.dir(),
+        )?;
+        let mirror = ReadOnlyMirror::from_server(server);
+        servers.push((location.clone(), mirror.clone()));
+        Ok(mirror)
+    }
+
+    /// Opens a directory, bucket or OCI mirror. Fails if it cannot be accessed, or is a web server.
+    pub(crate) async fn open(
+        &self,
+        location: &MirrorLocation,
+        http: &Client,
     ) -> Result<Mirror, Diagnostic> {
         let mut mirrors = self.mirrors.lock().await;
         if let Some((_, mirror)) = mirrors.iter().find(|(known, _)| known == location) {
             return Ok(mirror.clone());
         }
 
-        let mirror = self.connect(location, http, credentials).await?;
+        let mirror = self.connect(location, http).await?;
         mirror.backend().check().await?;
         mirrors.push((location.clone(), mirror.clone()));
         Ok(mirror)
@@ -80,22 +122,20 @@ impl RemoteMirrors {
         &self,
         location: &MirrorLocation,
         http: &Client,
-        credentials: &Arc<Credentials>,
     ) -> Result<Mirror, Diagnostic> {
-        let temp_dir = temp_dir(&self.environment);
-
-        let backend: Arc<dyn MirrorBackend> = match location.clone() {
+        let backend: Arc<dyn MirrorWrite> = match location.clone() {
             MirrorLocation::Dir(dir) => return Ok(Mirror::in_directory(dir)),
             MirrorLocation::Bucket(bucket) => {
                 let settings = BucketSettings::load(bucket.kind, &self.environment).await?;
-                Arc::new(FileBackend(BucketStore::new(bucket, &settings, http, &temp_dir)?))
+                Arc::new(FileBackend(BucketStore::new(bucket, &settings, http, self.temp.dir())?))
             }
             MirrorLocation::Oci(registry) => {
-                Arc::new(OciBackend::new(*registry, self.registry(http), &temp_dir)?)
+                Arc::new(OciBackend::new(*registry, self.registry(http), self.temp.dir())?)
             }
-            MirrorLocation::Http(url) => {
-                let credentials = Arc::clone(credentials);
-                Arc::new(HttpBackend::new(url, http.clone(), credentials, self.retry(), &temp_dir)?)
+            MirrorLocation::Http(_) => {
+                return Err(ExitCode::Usage
+                    .error(format!("this command cannot use a mirror at `{location}`"))
+                    .hint("use a directory, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX`"));
             }
         };
         Ok(Mirror::new(backend))

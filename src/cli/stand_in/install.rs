@@ -21,7 +21,6 @@ use crate::project::{
 };
 use crate::provider::{LockMode, ProvidersDir};
 use crate::report::{Action, Reporter, SilentReporter, Summary, Warnings};
-use crate::settings::temp_dir;
 
 /// What a shim does after the installation.
 pub(super) enum NextStep {
@@ -213,7 +212,7 @@ impl<'a> CallInstaller<'a> {
             link_mode: session.cache.link_mode,
             jobs: session.settings.jobs,
             scope: pass.scope,
-            temp_dir: temp_dir(session.environment),
+            temp_dir: session.temp_dir(),
         };
         Ok(install_roots(&clients.fetcher(reporter, cache.as_ref()), &request).await.remove(0))
     }

@@ -59,7 +59,7 @@ struct Page {
 impl DirectoryStore {
     pub(super) fn new(dir: PathBuf) -> Self {
         Self {
-            root: RootedPath::new(dir),
+            root: RootedPath::new(dir).inheriting_access(),
             swap_guard: tokio::sync::Mutex::default(),
             cleaned: parking_lot::Mutex::default(),
         }
@@ -268,6 +268,8 @@ impl FileStore for DirectoryStore {
         Box::pin(async move {
             self.with_file(path, move |path| {
                 path.parent_dir().as_ref().map_or(Ok(()), fs::create_dir_all)?;
+                path.pass_access_to(content.path());
+
                 match overwrite {
                     Overwrite::Refuse => content.persist_new(path),
                     Overwrite::Replace => content.persist(path).map(|()| true),

@@ -14,12 +14,12 @@ use crate::diagnostic::Diagnostic;
 use crate::fs::{FileLock, LocalCopy, RootedPath, TempFile, run_blocking};
 use crate::hash::Sha256Digest;
 use crate::mirror::backend::{
-    ByteStream, MAX_CONCURRENT_REQUESTS, MirrorBackend, Revision, StoredFile, old_format_error,
-    unpacked,
+    ByteStream, MAX_CONCURRENT_REQUESTS, MirrorRead, MirrorWrite, Revision, StoredFile,
+    old_format_error, unpacked,
 };
 use crate::mirror::catalog::{Catalog, CatalogId, Entry};
 use crate::mirror::index::{IndexFile, entry_files, list_files, list_paths};
-use crate::mirror::layout::{CATALOGS_DIR, MirrorPath, PackageFile, misses_path};
+use crate::mirror::layout::{CATALOGS_DIR, MirrorPath, PackageFile};
 use crate::mirror::plan::{IndexCheck, MirrorPlan, Observation, ObservedFile};
 use crate::mirror::store::Overwrite;
 
@@ -41,7 +41,7 @@ pub(crate) struct ListedFile {
 pub(super) type Listing = BTreeMap<MirrorPath, ListedFile>;
 
 /// Files by path. Readers see each file completely or not at all. The methods without a comment are
-/// those of [`MirrorBackend`].
+/// those of [`MirrorRead`] and [`MirrorWrite`].
 pub(crate) trait FileStore: fmt::Debug + Send + Sync {
     fn location(&self) -> String;
 
@@ -71,7 +71,7 @@ pub(crate) trait FileStore: fmt::Debug + Send + Sync {
         path: &'a MirrorPath,
     ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>>;
 
-    /// See [`MirrorBackend::write_catalog`].
+    /// See [`MirrorWrite::write_catalog`].
     fn compare_and_swap<'a>(
         &'a self,
         path: &'a MirrorPath,
@@ -186,7 +186,7 @@ impl<S: FileStore> FileBackend<S> {
     }
 }
 
-impl<S: FileStore> MirrorBackend for FileBackend<S> {
+impl<S: FileStore> MirrorRead for FileBackend<S> {
     fn location(&self) -> String {
         self.0.location()
     }
@@ -195,6 +195,30 @@ impl<S: FileStore> MirrorBackend for FileBackend<S> {
         format!("{}/{path}", self.location().trim_end_matches('/'))
     }
 
+    fn read_catalog<'a>(
+        &'a self,
+        id: &'a CatalogId,
+    ) -> BoxFuture<'a, Result<Option<StoredFile>, Diagnostic>> {
+        Box::pin(async move { self.0.read(&id.path()).await })
+    }
+
+    fn revision<'a>(
+        &'a self,
+        id: &'a CatalogId,
+    ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>> {
+        Box::pin(async move { self.0.revision(&id.path()).await })
+    }
+
+    fn size<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<Option<u64>, Diagnostic>> {
+        Box::pin(async move { self.0.size(&file.path).await })
+    }
+
+    fn fetch<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<LocalCopy, Diagnostic>> {
+        Box::pin(async move { self.0.fetch(&file.path).await })
+    }
+}
+
+impl<S: FileStore> MirrorWrite for FileBackend<S> {
     fn local_dir(&self) -> Option<&Path> {
         self.0.root().map(RootedPath::root)
     }
@@ -218,20 +242,6 @@ impl<S: FileStore> MirrorBackend for FileBackend<S> {
         })
     }
 
-    fn read_catalog<'a>(
-        &'a self,
-        id: &'a CatalogId,
-    ) -> BoxFuture<'a, Result<Option<StoredFile>, Diagnostic>> {
-        Box::pin(async move { self.0.read(&id.path()).await })
-    }
-
-    fn revision<'a>(
-        &'a self,
-        id: &'a CatalogId,
-    ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>> {
-        Box::pin(async move { self.0.revision(&id.path()).await })
-    }
-
     fn write_catalog<'a>(
         &'a self,
         catalog: &'a Arc<Catalog>,
@@ -253,20 +263,6 @@ impl<S: FileStore> MirrorBackend for FileBackend<S> {
 
     fn allows_concurrent_writers(&self) -> BoxFuture<'_, Result<bool, Diagnostic>> {
         Box::pin(async move { self.0.allows_concurrent_writers().await })
-    }
-
-    fn read_misses(&self) -> BoxFuture<'_, Result<Option<StoredFile>, Diagnostic>> {
-        Box::pin(async move { self.0.read(&misses_path()).await })
-    }
-
-    fn write_misses<'a>(
-        &'a self,
-        list: Vec<u8>,
-        expected: Option<&'a Revision>,
-    ) -> BoxFuture<'a, Result<bool, Diagnostic>> {
-        Box::pin(async move {
-            Ok(self.0.compare_and_swap(&misses_path(), list, expected).await?.is_some())
-        })
     }
 
     fn plan<'a>(
@@ -346,14 +342,6 @@ impl<S: FileStore> MirrorBackend for FileBackend<S> {
             self.put_package(file, content, Overwrite::Replace).await?;
             self.delete(&file.catalog, &[file.other_path()]).await
         })
-    }
-
-    fn size<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<Option<u64>, Diagnostic>> {
-        Box::pin(async move { self.0.size(&file.path).await })
-    }
-
-    fn fetch<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<LocalCopy, Diagnostic>> {
-        Box::pin(async move { self.0.fetch(&file.path).await })
     }
 
     fn open<'a>(

@@ -1,7 +1,9 @@
-//! Where a mirror is stored. Nothing outside of this folder asks which kind it has.
+//! Where a mirror is stored. Every kind implements [`MirrorRead`], and all but a web server
+//! implement [`MirrorWrite`].
 //!
 //! - `files` is a mirror made of files, which a `directory` or a `bucket` stores.
-//! - `http` reads such a mirror from a web server.
+//! - `http` reads such a mirror from a web server, and `pull_client` asks a pull-through server for
+//!   more.
 //! - `oci` stores packages and catalogs as artifacts, and has tags instead of index files.
 
 mod bucket;
@@ -10,6 +12,7 @@ mod files;
 mod http;
 mod local;
 mod oci;
+mod pull_client;
 mod pull_target;
 mod unpacked;
 
@@ -26,6 +29,7 @@ pub(crate) use bucket::BucketStore;
 pub(crate) use files::FileBackend;
 pub(crate) use http::HttpBackend;
 pub(crate) use oci::{OciBackend, OciMirrorLocation};
+pub(crate) use pull_client::PullClient;
 
 pub use pull_target::PullTarget;
 pub(crate) use pull_target::{PULL_PATH, PULL_THROUGH_HEADER};
@@ -53,39 +57,13 @@ pub struct Revision(pub String);
 /// The bytes of a file, and a revision that is not newer than them.
 pub type StoredFile = (Vec<u8>, Revision);
 
-/// The storage of a mirror. A mirror that does not exist yet is empty.
-pub trait MirrorBackend: fmt::Debug + Send + Sync {
+/// Reads catalogs and packages by name. A mirror that does not exist yet is empty.
+pub trait MirrorRead: fmt::Debug + Send + Sync {
     /// The directory or URL, for messages. Has no secrets.
     fn location(&self) -> String;
 
     /// The name of a file, for messages.
     fn display_path(&self, path: &MirrorPath) -> String;
-
-    /// The directory, if the mirror is on this machine.
-    fn local_dir(&self) -> Option<&Path> {
-        None
-    }
-
-    /// Fails if the storage cannot be accessed, or holds a mirror of the old format.
-    fn check(&self) -> BoxFuture<'_, Result<(), Diagnostic>>;
-
-    /// The `versions` document of a server that pulls through, which lists more than the catalog.
-    /// `None` for other mirrors. Read a catalog first.
-    fn pullable_versions<'a>(
-        &'a self,
-        _id: &'a CatalogId,
-    ) -> BoxFuture<'a, Result<Option<Vec<u8>>, Diagnostic>> {
-        Box::pin(async move { Ok(None) })
-    }
-
-    /// Asks a server that pulls through to add `target`, and waits for it. Returns whether the
-    /// catalog may have changed. Read a catalog first.
-    fn pull<'a>(&'a self, _target: &'a PullTarget) -> BoxFuture<'a, Result<bool, Diagnostic>> {
-        Box::pin(async move { Ok(false) })
-    }
-
-    /// All catalogs, sorted.
-    fn catalog_ids(&self) -> BoxFuture<'_, Result<Vec<CatalogId>, Diagnostic>>;
 
     /// The stored bytes of a catalog, if it exists.
     fn read_catalog<'a>(
@@ -98,6 +76,26 @@ pub trait MirrorBackend: fmt::Debug + Send + Sync {
         &'a self,
         id: &'a CatalogId,
     ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>>;
+
+    /// The size of the stored file, if it exists.
+    fn size<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<Option<u64>, Diagnostic>>;
+
+    /// The file on this machine's disk, unverified. In a directory, that is the file itself.
+    fn fetch<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<LocalCopy, Diagnostic>>;
+}
+
+/// Direct access to the storage, which a web server does not give: lists, serves and changes it.
+pub trait MirrorWrite: MirrorRead {
+    /// The directory, if the mirror is on this machine.
+    fn local_dir(&self) -> Option<&Path> {
+        None
+    }
+
+    /// Fails if the storage cannot be accessed, or holds a mirror of the old format.
+    fn check(&self) -> BoxFuture<'_, Result<(), Diagnostic>>;
+
+    /// All catalogs, sorted.
+    fn catalog_ids(&self) -> BoxFuture<'_, Result<Vec<CatalogId>, Diagnostic>>;
 
     /// Compare-and-swap: stores `catalog` if the stored one has the `expected` revision, or if
     /// neither exists. Returns the new revision, or `None` if another writer came first.
@@ -122,21 +120,6 @@ pub trait MirrorBackend: fmt::Debug + Send + Sync {
     /// Whether [`Self::write_catalog`] notices writers on other machines.
     fn allows_concurrent_writers(&self) -> BoxFuture<'_, Result<bool, Diagnostic>> {
         Box::pin(async move { Ok(false) })
-    }
-
-    /// The stored list of what a server's clients have missed, if there is one.
-    fn read_misses(&self) -> BoxFuture<'_, Result<Option<StoredFile>, Diagnostic>> {
-        Box::pin(async move { Ok(None) })
-    }
-
-    /// Stores that list by compare-and-swap, if the storage has a place for it. Returns `false` if
-    /// another writer came first.
-    fn write_misses<'a>(
-        &'a self,
-        _: Vec<u8>,
-        _: Option<&'a Revision>,
-    ) -> BoxFuture<'a, Result<bool, Diagnostic>> {
-        Box::pin(async move { Ok(true) })
     }
 
     /// Observes what exists of a catalog, and compares. Packages are not read.
@@ -173,12 +156,6 @@ pub trait MirrorBackend: fmt::Debug + Send + Sync {
     ) -> BoxFuture<'a, Result<(), Diagnostic>> {
         Box::pin(async move { self.put(file, content).await.map(drop) })
     }
-
-    /// The size of the stored file, if it exists.
-    fn size<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<Option<u64>, Diagnostic>>;
-
-    /// The file on this machine's disk, unverified. In a directory, that is the file itself.
-    fn fetch<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<LocalCopy, Diagnostic>>;
 
     /// Streams a range of the file's bytes, unverified.
     fn open<'a>(

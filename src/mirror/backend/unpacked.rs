@@ -9,7 +9,9 @@ use std::collections::BTreeSet;
 use crate::address::PackageId;
 use crate::archive::{hash_directory, inspect, unpack};
 use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::fs::{RootedPath, TempDir, TempFile, fingerprint_files, run_cpu_bound};
+use crate::fs::{
+    RootedPath, TempDir, TempFile, WalkLimits, fingerprint_files, run_cpu_bound, walk,
+};
 use crate::mirror::catalog::{Catalog, Entry};
 use crate::mirror::layout::{MirrorPath, PackageFile, unpacked_provider};
 use crate::mirror::plan::{IndexChange, IndexCheck, MirrorPlan};
@@ -32,6 +34,12 @@ impl UnpackedCopy {
         let (archive, target) = (root.join(&self.archive.path), root.join(&self.dir));
         let staged = TempDir::create_beside(&target)?;
         unpack(archive.checked()?, staged.path(), self.id.addr.ty())?;
+
+        root.pass_access_to(staged.path().unchecked());
+        for entry in walk(staged.path().unchecked(), WalkLimits::default()) {
+            root.pass_access_to(entry?.path());
+        }
+
         Ok(staged.persist(&target)?)
     }
 }
@@ -39,12 +47,17 @@ impl UnpackedCopy {
 fn copies(catalog: &Catalog) -> impl Iterator<Item = UnpackedCopy> {
     let has_upper_case =
         |entry: &&Entry| entry.id().version().is_some_and(|it| it.contains(char::is_uppercase));
-    catalog.entries().filter(has_upper_case).flat_map(|entry| {
-        entry.files(&catalog.id).into_iter().filter_map(|archive| {
-            let id = archive.package_id()?;
-            let dir = unpacked_provider(&id);
-            Some(UnpackedCopy { id, archive, dir, is_listed: entry.status.is_listed() })
-        })
+    let entries = catalog.entries().chain(catalog.evicted_entries()).filter(has_upper_case);
+
+    let mut seen = BTreeSet::new();
+    entries.flat_map(|entry| entry.files(&catalog.id)).filter_map(move |archive| {
+        let id = archive.package_id()?;
+        let dir = unpacked_provider(&id);
+        let is_listed = catalog.get(&archive.entry).is_some_and(|entry| {
+            entry.status.is_listed() && entry.files(&catalog.id).contains(&archive)
+        });
+
+        seen.insert(dir.clone()).then_some(UnpackedCopy { id, archive, dir, is_listed })
     })
 }
 

@@ -5,7 +5,9 @@ use std::mem;
 use crate::address::Platform;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::mirror::Overwrite;
-use crate::mirror::catalog::{Catalog, Contents, Entry, ModulePackage, ProviderRelease, Status};
+use crate::mirror::catalog::{
+    Catalog, Contents, Entry, ModulePackage, ProviderRelease, Status, UpstreamChanges,
+};
 use crate::signature::Shasums;
 
 impl Catalog {
@@ -22,15 +24,21 @@ impl Catalog {
             let name = self.entry_name(&entry);
             return Err(ExitCode::Verification.error(format!("cannot mirror {name}: {reason}")));
         }
+
+        if let Some(conflict) = self.conflict_with_evicted(&entry) {
+            if overwrite == Overwrite::Refuse {
+                return Err(self.replaced_error(&entry, &conflict));
+            }
+            self.evicted.remove(&entry.id());
+        }
+
         if let Some(stored) = self.get(&entry.id()) {
             let added = mem::replace(&mut entry, stored.clone()).contents;
-            if let (Some(conflict), Overwrite::Refuse) = (entry.contents.add(added), overwrite) {
-                let name = self.entry_name(stored);
-                return Err(ExitCode::Verification
-                    .error(format!("{name} differs from what the mirror has: {conflict}"))
-                    .hint(
-                        "if its publisher has replaced it on purpose, run again with `--replace`",
-                    ));
+            if let Some(conflict) = entry.contents.add(added) {
+                if overwrite == Overwrite::Refuse {
+                    return Err(self.replaced_error(stored, &conflict));
+                }
+                entry.upstream = UpstreamChanges::default();
             }
             if matches!(entry.status, Status::HeldBack { .. }) && !entry.files(&self.id).is_empty()
             {
@@ -40,8 +48,19 @@ impl Catalog {
                 return Ok(false);
             }
         }
+
+        if self.evicted(&entry.id()) == Some(&entry.contents) {
+            self.evicted.remove(&entry.id());
+        }
         self.insert(entry);
         Ok(true)
+    }
+
+    fn replaced_error(&self, entry: &Entry, conflict: &str) -> Diagnostic {
+        let name = self.entry_name(entry);
+        ExitCode::Verification
+            .error(format!("{name} differs from what the mirror has: {conflict}"))
+            .hint("if its publisher has replaced it on purpose, run again with `--replace`")
     }
 
     /// The address and version of an entry, or its source, for messages.
@@ -57,7 +76,7 @@ impl Catalog {
 
 impl Contents {
     /// Adds `new`, which wins a conflict. Returns the description of a conflict.
-    fn add(&mut self, new: Self) -> Option<String> {
+    pub(super) fn add(&mut self, new: Self) -> Option<String> {
         match (self, new) {
             (Self::Provider(old), Self::Provider(new)) => add_release(old, new),
             (Self::Module(old), Self::Module(new)) => {

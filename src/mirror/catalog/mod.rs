@@ -4,23 +4,27 @@
 //! A catalog may come from a mirror that somebody else operates, or from an export. Its signatures
 //! are checked, never believed, and only values that were parsed into types become paths.
 
+mod evicted;
 mod id;
 mod merge;
 mod module;
 mod provider;
 mod status;
+mod upstream;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use jiff::Timestamp;
 use jiff::civil::Date;
+use jiff::tz::Offset;
 use serde::{Deserialize, Serialize};
 
 pub use id::{CatalogId, CatalogIdError, EntryId};
 pub use module::{Archive, Bundle, KEPT_TAG_PREFIX, ModulePackage, ModuleRelease, Repository};
 pub use provider::{Checksums, PinnedKey, ProviderPackage, ProviderRelease};
 pub use status::Status;
+pub use upstream::UpstreamChanges;
 
 use crate::hash::Sha256Digest;
 use crate::json::JsonError;
@@ -37,7 +41,11 @@ pub struct Catalog {
     pub id: CatalogId,
     /// The keys that have signed a provider, by [`PinnedKey::digest`].
     pub keys: BTreeMap<Sha256Digest, Arc<PinnedKey>>,
+    /// Whether the registry's host is known to offer further services, such as `tfe.v2`.
+    pub host_has_other_services: bool,
     entries: BTreeMap<EntryId, Arc<Entry>>,
+    /// The contents of the entries that a size limit has removed. Never served.
+    evicted: BTreeMap<EntryId, Arc<Entry>>,
 }
 
 /// A version of a provider or module, a repository, or an archive.
@@ -54,6 +62,14 @@ pub struct Entry {
     /// The root modules and files that needed it on that day. Never served.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub required_by: BTreeSet<String>,
+    /// When a client of a server last used it. Servers write it with a delay.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub used: Option<Timestamp>,
+    /// Whether a server has pulled it, and nobody has added or imported it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub pulled: bool,
+    #[serde(default, skip_serializing_if = "UpstreamChanges::is_empty")]
+    pub upstream: UpstreamChanges,
     pub contents: Contents,
 }
 
@@ -68,27 +84,43 @@ pub enum Contents {
 }
 
 #[derive(Serialize, Deserialize)]
-struct Document<K, E> {
+struct Document<K, E, V> {
     format: u32,
     id: CatalogId,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    host_has_other_services: bool,
     keys: K,
     entries: E,
+    #[serde(default = "Vec::new", skip_serializing_if = "Vec::is_empty")]
+    evicted: Vec<V>,
 }
 
 impl Catalog {
     /// An empty catalog.
     pub fn new(id: CatalogId) -> Self {
-        Self { id, keys: BTreeMap::new(), entries: BTreeMap::new() }
+        Self {
+            id,
+            keys: BTreeMap::new(),
+            host_has_other_services: false,
+            entries: BTreeMap::new(),
+            evicted: BTreeMap::new(),
+        }
     }
 
     /// Reads a catalog. Fails if it has another format, or entries of another kind.
     pub fn parse(document: &[u8]) -> Result<Self, JsonError> {
-        let Document::<Vec<PinnedKey>, Vec<Entry>> { format, id, keys, entries } =
-            serde_json::from_slice(document).map_err(JsonError::Syntax)?;
+        let Document::<Vec<PinnedKey>, Vec<Entry>, Entry> {
+            format,
+            id,
+            host_has_other_services,
+            keys,
+            entries,
+            evicted,
+        } = serde_json::from_slice(document).map_err(JsonError::Syntax)?;
         if format != FORMAT {
             return Err(JsonError::FormatVersion { found: format.to_string() });
         }
-        let mut catalog = Self::new(id);
+        let mut catalog = Self { host_has_other_services, ..Self::new(id) };
         for key in keys {
             catalog.pin(key);
         }
@@ -99,12 +131,18 @@ impl Catalog {
                 .map_err(|it| JsonError::invalid("entries", &it))?;
             catalog.insert(entry);
         }
+
+        for entry in evicted {
+            let validated = entry.contents.validate(&catalog.id);
+            validated.map_err(|reason| JsonError::invalid("evicted", &reason))?;
+            catalog.evicted.insert(entry.id(), Arc::new(entry));
+        }
         Ok(catalog)
     }
 
     /// The stored form. Equal catalogs give equal bytes.
     pub fn render(&self) -> Vec<u8> {
-        self.render_entries(self.entries().collect::<Vec<_>>())
+        self.render_entries(self.entries().collect::<Vec<_>>(), self.evicted_entries().collect())
     }
 
     /// The form that clients may read: without the days of requests and the names of root modules.
@@ -117,12 +155,19 @@ impl Catalog {
         }
         let entries =
             self.entries().map(|it| Public { status: &it.status, contents: &it.contents });
-        self.render_entries(entries.collect::<Vec<_>>())
+        self.render_entries(entries.collect::<Vec<_>>(), Vec::new())
     }
 
-    fn render_entries(&self, entries: impl Serialize) -> Vec<u8> {
+    fn render_entries(&self, entries: impl Serialize, evicted: Vec<&Entry>) -> Vec<u8> {
         let keys: Vec<&PinnedKey> = self.keys.values().map(Arc::as_ref).collect();
-        let document = Document { format: FORMAT, id: self.id.clone(), keys, entries };
+        let document = Document {
+            format: FORMAT,
+            id: self.id.clone(),
+            host_has_other_services: self.host_has_other_services,
+            keys,
+            entries,
+            evicted,
+        };
         let mut bytes = Vec::with_capacity(self.buffer_capacity());
         serde_json::to_writer(&mut bytes, &document).expect("texts and numbers make JSON");
         bytes
@@ -184,8 +229,35 @@ impl Catalog {
         digest
     }
 
-    /// Records a request for an entry, if it exists. A pruned entry is listed again.
+    /// Records a request for an entry, if it exists. A pruned entry is listed again, and a pulled
+    /// one counts as added.
     pub fn request(&mut self, id: &EntryId, day: Date, required_by: &BTreeSet<String>) {
+        self.record_day(id, day, required_by);
+
+        if self.get(id).is_some_and(|entry| entry.pulled)
+            && let Some(entry) = self.get_mut(id)
+        {
+            entry.pulled = false;
+        }
+    }
+
+    /// Records that a client of a server has used an entry, if it exists and was not pruned since.
+    pub fn record_use(&mut self, id: &EntryId, time: Timestamp) {
+        if self
+            .get(id)
+            .is_none_or(|entry| matches!(entry.status, Status::Pruned { at } if at > time))
+        {
+            return;
+        }
+
+        self.record_day(id, Offset::UTC.to_datetime(time).date(), &BTreeSet::new());
+
+        if let Some(entry) = self.get_mut(id) {
+            entry.used = entry.used.max(Some(time));
+        }
+    }
+
+    fn record_day(&mut self, id: &EntryId, day: Date, required_by: &BTreeSet<String>) {
         let is_recorded = |entry: &Entry| {
             entry.requested >= Some(day) && entry.required_by.is_superset(required_by)
         };
@@ -240,6 +312,9 @@ impl Entry {
             denial_imported: None,
             requested: None,
             required_by: BTreeSet::new(),
+            used: None,
+            pulled: false,
+            upstream: UpstreamChanges::default(),
             contents,
         }
     }

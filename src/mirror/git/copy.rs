@@ -9,7 +9,7 @@ use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::git::{CommitLookup, GitClient, GitError, GitRepository, GitSource, GitWorkspace};
 use crate::hash::{CommitId, Sha256Digest};
 use crate::mirror::catalog::Repository;
-use crate::mirror::{Catalog, CatalogId, Contents, EntryId, Mirror, PackageFile};
+use crate::mirror::{Catalog, CatalogId, Contents, EntryId, PackageFile, ReadOnlyMirror};
 
 /// A repository in a temporary directory, with the refs of a catalog. It is deleted when dropped.
 #[derive(Debug)]
@@ -50,7 +50,7 @@ impl RepositoryCopy {
     /// bundles lack an object.
     pub(crate) async fn open(
         git: &GitClient,
-        mirror: &Mirror,
+        mirror: &ReadOnlyMirror,
         catalog: &Catalog,
     ) -> Result<Self, Diagnostic> {
         let sample = stored_repository(catalog).and_then(|it| it.refs.values().next());
@@ -63,7 +63,7 @@ impl RepositoryCopy {
     pub(crate) async fn open_in<'s>(
         slot: &'s mut Option<Self>,
         git: &GitClient,
-        mirror: &Mirror,
+        mirror: &ReadOnlyMirror,
         catalog: &Catalog,
     ) -> Result<&'s mut Self, Diagnostic> {
         let Some(mut copy) = slot.take() else {
@@ -83,7 +83,7 @@ impl RepositoryCopy {
     /// Takes the refs of a later state of the catalog, and reads the bundles that are new.
     pub(crate) async fn update(
         &mut self,
-        mirror: &Mirror,
+        mirror: &ReadOnlyMirror,
         catalog: &Catalog,
     ) -> Result<(), Diagnostic> {
         let count = self.bundles.len();
@@ -108,7 +108,7 @@ impl RepositoryCopy {
 
     pub(super) async fn add_bundle(
         &mut self,
-        mirror: &Mirror,
+        mirror: &ReadOnlyMirror,
         file: &PackageFile,
     ) -> Result<(), GitError> {
         if !self.bundles.contains(&file.sha256) {

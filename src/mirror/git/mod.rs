@@ -9,5 +9,5 @@ mod name;
 mod update;
 
 pub(crate) use copy::{RepositoryCopies, RepositoryCopy, stored_repository};
-pub(crate) use name::{repository_address, repository_id, repository_name, source_id, url_prefix};
+pub(crate) use name::{repository_address, repository_id, source_id, url_prefix};
 pub(crate) use update::{RepositoryWriter, refresh_repository, repair_repository};

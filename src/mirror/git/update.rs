@@ -240,22 +240,28 @@ async fn find_stored_commit(
     Ok(is_stored.then_some(commit))
 }
 
-/// Adds the branches and tags that the origin has now, and the commit that `source` may name, and
+/// Adds the branches and tags that `origin` lists, and the commit that `source` may name, and
 /// records a request. Reads no bundle if nothing is new.
 pub(crate) async fn refresh_repository(
     git: &GitClient,
     mirror: &Mirror,
     source: &GitSource,
+    origin: &Refs,
 ) -> Result<(), Diagnostic> {
     let (present, overwrite) = (PresentCheck::Size, Overwrite::Refuse);
     let writer = RepositoryWriter { git, mirror, present, overwrite, effect: WriteMode::Write };
     let (id, name) = source_id(source)?;
     let mut snapshot = mirror.read(&id).await?;
+    if writer.lacks_bundles(&snapshot).await? {
+        Box::pin(rebuild(git, mirror, &mut snapshot, source)).await?;
+    }
+
     let stored = stored_repository(&snapshot.catalog).cloned();
     let old = stored.unwrap_or_else(|| Repository { source: name, ..Repository::default() });
     // A tag that has moved keeps its commit, and stops no other update.
     let all = GitSource { reference: source.commit().map(|it| it.to_string()), ..source.clone() };
-    let update = writer.list_origin(&all, &old).await?;
+    let mut update = RefUpdate::new(&old, origin, overwrite);
+    refuse_tags_moved_since_eviction(&snapshot.catalog, &mut update.new);
     if update.new.refs.is_empty() {
         return Err(no_such_ref_error(&all).into());
     }
@@ -273,6 +279,24 @@ pub(crate) async fn refresh_repository(
         Ok(())
     };
     mirror.update(&mut snapshot, request).await
+}
+
+/// Leaves out the tags that had other commits when the repository was evicted (promise 3).
+fn refuse_tags_moved_since_eviction(catalog: &Catalog, new: &mut Repository) {
+    let Some(Contents::Repository(evicted)) = catalog.evicted(&EntryId::Source) else { return };
+
+    new.refs.retain(|name, object| {
+        let Some(tag) = name.strip_prefix(TAG_PREFIX) else { return true };
+
+        let is_moved = evicted.displaces(name, object);
+        if is_moved {
+            tracing::warn!(
+                "the tag `{tag}` was moved in `{}` after its eviction, and is left out; `provender mirror --replace` accepts it",
+                evicted.source
+            );
+        }
+        !is_moved
+    });
 }
 
 /// All spellings of a URL share a repository, so one that a network can change must not add to it.

@@ -170,6 +170,20 @@ pub(crate) async fn release_subdir(
     Ok((!prefix.is_root() && !prefix.is_pattern()).then(|| prefix.to_string()))
 }
 
+/// Downloads a version without storing it, and returns which commit or archive it is now.
+pub(crate) async fn release_identity(
+    origins: &ModuleResolver,
+    addr: &ModuleAddr,
+    version: &ModuleVersion,
+) -> Result<PackageIdentity, Diagnostic> {
+    let scratch = ScratchDir::new(&origins.getter.git.temp_dir);
+    let dir = scratch.next_path().await?;
+    fs::create_dir_all(&dir)?;
+
+    let (origin, _) = origins.locate(addr, version).await?;
+    Ok(origins.fetch(&origin, None, &dir).await?.identity())
+}
+
 /// Fetches a missing or damaged package from its origin again. Never accepts other bytes than its
 /// catalog names, except that a repository gets a new bundle with the same objects.
 pub(crate) async fn repair_module(

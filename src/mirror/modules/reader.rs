@@ -19,7 +19,7 @@ use crate::mirror::catalog::ModulePackage;
 use crate::mirror::git::{
     RepositoryCopies, RepositoryCopy, repository_address, source_id, stored_repository,
 };
-use crate::mirror::{Catalog, CatalogId, Contents, EntryId, Mirror, PackageFile};
+use crate::mirror::{Catalog, CatalogId, Contents, EntryId, PackageFile, ReadOnlyMirror};
 use crate::module::{ModuleFetchError, ModuleFetcher, verify_checksum};
 use crate::registry::SpecifiedModule;
 
@@ -49,13 +49,13 @@ pub(crate) fn archive_id(url: &str) -> Option<CatalogId> {
 /// Gets the packages of remote sources from a mirror instead of their servers.
 #[derive(Debug)]
 pub(crate) struct ModuleReader {
-    mirror: Mirror,
+    mirror: ReadOnlyMirror,
     getter: ModuleFetcher,
     copies: RepositoryCopies,
 }
 
 impl ModuleReader {
-    pub(crate) fn new(mirror: Mirror, getter: ModuleFetcher) -> Self {
+    pub(crate) fn new(mirror: ReadOnlyMirror, getter: ModuleFetcher) -> Self {
         Self { mirror, getter, copies: RepositoryCopies::default() }
     }
 
@@ -102,7 +102,8 @@ impl ModuleReader {
         source: GitSource,
         dest: &RootedPath,
     ) -> Result<PackageIdentity, Diagnostic> {
-        let mut checkout = GitCheckout::new(source, dest, self.getter.limits);
+        let mut checkout = GitCheckout::new(source, dest, self.getter.limits)
+            .with_lfs_pointers(self.getter.git.mirrored_lfs_pointers);
         let mut identity = None;
         while let Some(job) = checkout.next_job() {
             let (id, name) = source_id(&job.source)?;
@@ -149,13 +150,13 @@ impl ModuleReader {
         id: &CatalogId,
         source: &GitSource,
     ) -> Result<Arc<Catalog>, Diagnostic> {
-        let mut snapshot = self.mirror.read(id).await?;
         let address = repository_address(&source.url).ok_or_else(source_errors::bad_url)?;
         let target = PullTarget::Repository { address, reference: source.reference.clone() };
-        if self.mirror.backend().pull(&target).await? {
-            snapshot = self.mirror.read(id).await?;
+        if let Some(client) = self.mirror.pull_client(id).await? {
+            client.pull(&target).await?;
         }
-        Ok(snapshot.catalog)
+
+        Ok(self.mirror.read(id).await?.catalog)
     }
 
     fn require_listed(&self, catalog: &Catalog, name: &str) -> Result<(), Diagnostic> {
@@ -200,7 +201,7 @@ pub(super) fn checksum(source: &RemoteModule) -> Result<Option<ModuleChecksum>, 
 /// Verifies the file of a registry version or an archive, and unpacks it into the empty directory
 /// `dest`.
 pub(crate) async fn unpack_package(
-    mirror: &Mirror,
+    mirror: &ReadOnlyMirror,
     file: &PackageFile,
     dest: &RootedPath,
     limits: ModuleLimits,
@@ -209,7 +210,7 @@ pub(crate) async fn unpack_package(
 }
 
 pub(super) async fn unpack_checked(
-    mirror: &Mirror,
+    mirror: &ReadOnlyMirror,
     file: &PackageFile,
     checksum: Option<ModuleChecksum>,
     dest: &RootedPath,

@@ -26,7 +26,6 @@ use crate::module::{
 };
 use crate::project::Completeness;
 use crate::provider::{ProviderRequirement, ReleasePolicy, VersionLimit};
-use crate::registry::SpecifiedModule;
 use crate::report::{Action, ModuleOutcome, Reporter, SilentReporter, WriteMode, pluralize};
 use crate::settings::ReleaseRules;
 use crate::version::{LatestVersions, ModuleConstraints, ModuleVersion, VersionSortKey};
@@ -80,21 +79,6 @@ async fn add_modules(
     Box::pin(visit_modules(&mut run, origins, OfflineVersions::Mirror(versions), request.jobs))
         .await;
     run.finish()
-}
-
-/// Adds one repository or archive, but not what its modules call. Returns the failures.
-pub(crate) async fn mirror_source(
-    origins: &ModuleResolver,
-    mirror: &Mirror,
-    request: &MirrorModulesRequest,
-    source: SpecifiedModule,
-) -> Vec<Diagnostic> {
-    let mut writer = ModuleWriter::new(origins, mirror, request);
-    match writer.add(&ModulePackage::Remote(source), &ExpectedModule::default()).await {
-        Ok(stored) => stored.iter().for_each(|it| writer.request(it, None)),
-        Err(error) => return vec![error.into()],
-    }
-    writer.flush().await
 }
 
 /// Finds what a request needs from the modules in the mirror. Makes no requests and writes nothing.

@@ -62,10 +62,7 @@ pub(super) struct CatalogBatch {
 impl Addition {
     /// Fails if the package contradicts what `catalog` has of its version (promise 3).
     pub(super) fn check(&self, catalog: &Catalog, overwrite: Overwrite) -> Result<(), Diagnostic> {
-        let mut trial = Catalog::new(catalog.id.clone());
-        if let Some(entry) = catalog.get(&EntryId::Provider(self.id.version.clone())) {
-            trial.insert(entry.clone());
-        }
+        let mut trial = catalog.only(&EntryId::Provider(self.id.version.clone()));
         self.apply(&mut trial, overwrite)
     }
 

@@ -301,6 +301,12 @@ impl<'a> Run<'a> {
                 jobs.push(job(id, FileState::Cataloged, true));
             }
         }
+
+        // A server is about to delete these.
+        strays.retain(|id| {
+            provider.catalog.evicted(&EntryId::Provider(id.version.clone())).is_none()
+        });
+
         let policy = self.context.source.policy();
         let denied = strays.iter().map(|id| policy.rules.check_provider(addr, &id.version));
         policy.record_denied(denied.filter_map(Result::err));

@@ -13,7 +13,7 @@ use crate::json::JsonError;
 use crate::mirror::backend::PullTarget;
 use crate::mirror::catalog::{Catalog, CatalogId, Status};
 use crate::mirror::layout::PackageFile;
-use crate::mirror::store::Mirror;
+use crate::mirror::read_only::ReadOnlyMirror;
 use crate::provider::StoredArchive;
 
 /// A mirror that is opened on first use, and whose catalogs are read once per run.
@@ -21,14 +21,14 @@ use crate::provider::StoredArchive;
 pub(crate) struct MirrorReader {
     /// For messages. Has no secrets.
     pub(super) location: String,
-    mirror: Shared<BoxFuture<'static, Result<Mirror, Diagnostic>>>,
+    mirror: Shared<BoxFuture<'static, Result<ReadOnlyMirror, Diagnostic>>>,
     catalogs: SingleFlightCache<CatalogId, Arc<Catalog>>,
 }
 
 /// The file of a provider package in a mirror.
 #[derive(Debug)]
 pub(super) struct MirroredArchive {
-    pub(super) mirror: Mirror,
+    pub(super) mirror: ReadOnlyMirror,
     pub(super) file: PackageFile,
 }
 
@@ -36,12 +36,12 @@ impl MirrorReader {
     /// `open` runs when the mirror is first needed.
     pub(crate) fn new(
         location: String,
-        open: impl Future<Output = Result<Mirror, Diagnostic>> + Send + 'static,
+        open: impl Future<Output = Result<ReadOnlyMirror, Diagnostic>> + Send + 'static,
     ) -> Self {
         Self { location, mirror: open.boxed().shared(), catalogs: SingleFlightCache::default() }
     }
 
-    pub(super) async fn mirror(&self) -> Result<Mirror, Diagnostic> {
+    pub(super) async fn mirror(&self) -> Result<ReadOnlyMirror, Diagnostic> {
         self.mirror.clone().await
     }
 
@@ -63,7 +63,10 @@ impl MirrorReader {
         id: &CatalogId,
         parse: fn(&[u8]) -> Result<T, JsonError>,
     ) -> Result<Option<T>, Diagnostic> {
-        let document = self.mirror().await?.backend().pullable_versions(id).await?;
+        let mirror = self.mirror().await?;
+        let Some(client) = mirror.pull_client(id).await? else { return Ok(None) };
+
+        let document = client.versions().await?;
         document.map(|it| parse(&it)).transpose().map_err(|cause| {
             let message =
                 format!("the mirror `{}` sent an invalid list of versions", self.location);
@@ -79,10 +82,15 @@ impl MirrorReader {
         target: &PullTarget,
         is_listed: impl FnOnce(&Catalog) -> bool,
     ) -> Result<Arc<Catalog>, Diagnostic> {
-        let (catalog, mirror) = (self.catalog(id).await?, self.mirror().await?);
-        if is_listed(&catalog) || !mirror.backend().pull(target).await? {
+        let catalog = self.catalog(id).await?;
+        if is_listed(&catalog) {
             return Ok(catalog);
         }
+
+        let mirror = self.mirror().await?;
+        let Some(client) = mirror.pull_client(id).await? else { return Ok(catalog) };
+
+        client.pull(target).await?;
         Ok(mirror.read(id).await?.catalog)
     }
 

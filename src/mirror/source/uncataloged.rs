@@ -3,16 +3,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use futures_util::future::{BoxFuture, FutureExt};
+use futures_util::future::{BoxFuture, FutureExt, Shared};
 
 use crate::address::{PackageId, Platform, ProviderAddr, parse_packed_name};
-use crate::diagnostic::{ExitCode, hint};
+use crate::diagnostic::{Diagnostic, ExitCode, hint};
 use crate::hash::Sha256Digest;
 use crate::http::SingleFlightCache;
 use crate::mirror::catalog::{Catalog, CatalogId, EntryId};
 use crate::mirror::layout::{MirrorPath, PackageFile};
 use crate::mirror::plan::IndexCheck;
 use crate::mirror::source::reader::{MirrorReader, MirroredArchive};
+use crate::mirror::store::Mirror;
 use crate::package::TrustSource;
 use crate::provider::{
     ExpectedChecksums, PackageLocation, PackageMeta, PackageSource, SourceError, SourceTrust,
@@ -47,12 +48,17 @@ type Archives = BTreeMap<(Version, Platform), MirrorPath>;
 #[derive(Debug)]
 pub(crate) struct ListedArchives {
     reader: Arc<MirrorReader>,
+    bucket: Shared<BoxFuture<'static, Result<Mirror, Diagnostic>>>,
     archives: SingleFlightCache<ProviderAddr, Archives>,
 }
 
 impl ListedArchives {
-    pub(crate) fn new(reader: Arc<MirrorReader>) -> Self {
-        Self { reader, archives: SingleFlightCache::default() }
+    /// `open` opens the mirror of `reader` for listing, when that is first needed.
+    pub(crate) fn new(
+        reader: Arc<MirrorReader>,
+        open: impl Future<Output = Result<Mirror, Diagnostic>> + Send + 'static,
+    ) -> Self {
+        Self { reader, bucket: open.boxed().shared(), archives: SingleFlightCache::default() }
     }
 
     async fn archives(&self, addr: &ProviderAddr) -> Result<Arc<Archives>, SourceError> {
@@ -61,7 +67,8 @@ impl ListedArchives {
 
     async fn list(&self, addr: &ProviderAddr) -> Result<Archives, SourceError> {
         let catalog = Arc::new(Catalog::new(CatalogId::Provider(addr.clone())));
-        let (mirror, check) = (self.reader.mirror().await?, IndexCheck::Entries(BTreeSet::new()));
+        let mirror = self.bucket.clone().await?;
+        let check = IndexCheck::Entries(BTreeSet::new());
         let strays = mirror.backend().plan(&catalog, &check).await?.strays;
         let dir = format!("{}/", catalog.id.package_dir());
         let archive = |path: MirrorPath| {

@@ -27,8 +27,6 @@ pub(crate) struct Export {
     pub bytes: u64,
     /// The listed versions that were left out, because the mirror of the receipt denies them.
     pub denied: Vec<String>,
-    /// What the clients of that mirror have missed.
-    pub misses: Vec<String>,
 }
 
 #[derive(Default)]
@@ -57,9 +55,8 @@ pub(crate) async fn export(
         }
     }
     let Selection { packages, denied, has_news } = selection;
-    let misses = since.iter().flat_map(|it| &it.misses).map(ToString::to_string).collect();
     if !has_news {
-        return Ok(Export { denied, misses, ..Export::default() });
+        return Ok(Export { denied, ..Export::default() });
     }
     let fetch = |file| async move { mirror.fetch_verified(file).await.map(|it| (file, it)) };
     let mut copies = stream::iter(packages.values()).map(fetch).buffered(jobs);
@@ -79,7 +76,6 @@ pub(crate) async fn export(
         modules: modules.len(),
         bytes,
         denied,
-        misses,
     })
 }
 

@@ -14,7 +14,6 @@ use crate::diagnostic::Diagnostic;
 use crate::hash::Sha256Digest;
 use crate::json::JsonError;
 use crate::mirror::catalog::KEPT_TAG_PREFIX;
-use crate::mirror::misses::Miss;
 use crate::mirror::{Catalog, CatalogId, Contents, Entry, IndexCheck, Mirror, PackageFile, Status};
 use crate::settings::format_utc_minute;
 
@@ -30,9 +29,6 @@ pub struct Receipt {
     #[serde(flatten)]
     pub(super) label: ReceiptLabel,
     catalogs: BTreeMap<CatalogId, Inventory>,
-    /// What the clients of its server have asked for in vain.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub(crate) misses: BTreeSet<Miss>,
 }
 
 /// Names a receipt in messages.
@@ -90,7 +86,7 @@ impl Receipt {
         });
         let catalogs = inventories.buffer_unordered(jobs).try_collect().await?;
         let label = ReceiptLabel { mirror: mirror.backend().location(), created: Timestamp::now() };
-        Ok(Self { format: FORMAT, label, catalogs, misses: mirror.open_misses().await? })
+        Ok(Self { format: FORMAT, label, catalogs })
     }
 
     /// Reads a receipt. Fails if it has another format.
@@ -111,12 +107,6 @@ impl Receipt {
     /// The number of packages.
     pub(crate) fn count_packages(&self) -> usize {
         self.catalogs.values().flat_map(|it| it.0.values()).map(|it| it.packages.len()).sum()
-    }
-
-    /// The platforms of its provider packages.
-    pub(crate) fn platforms(&self) -> BTreeSet<Platform> {
-        let entries = self.catalogs.values().flat_map(|it| it.0.values());
-        entries.flat_map(|it| &it.packages).filter_map(|it| it.0.clone()).collect()
     }
 
     pub(super) fn inventory(&self, id: &CatalogId) -> Option<&Inventory> {

@@ -23,6 +23,7 @@ pub(super) fn outgoing(
     // A clone shares the memory of the entries that stay the same.
     let mut outgoing = catalog.clone();
     outgoing.keys.clear();
+    outgoing.forget_evicted();
     for stored in catalog.entries() {
         let entry = outgoing_entry(stored, now);
         let Some(entry) = entry.and_then(|mut it| select(&mut it).then_some(it)) else {
@@ -88,6 +89,8 @@ pub(super) fn add_entry(
                 catalog.merge(entry.contents.clone(), overwrite)?;
                 copy_key(from, entry, catalog);
             }
+            catalog.host_has_other_services |= from.host_has_other_services;
+
             // A mirror does not serve the days of its requests.
             let day = entry.requested.unwrap_or_else(|| Offset::UTC.to_datetime(now).date());
             let no_names = BTreeSet::new();

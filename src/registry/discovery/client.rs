@@ -82,6 +82,11 @@ impl DiscoveryClient {
         cached.as_ref().clone()
     }
 
+    /// The hosts that have responded so far, and that are more than a registry.
+    pub(crate) fn hosts_with_other_services(&self) -> Vec<Hostname> {
+        self.cache.keys_where(|result| result.as_deref().is_ok_and(Services::has_other_services))
+    }
+
     /// The token for the registry of `host`, if it may be sent.
     pub(crate) async fn token(&self, host: &Hostname) -> Option<Secret> {
         if !self.http.access_rules().allows_token(&host.url("/")) {

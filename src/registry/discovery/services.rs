@@ -130,6 +130,12 @@ impl Services {
         matches!(self.values.get(service.as_str()), Some(Some(_)))
     }
 
+    /// Whether the host is more than a registry: it announces `tfe.v2` or `login.v1`, for example.
+    pub(crate) fn has_other_services(&self) -> bool {
+        let mut names = self.values.keys().filter_map(|id| id.split_once(".v"));
+        names.any(|(name, _version)| !matches!(name, "providers" | "modules"))
+    }
+
     /// The URL of `service`, with relative values resolved and the fragment dropped. Fails with
     /// exit code `NotFound` if the host does not offer it, and `Remote` if the URL is invalid.
     pub fn url(&self, service: ServiceId) -> Result<Url, Diagnostic> {

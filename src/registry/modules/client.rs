@@ -121,6 +121,10 @@ impl ModuleRegistryClient {
         Ok(*self.publication_dates.get_or_try_init(key, fetch).await?)
     }
 
+    pub(crate) fn discovery(&self) -> &DiscoveryClient {
+        &self.api.discovery
+    }
+
     /// The path of the provider registry of `host`, if it is on the host itself and has no token in
     /// it.
     pub async fn providers_service_path(&self, host: &Hostname) -> Option<ServicePath> {

@@ -4,22 +4,21 @@
 //! URLs of downloads in a response are signed, with a key that belongs to the request's token.
 //! Replicas with the same token accept each other's URLs, and removing a token revokes its URLs.
 
+mod scope;
 mod signed_url;
 mod token;
 
-use axum::extract::Request;
-use axum::http::{HeaderMap, Method, StatusCode, header};
-use axum::middleware::Next;
-use axum::response::{IntoResponse, Response};
+use axum::http::request::Parts;
+use axum::http::{HeaderMap, Method, StatusCode};
 use jiff::Timestamp;
 
+pub(super) use signed_url::Signer;
 pub(crate) use token::{Token, parse_token_file};
 
-use crate::server::access::signed_url::{Signature, Signer};
+use crate::server::access::signed_url::Signature;
+use crate::server::access_log::record_token;
 use crate::server::refusal::Refusal;
-
-/// The only path that needs no token.
-pub(super) const HEALTH_PATH: &str = "/healthz";
+use crate::server::routes::Route;
 
 /// The tokens that clients may use. Without any, everybody may read.
 #[derive(Debug, Default)]
@@ -42,36 +41,41 @@ impl Access {
         offered.find_map(|digest| self.tokens.iter().find(|token| token.has_digest(&digest)))
     }
 
-    /// Passes a request on to `next` if it has a token or a signed URL.
-    pub(super) async fn guard(&self, request: Request, next: Next) -> Response {
-        if !self.requires_token() || request.uri().path() == HEALTH_PATH {
-            return next.run(request).await;
+    /// Fails with 401 unless a request has a token or a signed URL, or needs neither. Returns the
+    /// token that signs the URLs in the response. `route` is `None` for an unknown path.
+    pub(super) fn admit(
+        &self,
+        route: Option<&Route>,
+        request: &Parts,
+    ) -> Result<Option<&Token>, Refusal> {
+        if !self.requires_token() || route.is_some_and(Route::is_public) {
+            return Ok(None);
         }
-        let now = Timestamp::now().as_second();
-        if let Some(token) = self.token(request.headers()) {
-            let uri = request.uri().clone();
-            let response = next.run(request).await;
-            return Signer::new(token, uri.path(), now).sign_response(response).await;
+        if let Some(token) = self.token(&request.headers) {
+            record_token(request, token);
+            return Ok(Some(token));
         }
-        match self.verify_url(&request, now) {
-            Ok(()) => next.run(request).await,
-            Err(reason) => unauthorized(reason),
+        if let Some(host) = route.and_then(Route::registry_host)
+            && let Some(parent) = self.parent_token(&request.headers, host)
+        {
+            record_token(request, parent);
+            return Ok(Some(parent));
+        }
+
+        match self.verify_url(request, Timestamp::now().as_second()) {
+            Ok(()) => Ok(None),
+            Err(reason) => Err(Refusal::new(StatusCode::UNAUTHORIZED, reason)),
         }
     }
 
-    fn verify_url(&self, request: &Request, now: i64) -> Result<(), &'static str> {
-        let only_reads = [Method::GET, Method::HEAD].contains(request.method());
-        let signature = Signature::from_uri(request.uri()).filter(|_| only_reads);
+    fn verify_url(&self, request: &Parts, now: i64) -> Result<(), &'static str> {
+        let only_reads = [Method::GET, Method::HEAD].contains(&request.method);
+        let signature = Signature::from_uri(&request.uri).filter(|_| only_reads);
         let signature = signature.ok_or("this mirror requires a valid token")?;
-        if !self.tokens.iter().any(|token| signature.is_by(token)) {
-            return Err("the signature of this URL is invalid");
-        }
+
+        let signer = self.tokens.iter().find(|token| signature.is_by(token));
+        record_token(request, signer.ok_or("the signature of this URL is invalid")?);
+
         if signature.has_expired(now) { Err("this URL has expired") } else { Ok(()) }
     }
-}
-
-/// The challenge makes git and browsers ask for a password.
-fn unauthorized(reason: &str) -> Response {
-    let challenge = [(header::WWW_AUTHENTICATE, "Basic realm=\"provender\"")];
-    (challenge, Refusal::new(StatusCode::UNAUTHORIZED, reason)).into_response()
 }

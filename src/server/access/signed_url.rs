@@ -3,28 +3,18 @@
 //! A signature covers the decoded path and the time of expiry. It does not cover the text of the
 //! query, which the tools reorder.
 
-use axum::body::{Body, to_bytes};
-use axum::http::header::{CACHE_CONTROL, CONTENT_LENGTH, CONTENT_TYPE, ETAG};
-use axum::http::{HeaderValue, StatusCode, Uri};
-use axum::response::{IntoResponse, Response};
+use axum::http::Uri;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ring::hmac;
-use serde_json::Value;
-use url::{Url, form_urlencoded};
+use url::form_urlencoded;
 
 use crate::mirror::MirrorPath;
 use crate::server::access::Token;
-use crate::server::request::{decode_path, header_text};
+use crate::server::request::decode_path;
 
 /// The tools ask for a URL right before they download it.
 const LIFETIME_SECS: i64 = 15 * 60;
-
-const MODULE_LOCATION: &str = "x-terraform-get";
-/// The fields with URLs in the responses of the two registry protocols.
-const URL_FIELDS: [&str; 4] = ["download_url", "shasums_url", "shasums_signature_url", "location"];
-/// The JSON files without URLs of downloads. They can be large, so they are not parsed.
-const LISTS: [&str; 3] = ["/versions", "/index.json", "/catalog.json"];
 
 fn message(path: &MirrorPath, expires: i64) -> String {
     format!("{expires} {path}")
@@ -55,67 +45,22 @@ impl Signature {
     }
 }
 
-/// Signs the relative URLs in the response to one request.
-pub(super) struct Signer<'a> {
+/// Signs the URLs in the response to one request.
+pub(in crate::server) struct Signer<'a> {
     token: &'a Token,
-    request_path: &'a str,
     expires: i64,
 }
 
 impl<'a> Signer<'a> {
     /// `now` is in seconds since 1970.
-    pub(super) fn new(token: &'a Token, request_path: &'a str, now: i64) -> Self {
-        Self { token, request_path, expires: now + LIFETIME_SECS }
+    pub(in crate::server) fn new(token: &'a Token, now: i64) -> Self {
+        Self { token, expires: now + LIFETIME_SECS }
     }
 
-    pub(super) async fn sign_response(&self, mut response: Response) -> Response {
-        let location = response.headers().get(MODULE_LOCATION);
-        let location = location.and_then(|it| self.sign(str::from_utf8(it.as_bytes()).ok()?));
-        if let Some(Ok(location)) = location.map(HeaderValue::try_from) {
-            response.headers_mut().insert(MODULE_LOCATION, location);
-        }
-        let is_json = header_text(response.headers(), CONTENT_TYPE) == Some("application/json");
-        if !is_json || LISTS.iter().any(|name| self.request_path.ends_with(name)) {
-            return response;
-        }
-        let (mut head, body) = response.into_parts();
-        let Ok(body) = to_bytes(body, usize::MAX).await else {
-            return StatusCode::INTERNAL_SERVER_ERROR.into_response();
-        };
-        head.headers.remove(CONTENT_LENGTH);
-        head.headers.remove(ETAG);
-        head.headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
-        Response::from_parts(head, self.sign_json(&body).map_or_else(|| body.into(), Body::from))
-    }
-
-    fn sign_json(&self, body: &[u8]) -> Option<String> {
-        let mut document: Value = serde_json::from_slice(body).ok()?;
-        for name in URL_FIELDS {
-            self.sign_field(&mut document, name);
-        }
-        if let Some(Value::Object(archives)) = document.get_mut("archives") {
-            archives.values_mut().for_each(|archive| self.sign_field(archive, "url"));
-        }
-        Some(document.to_string())
-    }
-
-    fn sign_field(&self, object: &mut Value, name: &str) {
-        if let Some(Value::String(url)) = object.get_mut(name)
-            && let Some(signed) = self.sign(url)
-        {
-            *url = signed;
-        }
-    }
-
-    /// `None` unless `reference` is relative. Clients do not request a module's `//SUBDIR`.
-    fn sign(&self, reference: &str) -> Option<String> {
-        let file = reference.split("//").next().filter(|_| Url::parse(reference).is_err())?;
-        let base = Url::parse(&format!("https://mirror.invalid{}", self.request_path)).ok()?;
-        let path = decode_path(base.join(file).ok()?.path()).ok()?;
-        let tag = hmac::sign(self.token.url_key(), message(&path, self.expires).as_bytes());
-        let (expires, tag) = (self.expires, URL_SAFE_NO_PAD.encode(tag));
-        let separator = if reference.contains('?') { '&' } else { '?' };
-        Some(format!("{reference}{separator}expires={expires}&signature={tag}"))
+    /// The query parameters that allow the download of `path`.
+    pub(in crate::server) fn query(&self, path: &MirrorPath) -> String {
+        let tag = hmac::sign(self.token.url_key(), message(path, self.expires).as_bytes());
+        format!("expires={}&signature={}", self.expires, URL_SAFE_NO_PAD.encode(tag))
     }
 }
 
@@ -127,10 +72,10 @@ mod tests {
     #[test]
     fn signature_is_for_one_file_one_token_and_a_limited_time() {
         let tokens = parse_token_file("0123456789abcdef\nfedcba9876543210", b"").unwrap();
-        let signer = Signer::new(&tokens[0], "/m/1.0.0+b/download", 1000);
-        assert_eq!(signer.sign("https://example.com/module.zip"), None);
-        let signed = signer.sign("./module.zip//sub").unwrap();
-        let tag = signed.strip_prefix("./module.zip//sub?expires=1900&").unwrap();
+        let path = MirrorPath::new("m/1.0.0+b/module.zip").unwrap();
+        let query = Signer::new(&tokens[0], 1000).query(&path);
+        let tag = query.strip_prefix("expires=1900&").unwrap();
+
         for (uri, token, now, expected) in [
             ("/m/1.0.0+b/module.zip?expires=1900", 0, 1900, true),
             ("/m/1.0.0%2Bb/module.zip?a=b&expires=1900", 0, 1000, true),

@@ -15,6 +15,7 @@ const MIN_TOKEN_LEN: usize = 16;
 
 /// A token in the syntax of RFC 6750, which needs no escaping in a header or in HCL.
 pub(crate) struct Token {
+    name: String,
     secret: Secret,
     digest: [u8; 32],
     url_key: hmac::Key,
@@ -30,13 +31,18 @@ pub(crate) enum TokenFileError {
 }
 
 impl Token {
-    fn parse(text: &str, signing_secret: &[u8]) -> Option<Self> {
+    fn parse(text: &str, name: String, signing_secret: &[u8]) -> Option<Self> {
         let is_plain = |c: char| c.is_ascii_alphanumeric() || "-._~+/=".contains(c);
         (text.len() >= MIN_TOKEN_LEN && text.chars().all(is_plain)).then(|| {
             let key = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, signing_secret), text.as_ref());
             let url_key = hmac::Key::new(hmac::HMAC_SHA256, key.as_ref());
-            Self { secret: Secret::new(text), digest: Sha256::digest(text).into(), url_key }
+            Self { name, secret: Secret::new(text), digest: Sha256::digest(text).into(), url_key }
         })
+    }
+
+    /// What the access log calls the token.
+    pub(in crate::server) fn name(&self) -> &str {
+        &self.name
     }
 
     pub(in crate::server) fn secret(&self) -> &Secret {
@@ -65,12 +71,30 @@ pub(crate) fn parse_token_file(
     text: &str,
     signing_secret: &[u8],
 ) -> Result<Vec<Token>, TokenFileError> {
-    let lines = text.lines().map(|line| line.split('#').next().unwrap_or_default().trim());
-    let tokens = lines.zip(1..).filter(|(line, _)| !line.is_empty()).map(|(line, number)| {
-        Token::parse(line, signing_secret).ok_or(TokenFileError::InvalidLine(number))
-    });
-    let tokens: Vec<_> = tokens.collect::<Result<_, _>>()?;
+    let mut tokens = Vec::new();
+    for (line, number) in text.lines().zip(1..) {
+        let (secret, comment) = line.split_once('#').unwrap_or((line, ""));
+        if secret.trim().is_empty() {
+            continue;
+        }
+
+        let token = Token::parse(secret.trim(), token_name(comment, number), signing_secret);
+        tokens.push(token.ok_or(TokenFileError::InvalidLine(number))?);
+    }
+
     if tokens.is_empty() { Err(TokenFileError::Empty) } else { Ok(tokens) }
+}
+
+/// The words of the comment after a token, joined by `-`, or else `line-NUMBER`. A word that may be
+/// another token is left out (promise 5).
+fn token_name(comment: &str, line_number: usize) -> String {
+    let is_random = |word: &str| {
+        let mut parts = word.split(['-', '_', '.', '@']);
+        parts.any(|part| part.len() >= MIN_TOKEN_LEN)
+    };
+    let words: Vec<_> = comment.split_whitespace().filter(|word| !is_random(word)).collect();
+
+    if words.is_empty() { format!("line-{line_number}") } else { words.join("-") }
 }
 
 /// The digests of the bearer tokens and passwords in a request. A client that has this server as
@@ -93,6 +117,18 @@ fn offered_digest(header: &str) -> Option<[u8; 32]> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn name_is_the_comment_without_secrets() {
+        for (comment, expected) in [
+            (" team a ", "team-a"),
+            ("github-actions-production", "github-actions-production"),
+            ("ci was 0123456789abcdef", "ci-was"),
+            ("", "line-3"),
+        ] {
+            assert_eq!(token_name(comment, 3), expected);
+        }
+    }
 
     #[test]
     fn file_has_one_long_token_per_line() {

@@ -8,7 +8,7 @@ use parking_lot::Mutex;
 
 use crate::mirror::CatalogId;
 use crate::server::refusal::Refusal;
-use crate::server::routes::ServerState;
+use crate::server::state::ServerState;
 
 /// How many catalogs a page reads at once.
 pub(super) const MAX_CONCURRENT_READS: usize = 16;

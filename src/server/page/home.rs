@@ -1,5 +1,7 @@
 //! The home page: the first step for a new client, and the searchable list of catalogs.
 
+use std::sync::Arc;
+
 use axum::http::request::Parts;
 use axum::response::Response;
 use futures_util::{StreamExt as _, stream};
@@ -9,14 +11,14 @@ use crate::mirror::{Catalog, Status};
 use crate::report::pluralize;
 use crate::server::page::directory::{Kind, MAX_CONCURRENT_READS, Named};
 use crate::server::page::widgets::{self, Pagination, Title};
-use crate::server::page::{layout, parameter, query_link, setup};
+use crate::server::page::{layout, parameter, query_link, setup, status};
 use crate::server::refusal::Refusal;
-use crate::server::routes::ServerState;
-use crate::server::settings::{BaseUrl, ClientSettings};
+use crate::server::settings::{BaseUrl, ClientSetup};
+use crate::server::state::ServerState;
 
 /// Takes the parameters `q`, `kind` and `page`.
 pub(super) async fn render(
-    state: &ServerState,
+    state: &Arc<ServerState>,
     request: &Parts,
     url: &BaseUrl,
 ) -> Result<Response, Refusal> {
@@ -24,12 +26,19 @@ pub(super) async fn render(
     let kind = Kind::ALL.into_iter().find(|it| it.name() == kind_name);
     let mut found = state.directory.search(state, &query).await?;
     let tabs = tabs(&found, &query, kind);
+    let overview = if query.is_empty() {
+        status::overview(state, &found).await
+    } else {
+        html! {}
+    };
+
     found.retain(|it| kind.is_none_or(|kind| Kind::new(&it.id) == kind));
     let page = Pagination::new(&found, &parameter(request, "page"));
     let rows: Vec<_> = page.rows.iter().map(|named| row(state, named)).collect();
     let rows: Vec<_> = stream::iter(rows).buffered(MAX_CONCURRENT_READS).collect().await;
     let content = html! {
         @if query.is_empty() { (introduction(state, url)) }
+        (overview)
         div.wrap.browse #list {
             @if !query.is_empty() {
                 h1 { (pluralize(found.len(), "result")) " for “" bdi { (query) } "”" }
@@ -44,7 +53,7 @@ pub(super) async fn render(
 }
 
 fn introduction(state: &ServerState, url: &BaseUrl) -> Markup {
-    let steps = ClientSettings::setup_steps(url, state.access.requires_token());
+    let client = ClientSetup { url, requires_token: state.access.current().requires_token() };
     html! {
         section.band {
             div.wrap.hero {
@@ -57,7 +66,7 @@ fn introduction(state: &ServerState, url: &BaseUrl) -> Markup {
                     }
                     a href="-/setup" { "All settings, also for git →" }
                 }
-                @if let Some(step) = steps.first() { div { (setup::step(step)) } }
+                div { (setup::step(&client.tools_step())) }
             }
         }
     }
@@ -125,6 +134,9 @@ fn summary(state: &ServerState, catalog: &Catalog) -> Markup {
         div.badges {
             @for (count, (label, class)) in blocked.filter(|(count, _)| *count > 0) {
                 span.badge.(class) { (count) " " (label) }
+            }
+            @if !state.attention.for_catalog(catalog).is_empty() {
+                span.badge.warn { "needs attention" }
             }
             (widgets::verdict_badge(latest))
         }

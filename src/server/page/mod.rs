@@ -5,6 +5,7 @@
 //!
 //! - `directory` searches the names of catalogs, and `home` shows the result.
 //! - `package` shows one catalog, with the block from `usage`. `setup` shows the client settings.
+//! - `status` shows the size, the upstreams and what needs attention.
 //! - `layout` is the frame of every page, and `widgets` the parts that pages share.
 
 mod directory;
@@ -12,51 +13,57 @@ mod home;
 mod layout;
 mod package;
 mod setup;
+mod status;
 mod usage;
 mod widgets;
 
 use std::sync::Arc;
 
-use axum::Router;
-use axum::extract::State;
 use axum::http::header::{ACCEPT, CACHE_CONTROL, CONTENT_TYPE, VARY};
 use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
-use axum::routing::{MethodRouter, get};
 use url::form_urlencoded;
 
 pub(super) use directory::Directory;
 
 use crate::server::refusal::Refusal;
 use crate::server::request::{base_url, header_text};
-use crate::server::routes::ServerState;
-use crate::server::settings::ClientSettings;
+use crate::server::routes::PageRoute;
+use crate::server::settings::ClientSetup;
+use crate::server::state::ServerState;
 
 /// In characters. The rest of a query parameter is ignored.
 const MAX_PARAMETER_LEN: usize = 200;
 
-/// `/`, and everything below `/-/`, which no host can be called.
-pub(super) fn routes() -> Router<Arc<ServerState>> {
-    Router::new()
-        .route("/", get(root))
-        .route("/-/setup", get(setup::get))
-        .route("/-/style.css", asset("text/css; charset=utf-8", include_str!("style.css")))
-        .route("/-/copy.js", asset("text/javascript; charset=utf-8", include_str!("copy.js")))
-        .route("/-/icon.svg", asset("image/svg+xml", include_str!("icon.svg")))
-        .route("/-/{*catalog}", get(package::get))
+pub(super) async fn get(
+    state: &Arc<ServerState>,
+    route: &PageRoute,
+    request: &Parts,
+) -> Result<Response, Refusal> {
+    match route {
+        PageRoute::Home => root(state, request).await,
+        PageRoute::Setup => setup::get(state, request).await,
+        PageRoute::Package(Some(id)) => package::get(state, id, request).await,
+        PageRoute::Package(None) => Ok(package::not_found(request)),
+        PageRoute::Style => Ok(asset("text/css; charset=utf-8", include_str!("style.css"))),
+        PageRoute::Script => Ok(asset("text/javascript; charset=utf-8", include_str!("copy.js"))),
+        PageRoute::Icon => Ok(asset("image/svg+xml", include_str!("icon.svg"))),
+    }
 }
 
-fn asset(content_type: &'static str, text: &'static str) -> MethodRouter<Arc<ServerState>> {
-    get(([(CONTENT_TYPE, content_type), (CACHE_CONTROL, "max-age=600")], text))
+fn asset(content_type: &'static str, text: &'static str) -> Response {
+    ([(CONTENT_TYPE, content_type), (CACHE_CONTROL, "max-age=600")], text).into_response()
 }
 
 /// The home page for a browser, and the instructions as text for `curl`.
-async fn root(State(state): State<Arc<ServerState>>, request: Parts) -> Result<Response, Refusal> {
-    let url = base_url(&request)?;
+async fn root(state: &Arc<ServerState>, request: &Parts) -> Result<Response, Refusal> {
+    let url = base_url(request)?;
     let response = if header_text(&request.headers, ACCEPT).is_some_and(|it| it.contains("html")) {
-        home::render(&state, &request, &url).await?
+        home::render(state, request, &url).await?
     } else {
-        ClientSettings::instructions(&url, state.access.requires_token()).into_response()
+        let setup =
+            ClientSetup { url: &url, requires_token: state.access.current().requires_token() };
+        setup.instructions(state.pull_through.is_some()).into_response()
     };
     Ok(([(VARY, "accept")], response).into_response())
 }

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use axum::extract::State;
 use axum::http::StatusCode;
 use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
@@ -15,11 +14,10 @@ use crate::mirror::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
 use crate::report::format_bytes;
 use crate::server::page::directory::Kind;
 use crate::server::page::widgets::{self, Pagination, Title};
-use crate::server::page::{layout, parameter, query_link, usage};
+use crate::server::page::{layout, parameter, query_link, status, usage};
 use crate::server::policy::LivePolicy;
 use crate::server::refusal::Refusal;
-use crate::server::request::decode_path;
-use crate::server::routes::ServerState;
+use crate::server::state::ServerState;
 use crate::settings::{Rule, RuleAction, format_utc_minute};
 
 /// A catalog, and the entry that the request selects.
@@ -36,22 +34,22 @@ struct PackagePage<'a> {
 
 /// Takes the parameters `version` and `page`.
 pub(super) async fn get(
-    State(state): State<Arc<ServerState>>,
-    request: Parts,
+    state: &Arc<ServerState>,
+    id: &CatalogId,
+    request: &Parts,
 ) -> Result<Response, Refusal> {
-    let path = decode_path(request.uri.path())?;
-    let Ok(id) = path.as_str().trim_start_matches("-/").parse() else {
-        return Ok(not_found(&request));
-    };
-    let catalog = match state.catalogs.get(&id).await {
+    let catalog = match state.catalogs.get(id).await {
         Ok(cached) => with_blocked_versions(&cached.catalog, &state.policy),
-        Err(refusal) if refusal.is_unknown_path() => return Ok(not_found(&request)),
+        Err(refusal) if refusal.is_unknown_path() => return Ok(not_found(request)),
         Err(refusal) => return Err(refusal),
     };
+
     let entries = widgets::newest_first(&catalog);
-    Ok(match PackagePage::new(&request, &state.policy, &catalog, &entries) {
-        Some(page) => layout::page(&request, &catalog.name(), &page.render()),
-        None => not_found(&request),
+    let notices = status::for_package(state, &catalog);
+
+    Ok(match PackagePage::new(request, &state.policy, &catalog, &entries) {
+        Some(page) => layout::page(request, &catalog.name(), &page.render(&notices)),
+        None => not_found(request),
     })
 }
 
@@ -71,7 +69,7 @@ fn with_blocked_versions(catalog: &Catalog, policy: &LivePolicy) -> Catalog {
     all
 }
 
-fn not_found(request: &Parts) -> Response {
+pub(super) fn not_found(request: &Parts) -> Response {
     let content = html! {
         div.wrap.empty {
             h1 { "Not in this mirror" }
@@ -109,13 +107,14 @@ impl<'a> PackagePage<'a> {
         })
     }
 
-    fn render(&self) -> Markup {
+    fn render(&self, notices: &Markup) -> Markup {
         let name = self.catalog.name();
         let title = Title::new(&self.catalog.id, &name);
         html! {
             section.band { (self.heading(&title)) }
             div.wrap.columns {
                 div {
+                    (notices)
                     (self.usage())
                     (self.platforms())
                     @if self.entry.id() == EntryId::Source { (self.tag_table()) }
@@ -211,6 +210,8 @@ impl<'a> PackagePage<'a> {
         let cells = html! {
             td {
                 (widgets::status_badge(&entry.status))
+                @if entry.upstream.withdrawn.is_some() { " " span.badge.warn { "withdrawn" } }
+                @if entry.upstream.replaced { " " span.badge.warn { "changed upstream" } }
                 @if let Some(reason) = reason { p.reason { (reason) } }
             }
             @if let Contents::Provider(release) = &entry.contents {

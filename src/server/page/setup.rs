@@ -2,27 +2,32 @@
 
 use std::sync::Arc;
 
-use axum::extract::State;
 use axum::http::request::Parts;
 use axum::response::Response;
 use maud::{Markup, html};
 
-use crate::server::page::widgets::code_block;
+use crate::server::page::widgets::{code_block, prose};
 use crate::server::page::{layout, parameter};
 use crate::server::refusal::Refusal;
 use crate::server::request::base_url;
-use crate::server::routes::ServerState;
-use crate::server::settings::{ClientSettings, SetupStep};
+use crate::server::settings::{ClientSettings, ClientSetup, SetupStep};
+use crate::server::state::ServerState;
 
 /// Shows no token; the downloads of the same files have the client's. The files depend on all
 /// catalogs, so they appear only with `show=files`.
-pub(super) async fn get(
-    State(state): State<Arc<ServerState>>,
-    request: Parts,
-) -> Result<Response, Refusal> {
-    let (url, requires_token) = (base_url(&request)?, state.access.requires_token());
-    let shows_files = parameter(&request, "show") == "files";
-    let settings = if shows_files { Some(state.client_settings().await?) } else { None };
+pub(super) async fn get(state: &Arc<ServerState>, request: &Parts) -> Result<Response, Refusal> {
+    let url = base_url(request)?;
+    let requires_token = state.access.current().requires_token();
+    let setup = ClientSetup { url: &url, requires_token };
+
+    let settings = if parameter(request, "show") == "files" {
+        let mut settings = ClientSettings::for_server(state).await?;
+        settings.discover_upstreams(state).await;
+        Some(settings)
+    } else {
+        None
+    };
+
     let content = html! {
         section.band {
             div.wrap.narrow {
@@ -32,7 +37,15 @@ pub(super) async fn get(
         }
         div.wrap.narrow {
             ol.steps {
-                @for it in ClientSettings::setup_steps(&url, requires_token) { li { (step(&it)) } }
+                li { (step(&setup.tools_step())) }
+                li {
+                    (step(&setup.git_step()))
+                    p {
+                        "This does not affect your checkouts. To fetch your organisation's modules "
+                        "directly, add " code { "?exclude=github.com/NAME" } " to the URL, and quote it."
+                    }
+                }
+                li { (step(&setup.provender_step())) }
             }
             section #files {
                 @if let Some(settings) = settings {
@@ -46,18 +59,13 @@ pub(super) async fn get(
             }
         }
     };
-    Ok(layout::page(&request, "Set up a client", &content))
+    Ok(layout::page(request, "Set up a client", &content))
 }
 
 /// The sentence of a step, with its literals as code, and its commands.
 pub(super) fn step(step: &SetupStep) -> Markup {
     html! {
-        p.step {
-            @for (index, part) in step.title.split('`').enumerate() {
-                @if index % 2 == 1 { code { (part) } } @else { (part) }
-            }
-            ":"
-        }
+        p.step { (prose(step.title)) ":" }
         (code_block("Shell", &step.commands))
     }
 }

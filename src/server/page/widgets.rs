@@ -113,6 +113,15 @@ pub(super) fn age(time: Timestamp) -> Markup {
     html! { time datetime=(time) title=(format_utc_minute(time)) { (text) } }
 }
 
+/// A sentence, with the literals between its backticks as code.
+pub(super) fn prose(text: &str) -> Markup {
+    html! {
+        @for (index, part) in text.split('`').enumerate() {
+            @if index % 2 == 1 { code { (part) } } @else { (part) }
+        }
+    }
+}
+
 /// Text to copy. The script shows the button.
 pub(super) fn code_block(label: &str, text: &str) -> Markup {
     html! {

@@ -1,17 +1,13 @@
-//! The files that have a server's rules, and their reloading.
+//! The files that have a server's rules.
 
 use std::path::PathBuf;
-use std::sync::Arc;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
-use crate::diagnostic::{Diagnostic, with_causes};
-use crate::fs::run_blocking;
+use crate::diagnostic::Diagnostic;
 use crate::mirror::trust::{SignerFiles, TrustPolicy};
-use crate::server::policy::{LivePolicy, Rules};
+use crate::server::policy::Rules;
 use crate::settings::{LoadedProjectFile, ProjectSettings};
 use crate::signature::KnownSignersFile;
-
-const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Where the rules come from.
 #[derive(Debug)]
@@ -29,18 +25,10 @@ pub(crate) struct PolicyFiles {
     pub(crate) trust: TrustPolicy,
 }
 
-/// The size and the time of the last change of each file that exists.
-pub(super) type Stamps = Vec<Option<(u64, SystemTime)>>;
-
 impl PolicyFiles {
-    /// Blocks.
-    pub(super) fn stamps(&self) -> Stamps {
+    pub(super) fn paths(&self) -> Vec<PathBuf> {
         let lists = self.signers.remembered.iter().chain(&self.signers.named);
-        let paths = lists
-            .map(KnownSignersFile::path)
-            .chain(self.project_files.iter().map(PathBuf::as_path));
-        let metadata = paths.map(|path| path.metadata().ok());
-        metadata.map(|it| it.and_then(|it| Some((it.len(), it.modified().ok()?)))).collect()
+        lists.map(|list| list.path().to_owned()).chain(self.project_files.clone()).collect()
     }
 
     /// Blocks.
@@ -58,35 +46,5 @@ impl PolicyFiles {
         let named = named.as_ref().map(KnownSignersFile::read_existing).transpose()?;
         let (remembered, named) = (remembered.unwrap_or_default(), named.unwrap_or_default());
         Ok(Rules { releases, trust: TrustPolicy { remembered, named, ..self.trust } })
-    }
-}
-
-impl LivePolicy {
-    /// Reloads the rules whenever their files change. Never returns.
-    pub(in crate::server) async fn watch(self) {
-        let (mut loaded, mut previous) = (self.0.first_stamps.clone(), Stamps::new());
-        loop {
-            tokio::time::sleep(POLL_INTERVAL).await;
-            let policy = self.clone();
-            let stamps = run_blocking(move || policy.0.files.stamps()).await;
-            // A file that is being written may be valid and still lack rules.
-            if stamps != loaded && stamps == previous {
-                let policy = self.clone();
-                run_blocking(move || policy.reload()).await;
-                loaded.clone_from(&stamps);
-            }
-            previous = stamps;
-        }
-    }
-
-    fn reload(&self) {
-        match self.0.files.read() {
-            Ok(rules) => {
-                *self.0.rules.write() = Arc::new(rules);
-                self.expire_views();
-                tracing::info!("reloaded the rules");
-            }
-            Err(error) => tracing::warn!("keeping the old rules: {}", with_causes(&error)),
-        }
     }
 }

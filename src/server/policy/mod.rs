@@ -3,7 +3,7 @@
 //! The rules only take versions away, and are never written to the mirror. So a denial that is
 //! stored in the mirror stays, and one in the project file ends with its `deny` block.
 //!
-//! - `files` reads the rules, and notices when they change.
+//! - `files` reads the rules.
 //! - `dates` finds out when upstream versions were released.
 
 mod dates;
@@ -15,6 +15,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use jiff::Timestamp;
 use parking_lot::RwLock;
+use tokio::task::JoinSet;
 
 pub(crate) use files::PolicyFiles;
 
@@ -23,6 +24,7 @@ use crate::mirror::catalog::ProviderRelease;
 use crate::mirror::policy::{age_limit, find_rule, is_old_enough};
 use crate::mirror::trust::TrustPolicy;
 use crate::mirror::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
+use crate::server::reload::Reloadable;
 use crate::settings::{ReleaseRules, RuleAction};
 
 /// The current rules of a server. Clones share them.
@@ -31,10 +33,7 @@ pub(crate) struct LivePolicy(Arc<Shared>);
 
 #[derive(Debug)]
 struct Shared {
-    files: PolicyFiles,
-    /// The state of `files` when the server started.
-    first_stamps: files::Stamps,
-    rules: RwLock<Arc<Rules>>,
+    rules: Reloadable<Rules>,
     /// `None` if the origin has no date.
     dates: RwLock<BTreeMap<(CatalogId, EntryId), Option<Timestamp>>>,
     /// Grows with each new rule or date that can change a status.
@@ -60,14 +59,25 @@ pub(super) struct PolicyView {
 impl LivePolicy {
     /// Fails if one of the files is invalid.
     pub(crate) fn load(files: PolicyFiles) -> Result<Self, Diagnostic> {
-        let first_stamps = files.stamps();
-        let rules = RwLock::new(Arc::new(files.read()?));
-        let (dates, generation) = Default::default();
-        Ok(Self(Arc::new(Shared { files, first_stamps, rules, dates, generation })))
+        let rules = Reloadable::load("rules", files.paths(), move || files.read())?;
+        let shared = Shared { rules, dates: RwLock::default(), generation: AtomicU64::default() };
+
+        Ok(Self(Arc::new(shared)))
     }
 
     pub(super) fn current(&self) -> Arc<Rules> {
-        Arc::clone(&self.0.rules.read())
+        self.0.rules.current()
+    }
+
+    /// See [`Reloadable::watch`].
+    pub(super) fn watch(&self, tasks: &mut JoinSet<()>) {
+        let policy = self.clone();
+        self.0.rules.watch(tasks, move || policy.expire_views());
+    }
+
+    /// See [`Reloadable::name_if_stale`].
+    pub(super) fn name_if_stale(&self) -> Option<&'static str> {
+        self.0.rules.name_if_stale()
     }
 
     /// The status of a version, which `catalog` need not have. `released` is a further date of it.

@@ -1,45 +1,50 @@
 //! Fetches git repositories on a miss, and keeps them up to date.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use parking_lot::Mutex;
+use tokio::sync::watch;
 
 use crate::address::{Hostname, encode_pairs};
 use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::git::GitSource;
+use crate::git::{GitSource, Refs, TAG_PREFIX};
 use crate::hash::CommitId;
 use crate::http::SpecifiedBy;
-use crate::mirror::catalog::Repository;
+use crate::mirror::catalog::{KEPT_TAG_PREFIX, Repository};
 use crate::mirror::git::{refresh_repository, stored_repository};
-use crate::mirror::{CatalogId, EntryId, Status};
+use crate::mirror::{Catalog, CatalogId, EntryId, Status};
+use crate::server::capacity::Pull;
 use crate::server::git::parse_repository;
-use crate::server::pull_through::tasks::SharedTasks;
-use crate::server::pull_through::{PullThrough, upstream_refusal};
+use crate::server::pull_through::health::RequestKind;
+use crate::server::pull_through::monitor::Monitor;
+use crate::server::pull_through::tasks::{SharedTasks, Wait, wait_for};
+use crate::server::pull_through::{PullThrough, upstream_refusal, upstream_timeout};
 use crate::server::refusal::Refusal;
-use crate::server::routes::ServerState;
+use crate::server::state::ServerState;
 
 const MAX_FETCHES: usize = 8;
-/// How long a client waits for the origin if the stored state can answer it.
-const MAX_REFRESH_WAIT: Duration = Duration::from_secs(4);
+/// A request for refs that hangs must end, or the origin's return would go unnoticed.
+const REFS_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The fetches of repositories.
 #[derive(Debug)]
 pub(super) struct GitUpstream {
-    fetches: SharedTasks<(CatalogId, Option<CommitId>), Result<(), Refusal>>,
-    /// When the origins were last asked. Has only stored repositories.
-    checked: Mutex<HashMap<CatalogId, Instant>>,
-    ttl: Duration,
+    fetches: SharedTasks<(CatalogId, Option<CommitId>), FetchState>,
 }
 
-impl GitUpstream {
-    pub(super) fn new(ttl: Duration) -> Self {
-        Self { fetches: SharedTasks::new(MAX_FETCHES), checked: Mutex::default(), ttl }
-    }
+#[derive(Debug, Clone)]
+enum FetchState {
+    /// The origin has listed its refs.
+    Responding,
+    Ended(Result<(), Refusal>),
+}
 
-    fn is_fresh(&self, id: &CatalogId) -> bool {
-        self.checked.lock().get(id).is_some_and(|it| it.elapsed() < self.ttl)
+type Fetch = watch::Receiver<Option<FetchState>>;
+
+impl GitUpstream {
+    pub(super) fn new() -> Self {
+        Self { fetches: SharedTasks::new(MAX_FETCHES) }
     }
 }
 
@@ -50,7 +55,7 @@ pub(in crate::server) async fn prepare(
     address: &str,
     body: Option<&[u8]>,
 ) -> Result<bool, Refusal> {
-    let Some(body) = body else { return update(state, address, None).await };
+    let Some(body) = body else { return update_refs(state, address).await };
     if state.pull_through.is_none() {
         return Ok(false);
     }
@@ -63,8 +68,22 @@ pub(in crate::server) async fn prepare(
     Ok(false)
 }
 
-/// Fetches the repository `HOST/PATH` if the mirror lacks it or `reference`, or if the time to live
-/// has passed. Returns whether it was a miss.
+/// Like [`update`], for all refs that the origin has now.
+async fn update_refs(state: &Arc<ServerState>, address: &str) -> Result<bool, Refusal> {
+    let Some(upstream) = &state.pull_through else { return Ok(false) };
+
+    // A fetch that is already running may have listed the refs before the client's push.
+    let was_running = upstream.git.fetches.is_running(&(parse_repository(address)?, None));
+    let is_miss = update(state, address, None).await?;
+    if was_running {
+        update(state, address, None).await?;
+    }
+
+    Ok(is_miss)
+}
+
+/// Fetches the repository `HOST/PATH`. Returns whether it was a miss, which means that the mirror
+/// lacked it or `reference`. Only a miss fails with the origin.
 pub(super) async fn update(
     state: &Arc<ServerState>,
     address: &str,
@@ -77,15 +96,52 @@ pub(super) async fn update(
     let status = catalog.get(&EntryId::Source).map(|it| &it.status);
     status.map_or(Ok(()), |status| Refusal::blocked(&catalog, &EntryId::Source, status))?;
     let is_stored = status.is_some_and(Status::is_listed);
+
+    let host = parse_host(address).ok_or_else(Refusal::not_found)?;
+    let monitor = Monitor::new(state, &host, &catalog);
     if !is_stored || reference.is_some() && !state.has_commit(&catalog, &source).await? {
-        return fetch(state, upstream, id, source, is_stored).await.map(|()| true);
+        return finish(join_fetch(&monitor, source)?).await.map(|()| true);
     }
-    if !upstream.git.is_fresh(&id) {
-        let source = GitSource { reference: None, ..source };
-        let refresh = fetch(state, upstream, id, source, is_stored);
-        let _logged = tokio::time::timeout(MAX_REFRESH_WAIT, refresh).await;
+
+    // A stored commit cannot change.
+    if source.commit().is_none() {
+        let _logged = refresh(&monitor, GitSource { reference: None, ..source }).await;
     }
     Ok(false)
+}
+
+/// Updates a stored repository. Once the origin has listed its refs, the fetch may take any time.
+async fn refresh(monitor: &Monitor, source: GitSource) -> Result<(), Refusal> {
+    let id = &monitor.catalog.id;
+    let is_down = monitor.health().expects_failure(&monitor.host, id);
+    let wait = if is_down { Wait::Brief } else { Wait::Full };
+    let timeout = monitor.pull().git.fetches.timeout(&(id.clone(), None), wait)?;
+
+    let mut fetch = join_fetch(monitor, source)?;
+    let response = tokio::time::timeout(timeout, wait_for(&mut fetch, |_| true)).await;
+    response.unwrap_or_else(|_| Err(upstream_timeout()))?;
+
+    finish(fetch).await
+}
+
+/// Compares a stored repository with its origin, and fetches nothing. Returns whether that responds.
+pub(super) async fn check_origin(state: &Arc<ServerState>, catalog: &Arc<Catalog>) -> bool {
+    let Some(upstream) = &state.pull_through else { return false };
+    let Some(stored) = stored_repository(catalog) else { return false };
+    let Some(host) = parse_host(&stored.source) else { return false };
+
+    // The name lacks `.git`, which some hosts need.
+    let spelling = stored.urls.iter().find_map(|url| url.strip_prefix("https://"));
+    let Some(source) = upstream_source(upstream, spelling.unwrap_or(&stored.source), None) else {
+        return false;
+    };
+
+    Box::pin(list_refs(&Monitor::new(state, &host, catalog), &source)).await.is_ok()
+}
+
+/// The host of `HOST/PATH`.
+pub(super) fn parse_host(address: &str) -> Option<Hostname> {
+    address.split_once('/')?.0.parse().ok()
 }
 
 /// The origin of `HOST/PATH`, if clients may name its host (promise 9).
@@ -107,24 +163,81 @@ fn upstream_source(
     Some(GitSource { specified_by: SpecifiedBy::ThirdParty, ..GitSource::parse(&url).ok()? })
 }
 
+fn join_fetch(monitor: &Monitor, source: GitSource) -> Result<Fetch, Refusal> {
+    let key = (monitor.catalog.id.clone(), source.commit());
+    let fetches = &monitor.pull().git.fetches;
+
+    let monitor = monitor.clone();
+    fetches.join(
+        key,
+        |sender| async move { FetchState::Ended(fetch(&monitor, &source, &sender).await) },
+    )
+}
+
+async fn finish(mut fetch: Fetch) -> Result<(), Refusal> {
+    match wait_for(&mut fetch, |state| matches!(state, FetchState::Ended(_))).await? {
+        FetchState::Ended(result) => result,
+        FetchState::Responding => unreachable!("the fetch has ended"),
+    }
+}
+
 async fn fetch(
-    state: &Arc<ServerState>,
-    upstream: &PullThrough,
-    id: CatalogId,
-    source: GitSource,
-    is_stored: bool,
+    monitor: &Monitor,
+    source: &GitSource,
+    progress: &watch::Sender<Option<FetchState>>,
 ) -> Result<(), Refusal> {
-    let (key, state) = ((id.clone(), source.commit()), Arc::clone(state));
-    let git = upstream.origins().modules.getter.git;
-    let work = async move {
-        let result = refresh_repository(&git, &state.mirror, &source).await;
-        if let Some(upstream) = state.pull_through.as_ref().filter(|_| is_stored || result.is_ok())
-        {
-            upstream.git.checked.lock().insert(id, Instant::now());
+    let state = &monitor.state;
+    let refusal = |error: Diagnostic| upstream_refusal(&state.metrics, &hide_private(error));
+    let pull = Pull::begin(state, monitor.catalog.id.clone(), EntryId::Source).await?;
+
+    let origin = Box::pin(list_refs(monitor, source)).await.map_err(refusal)?;
+    progress.send_replace(Some(FetchState::Responding));
+
+    let git = monitor.pull().origins().modules.getter.git;
+    let result = Box::pin(refresh_repository(&git, &pull.mirror(), source, &origin)).await;
+    pull.finish(result.as_ref().err()).await?;
+
+    result.map_err(refusal)
+}
+
+/// Asks the origin for its refs, and records what it has lost of the stored repository.
+async fn list_refs(monitor: &Monitor, source: &GitSource) -> Result<Refs, Diagnostic> {
+    let git = monitor.pull().origins().modules.getter.git;
+    let request = Box::pin(async {
+        match tokio::time::timeout(REFS_TIMEOUT, git.list_refs(source)).await {
+            Ok(result) => result.map_err(|error| hide_private(error.into())),
+            Err(_) => Err(ExitCode::Remote.error(format!("`{}` does not respond", monitor.host))),
         }
-        result.map_err(|error| upstream_refusal(&state.metrics, &hide_private(error)))
-    };
-    upstream.git.fetches.run(key, work).await?
+    });
+    let result = monitor.watch_package(RequestKind::List, monitor.watch_host(request)).await;
+
+    let Some(stored) = stored_repository(&monitor.catalog) else { return result };
+    match &result {
+        Ok(origin) => {
+            let moved_tags = moved_tags(stored, origin);
+            let record = monitor.record_changes(|_, changes| {
+                changes.withdrawn = None;
+                changes.moved_tags.clone_from(&moved_tags);
+            });
+            record.await;
+        }
+        Err(error) if error.exit_code() == ExitCode::NotFound => {
+            monitor.record_withdrawn(|_| false).await;
+        }
+        Err(_) => {}
+    }
+
+    result
+}
+
+/// The stored tags that the origin has moved or deleted.
+fn moved_tags(stored: &Repository, origin: &Refs) -> BTreeSet<String> {
+    let current: BTreeSet<(&str, &CommitId)> = origin.objects().collect();
+    let lost = stored.refs.iter().filter(|(name, object)| {
+        !name.starts_with(KEPT_TAG_PREFIX) && !current.contains(&(name.as_str(), *object))
+    });
+
+    lost.filter_map(|(name, _)| name.strip_prefix(TAG_PREFIX)).map(str::to_owned).collect()
 }
 
 /// Hosts such as GitHub ask for a login if a repository does not exist.

@@ -5,32 +5,48 @@
 //!
 //! - `upstreams` are the hosts that clients may name, and `origins` the clients that ask them.
 //! - `tasks` runs the work that requests share, and `cache` keeps the responses of upstreams.
+//! - `monitor` records what requests show about an upstream, in `health` and in the catalogs.
+//! - `version_lists` asks registries for versions, and `checksums` keeps signed documents together.
 //! - `providers` and `provider_lists` speak the provider protocols.
 //! - `packages` downloads a provider package, and sends it to clients while it arrives.
 //! - `modules` speaks the module registry protocol, and `git` fetches repositories.
-//! - `pull` is for `provender` as a client.
+//! - `pull` is for `provender` as a client, and `lost` replaces deleted packages.
 
 mod cache;
+mod checksums;
 pub(super) mod git;
+mod health;
+mod lost;
 pub(super) mod modules;
+mod monitor;
 mod origins;
 mod packages;
 mod provider_lists;
 pub(super) mod providers;
 pub(super) mod pull;
+mod services;
 mod tasks;
 mod upstreams;
+mod version_lists;
 
 use std::time::Duration;
 
 use axum::http::StatusCode;
 
+pub(super) use health::UpstreamState;
+pub(super) use lost::pull_again;
+pub(super) use monitor::confirm_offered;
 pub(crate) use origins::{OriginFactory, Origins};
 pub(crate) use upstreams::Upstreams;
 
+use crate::address::{ModuleAddr, Tool};
 use crate::diagnostic::{Diagnostic, ExitCode, with_causes};
+use crate::mirror::{Catalog, CatalogId};
+use crate::module::ModuleResolver;
 use crate::server::metrics::Metrics;
+use crate::server::pull_through::checksums::IssuedChecksums;
 use crate::server::pull_through::git::GitUpstream;
+use crate::server::pull_through::health::{Health, RequestKind};
 use crate::server::pull_through::modules::ModuleUpstream;
 use crate::server::pull_through::providers::ProviderUpstream;
 use crate::server::refusal::Refusal;
@@ -41,6 +57,8 @@ pub(crate) struct PullThroughOptions {
     pub(crate) upstreams: Upstreams,
     /// How long a response of an upstream is used before it is requested again.
     pub(crate) ttl: Duration,
+    /// The limit for all packages in the mirror, in bytes.
+    pub(crate) max_size: Option<u64>,
     pub(crate) origins: OriginFactory,
 }
 
@@ -48,6 +66,8 @@ pub(crate) struct PullThroughOptions {
 #[derive(Debug)]
 pub(super) struct PullThrough {
     pub(super) upstreams: Upstreams,
+    pub(super) health: Health,
+    pub(super) checksums: IssuedChecksums,
     origins: OriginFactory,
     providers: ProviderUpstream,
     modules: ModuleUpstream,
@@ -55,20 +75,48 @@ pub(super) struct PullThrough {
 }
 
 impl PullThrough {
-    pub(super) fn new(options: PullThroughOptions, metrics: &Metrics) -> Self {
-        let PullThroughOptions { upstreams, ttl, origins } = options;
+    pub(super) fn new(options: PullThroughOptions) -> Self {
+        let PullThroughOptions { upstreams, ttl, origins, .. } = options;
         Self {
             upstreams,
             origins,
-            providers: ProviderUpstream::new(ttl, metrics),
-            modules: ModuleUpstream::new(ttl, metrics),
-            git: GitUpstream::new(ttl),
+            health: Health::default(),
+            checksums: IssuedChecksums::new(),
+            providers: ProviderUpstream::new(ttl),
+            modules: ModuleUpstream::new(ttl),
+            git: GitUpstream::new(),
         }
     }
 
     /// Clients that remember no earlier response.
     fn origins(&self) -> Origins {
         self.origins.create()
+    }
+
+    fn module_origins(&self, addr: &ModuleAddr) -> ModuleResolver {
+        let mut origins = self.origins().modules;
+
+        // `terraform` reads a location only from the header (facts/modules 2.3).
+        if addr.hostname().for_comparison() == Tool::Tofu.default_host() {
+            origins.getter.tool = Tool::Tofu;
+        }
+        origins
+    }
+
+    /// Whether the last request to the host of a package has failed, or that for its list or files.
+    pub(super) fn is_upstream_down(&self, catalog: &Catalog) -> bool {
+        let is_host_down = match &catalog.id {
+            CatalogId::Provider(addr) => self.health.is_down(addr.hostname()),
+            CatalogId::Module(addr) => self.health.is_down(addr.hostname()),
+            CatalogId::Repository(_) => {
+                git::parse_host(&catalog.name()).is_some_and(|host| self.health.is_down(&host))
+            }
+            CatalogId::Archive(_) => false,
+        };
+
+        is_host_down
+            || self.health.has_failed(&catalog.id, RequestKind::List)
+            || self.health.has_failed(&catalog.id, RequestKind::Download)
     }
 }
 
@@ -79,7 +127,14 @@ fn upstream_refusal(metrics: &Metrics, error: &Diagnostic) -> Refusal {
         tracing::debug!("{}", with_causes(error));
         return Refusal::new(StatusCode::NOT_FOUND, "not in this mirror or its upstream");
     }
-    tracing::warn!("{}", with_causes(error));
+
+    // The hints for a refused package name options that `serve` lacks. Its notice has the remedy.
+    let mut parts = vec![with_causes(error)];
+    if kind != ExitCode::Verification {
+        parts.extend(error.hints().iter().map(ToString::to_string));
+    }
+    tracing::warn!("{}", parts.join("; "));
+
     if kind == ExitCode::Local {
         return Refusal::new(StatusCode::INTERNAL_SERVER_ERROR, "the server cannot store this");
     }

@@ -9,26 +9,30 @@ use std::time::Duration;
 
 use axum::http::Method;
 use axum::http::request::Parts;
-use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
+use futures_util::FutureExt as _;
 use jiff::Timestamp;
-use serde_json::json;
 use tokio::time::Instant;
 
-use crate::address::{ModuleAddr, Tool};
+use crate::address::ModuleAddr;
 use crate::diagnostic::Diagnostic;
-use crate::mirror::layout::MODULE_ARCHIVE;
+use crate::mirror::layout::module_archive;
 use crate::mirror::modules::{mirror_release, release_subdir, stored_package};
-use crate::mirror::{Catalog, CatalogId, EntryId, MirrorPath, Status, index};
+use crate::mirror::{Catalog, CatalogId, EntryId, Status};
 use crate::module::{ModuleFetchError, ModuleResolver};
-use crate::server::download::send_package;
-use crate::server::files::{index_response, module_versions};
-use crate::server::metrics::{Metrics, mark_miss};
+use crate::server::capacity::Pull;
+use crate::server::metrics::mark_miss;
+use crate::server::modules::{module_versions, send_version, stored_versions};
 use crate::server::pull_through::cache::ResponseCache;
+use crate::server::pull_through::monitor::Monitor;
 use crate::server::pull_through::tasks::SharedTasks;
-use crate::server::pull_through::{PullThrough, packages, upstream_refusal};
+use crate::server::pull_through::version_lists::VersionLists;
+use crate::server::pull_through::{PullThrough, packages};
 use crate::server::refusal::Refusal;
-use crate::server::routes::ServerState;
+use crate::server::reply::Reply;
+use crate::server::routes::ModuleRoute;
+use crate::server::state::ServerState;
+use crate::server::urls::Urls;
 use crate::version::ModuleVersion;
 
 const MAX_DOWNLOADS: usize = 8;
@@ -41,54 +45,19 @@ type Versions = BTreeSet<ModuleVersion>;
 /// The responses of module registries, and the running downloads.
 #[derive(Debug)]
 pub(super) struct ModuleUpstream {
-    lists: ResponseCache<ModuleAddr, Versions>,
+    pub(super) lists: VersionLists<Versions>,
     subdirs: ResponseCache<(ModuleAddr, ModuleVersion), Option<String>>,
     downloads: SharedTasks<(ModuleAddr, ModuleVersion), Result<(), Refusal>>,
 }
 
 impl ModuleUpstream {
-    pub(super) fn new(ttl: Duration, metrics: &Metrics) -> Self {
+    pub(super) fn new(ttl: Duration) -> Self {
         Self {
-            lists: ResponseCache::new(ttl, metrics),
-            subdirs: ResponseCache::new(ttl, metrics),
+            lists: VersionLists::new(ttl),
+            subdirs: ResponseCache::new(ttl),
             downloads: SharedTasks::new(MAX_DOWNLOADS),
         }
     }
-}
-
-/// Responds for the file `name` of a module. `None` if the stored state is the answer.
-pub(in crate::server) async fn get(
-    state: &Arc<ServerState>,
-    id: &CatalogId,
-    name: &str,
-    path: &MirrorPath,
-    request: &Parts,
-) -> Result<Option<Response>, Refusal> {
-    let CatalogId::Module(addr) = id else { return Ok(None) };
-    let Some(module) = UpstreamModule::find(state, addr).await? else { return Ok(None) };
-    if name == "versions" {
-        return Ok(module.list().await?.map(|body| index_response(path, body)));
-    }
-    let Some((version, file @ ("download" | MODULE_ARCHIVE))) = name.split_once('/') else {
-        return Ok(None);
-    };
-    let Ok(version) = version.parse() else { return Ok(None) };
-    let Some(version) = module.check_miss(&version).await? else { return Ok(None) };
-    if file != MODULE_ARCHIVE {
-        let location = index::module_location(module.subdir(version).await?.as_deref());
-        let response = index_response(path, json!({ "location": location }).to_string().into());
-        return Ok(Some(([("x-terraform-get", location)], response).into_response()));
-    }
-    if request.method == Method::HEAD {
-        return Ok(Some(packages::head(None)));
-    }
-    let entry = EntryId::Module(version.clone());
-    module.download(version).await?;
-    let catalog = state.mirror.read(id).await?.catalog;
-    let stored = catalog.get(&entry).zip(stored_package(&catalog, &entry));
-    let (entry, (_, file)) = stored.ok_or_else(Refusal::not_found)?;
-    Refusal::unless_listed(&catalog, entry)?;
-    Ok(Some(mark_miss(send_package(state, entry, &file, request).await?)))
 }
 
 /// Adds a version to the mirror. Returns whether it was a miss.
@@ -98,12 +67,17 @@ pub(super) async fn pull(
     version: &ModuleVersion,
 ) -> Result<bool, Refusal> {
     let Some(module) = UpstreamModule::find(state, addr).await? else { return Ok(false) };
-    let Some(version) = module.check_miss(version).await? else { return Ok(false) };
+    let version = version.normalized();
+    if module.has_package(&version) {
+        return Ok(false);
+    }
+
+    module.check_version(&version).await?;
     module.download(version).await.map(|()| true)
 }
 
 /// A module whose registry is an upstream.
-struct UpstreamModule<'m> {
+pub(in crate::server) struct UpstreamModule<'m> {
     state: &'m Arc<ServerState>,
     upstream: &'m PullThrough,
     addr: &'m ModuleAddr,
@@ -112,33 +86,91 @@ struct UpstreamModule<'m> {
 
 impl<'m> UpstreamModule<'m> {
     /// `None` unless clients may name the host (promise 9).
+    pub(in crate::server) fn new(
+        state: &'m Arc<ServerState>,
+        addr: &'m ModuleAddr,
+        catalog: &Arc<Catalog>,
+    ) -> Option<Self> {
+        let upstream = state.pull_through.as_ref()?;
+        let is_upstream = upstream.upstreams.has_registry(addr.hostname());
+
+        is_upstream.then(|| Self { state, upstream, addr, catalog: Arc::clone(catalog) })
+    }
+
+    /// Like [`Self::new`], with the current catalog.
     async fn find(
         state: &'m Arc<ServerState>,
         addr: &'m ModuleAddr,
     ) -> Result<Option<Self>, Refusal> {
-        let upstream = state.pull_through.as_ref();
-        let Some(upstream) = upstream.filter(|it| it.upstreams.has_registry(addr.hostname()))
-        else {
-            return Ok(None);
-        };
         let catalog = state.catalog_or_empty(&CatalogId::Module(addr.clone())).await?;
-        Ok(Some(Self { state, upstream, addr, catalog }))
+        Ok(Self::new(state, addr, &catalog))
+    }
+
+    /// Whether the mirror has all that the upstream could add to the response.
+    pub(in crate::server) fn is_stored(&self, route: &ModuleRoute) -> bool {
+        match route {
+            ModuleRoute::Versions => false,
+            ModuleRoute::Location(version) | ModuleRoute::Package(version) => {
+                self.has_package(version)
+            }
+        }
+    }
+
+    fn has_package(&self, version: &ModuleVersion) -> bool {
+        let id = EntryId::Module(version.clone());
+        let is_listed = self.catalog.get(&id).is_some_and(|entry| entry.status.is_listed());
+
+        is_listed && stored_package(&self.catalog, &id).is_some()
+    }
+
+    /// Responds with the help of the upstream.
+    pub(in crate::server) async fn get(
+        &self,
+        route: &ModuleRoute,
+        urls: &Urls<'_>,
+        request: &Parts,
+    ) -> Result<Reply, Refusal> {
+        match route {
+            ModuleRoute::Versions => self.list().await.map(Reply::List),
+            ModuleRoute::Location(version) => {
+                self.check_version(version).await?;
+
+                let subdir = self.subdir(version.clone()).await?;
+                let path = module_archive(&self.catalog.id, version);
+                Ok(Reply::ModuleLocation(urls.module(&path, subdir.as_deref())))
+            }
+            ModuleRoute::Package(version) => {
+                self.check_version(version).await?;
+                if request.method == Method::HEAD {
+                    return Ok(Reply::Package(packages::head(None)));
+                }
+
+                let entry = EntryId::Module(version.clone());
+                let _in_use = self.state.capacity.protect(&self.catalog.id, &entry);
+                self.download(version.clone()).await?;
+
+                let catalog = self.state.catalog_or_empty(&self.catalog.id).await?;
+                let response = send_version(self.state, &catalog, version, request).await?;
+                Ok(Reply::Package(mark_miss(response)))
+            }
+        }
     }
 
     fn origins(&self) -> ModuleResolver {
-        let mut origins = self.upstream.origins().modules;
-        // `terraform` reads a location only from the header (facts/modules 2.3).
-        if self.addr.hostname().for_comparison() == Tool::Tofu.default_host() {
-            origins.getter.tool = Tool::Tofu;
-        }
-        origins
+        self.upstream.module_origins(self.addr)
     }
 
-    /// The versions of the registry and of the mirror; `None` if only the mirror has any.
-    async fn list(&self) -> Result<Option<Bytes>, Refusal> {
+    fn monitor(&self) -> Monitor {
+        Monitor::new(self.state, self.addr.hostname(), &self.catalog)
+    }
+
+    /// The versions of the registry and of the mirror.
+    async fn list(&self) -> Result<Bytes, Refusal> {
         let deadline = Instant::now() + LIST_TIMEOUT;
         let versions = match self.versions(None).await {
-            Err(_) if !self.catalog.is_empty() => return Ok(None),
+            Err(_) if !self.catalog.is_empty() => {
+                return stored_versions(&self.catalog, &self.state.attention);
+            }
             versions => versions?,
         };
         let (policy, catalog) = (&self.state.policy, &*self.catalog);
@@ -154,53 +186,71 @@ impl<'m> UpstreamModule<'m> {
                 (version, status)
             }
         });
-        Ok(module_versions(catalog, offered.collect()))
+        module_versions(catalog, offered.collect(), &self.state.attention)
+            .ok_or_else(Refusal::not_found)
     }
 
     /// The registry's list. It is requested again if it lacks the `wanted` version.
-    async fn versions(&self, wanted: Option<&ModuleVersion>) -> Result<Arc<Versions>, Refusal> {
-        let (origins, addr) = (self.origins(), self.addr.clone());
-        let fetch = async move {
-            let registry = origins.registry.ok_or(ModuleFetchError::Offline)?;
-            let listed = registry.available_versions(&addr).await?;
-            Ok(listed.versions.iter().map(ModuleVersion::normalized).collect())
+    pub(super) async fn versions(
+        &self,
+        wanted: Option<&ModuleVersion>,
+    ) -> Result<Arc<Versions>, Refusal> {
+        let request = || {
+            let origins = self.origins();
+            let addr = self.addr.clone();
+            let request = async move {
+                let registry = origins.registry.ok_or(ModuleFetchError::Offline)?;
+                let listed = registry.available_versions(&addr).await?;
+                Ok::<Versions, Diagnostic>(
+                    listed.versions.iter().map(ModuleVersion::normalized).collect(),
+                )
+            };
+            request.boxed()
         };
-        let is_enough = |it: &Versions| wanted.is_none_or(|wanted| it.contains(wanted));
-        self.upstream.modules.lists.get_if(self.addr.clone(), is_enough, fetch).await
+
+        let required = wanted.cloned().map(EntryId::Module);
+        self.upstream.modules.lists.get(self.monitor(), required, request).await
     }
 
-    /// The normal form of a version that may be fetched; `None` if the mirror lists it.
-    async fn check_miss(&self, version: &ModuleVersion) -> Result<Option<ModuleVersion>, Refusal> {
-        let (version, policy) = (version.normalized(), &self.state.policy);
+    /// Fails if a version is denied, too new or unknown. `version` has its normal form.
+    async fn check_version(&self, version: &ModuleVersion) -> Result<(), Refusal> {
+        let policy = &self.state.policy;
         let id = EntryId::Module(version.clone());
         Refusal::blocked(&self.catalog, &id, &policy.status(&self.catalog, &id, None))?;
-        let entry = self.catalog.get(&id).filter(|_| stored_package(&self.catalog, &id).is_some());
-        if entry.is_some_and(|it| it.status.is_listed()) {
-            return Ok(None);
-        }
-        if !self.versions(Some(&version)).await?.contains(&version) {
+
+        if !self.versions(Some(version)).await?.contains(version) {
             return Err(Refusal::not_found());
         }
         let origins = self.origins();
         let date = release_date(&origins, self.addr, id.clone());
         let checked = policy.check_upstream(&self.catalog, &id, date).await;
-        checked.map_err(|error| upstream_refusal(&self.state.metrics, &error))??;
-        Ok(Some(version))
+        checked.map_err(|error| self.monitor().pull_failed(&id, &error))?
     }
 
     async fn subdir(&self, version: ModuleVersion) -> Result<Arc<Option<String>>, Refusal> {
         let (origins, key) = (self.origins(), (self.addr.clone(), version));
         let (addr, version) = key.clone();
-        let fetch = Box::pin(async move { release_subdir(&origins, &addr, &version).await });
+        let monitor = self.monitor();
+        let fetch = Box::pin(async move {
+            let subdir = monitor.watch_host(release_subdir(&origins, &addr, &version)).await;
+            subdir.map_err(|error| monitor.pull_failed(&EntryId::Module(version), &error))
+        });
+
         self.upstream.modules.subdirs.get(key, fetch).await
     }
 
-    async fn download(&self, version: ModuleVersion) -> Result<(), Refusal> {
+    pub(super) async fn download(&self, version: ModuleVersion) -> Result<(), Refusal> {
         let (origins, key) = (self.origins(), (self.addr.clone(), version));
         let (state, (addr, version)) = (Arc::clone(self.state), key.clone());
+        let monitor = self.monitor();
         let work = async move {
-            let added = mirror_release(&origins, &state.mirror, addr, version).await;
-            added.map_err(|error| upstream_refusal(&state.metrics, &error))
+            let entry = EntryId::Module(version.clone());
+            let catalog = CatalogId::Module(addr.clone());
+            let pull = Pull::begin(&state, catalog, entry.clone()).await?;
+            let added = mirror_release(&origins, &pull.mirror(), addr, version).await;
+            pull.finish(added.as_ref().err()).await?;
+
+            added.map_err(|error| monitor.pull_failed(&entry, &error))
         };
         self.upstream.modules.downloads.run(key, work).await?
     }

@@ -27,13 +27,13 @@ use crate::mirror::EntryId;
 use crate::mirror::layout::provider_archive;
 use crate::mirror::providers::{ProviderMirror, ProviderOptions, find_package};
 use crate::report::{PackageOutcome, Reporter, Stage};
-use crate::server::download::send_package;
+use crate::server::capacity::Pull;
+use crate::server::files::send_listed;
 use crate::server::metrics::mark_miss;
 use crate::server::pull_through::providers::Provider;
 use crate::server::pull_through::tasks::wait_for;
-use crate::server::pull_through::upstream_refusal;
 use crate::server::refusal::Refusal;
-use crate::server::routes::ServerState;
+use crate::server::state::ServerState;
 
 /// A zip file cannot be read without its end.
 const HELD_BACK_BYTES: u64 = 64 << 10;
@@ -73,6 +73,15 @@ pub(super) async fn send(
     id: &PackageId,
     request: &Parts,
 ) -> Result<Response, Refusal> {
+    let ServerState { capacity, activity, .. } = &**provider.state;
+    let entry = EntryId::Provider(id.version.clone());
+    let in_use = capacity.protect(&provider.catalog.id, &entry);
+
+    // The version may have other platforms.
+    if let Some(stored) = provider.catalog.get(&entry).filter(|stored| stored.status.is_listed()) {
+        activity.record_request(&provider.catalog.id, stored);
+    }
+
     let mut download = join_download(provider, id)?;
     let can_respond = |it: &Progress| it.result.is_some() || it.file.is_some() && it.readable() > 0;
     let Progress { result, restarts, total, .. } = wait_for(&mut download, can_respond).await?;
@@ -80,7 +89,8 @@ pub(super) async fn send(
         send_stored(provider, id, request).await?
     } else {
         let reader = Reader { download, restarts, offset: 0 };
-        response(total, Body::from_stream(stream::try_unfold(reader, Reader::next_chunk)))
+        let chunks = stream::try_unfold(reader, Reader::next_chunk);
+        response(total, Body::from_stream(in_use.attach(chunks)))
     };
     Ok(mark_miss(response))
 }
@@ -91,11 +101,9 @@ async fn send_stored(
     request: &Parts,
 ) -> Result<Response, Refusal> {
     let catalog = &provider.state.catalogs.get(&provider.catalog.id).await?.catalog;
-    let entry =
-        catalog.get(&EntryId::Provider(id.version.clone())).ok_or_else(Refusal::not_found)?;
-    let mut files = entry.files(&catalog.id).into_iter();
-    let file = files.find(|it| it.path == provider_archive(id)).ok_or_else(Refusal::not_found)?;
-    send_package(provider.state, entry, &file, request).await
+    let entry = EntryId::Provider(id.version.clone());
+
+    send_listed(provider.state, catalog, &entry, &provider_archive(id), request).await
 }
 
 /// Waits until a package is in the mirror.
@@ -130,8 +138,10 @@ async fn download(
     id: &PackageId,
     reporter: &dyn Reporter,
 ) -> Result<u64, Refusal> {
-    let refusal = |error: Diagnostic| upstream_refusal(&state.metrics, &error);
     let provider = Provider::find(state, &id.addr).await?.ok_or_else(Refusal::not_found)?;
+    let entry = EntryId::Provider(id.version.clone());
+    let refusal = |error: Diagnostic| provider.monitor().pull_failed(&entry, &error);
+
     provider.check_version(&id.version).await?;
     let (origins, rules) = (provider.pull.origins(), state.policy.current());
     if find_package(&provider.catalog, id).is_none() {
@@ -139,8 +149,10 @@ async fn download(
         let meta = origins.source.package_meta(id).await.map_err(|it| refusal(it.into()))?;
         provider.verify(&meta)?;
     }
+
+    let pull = Pull::begin(state, provider.catalog.id.clone(), entry.clone()).await?;
     let run = ProviderMirror {
-        mirror: &state.mirror,
+        mirror: &pull.mirror(),
         source: &*origins.source,
         fetcher: &origins.fetcher(reporter),
         trust: &rules.trust,
@@ -149,7 +161,10 @@ async fn download(
     let summary = Box::pin(run.mirror_packages([id.clone()].into())).await;
     let outcome = summary.packages.into_iter().find(|it| it.id == *id);
     let (error, size) = outcome.map(|it| (it.error, it.size)).unwrap_or_default();
-    match error.into_iter().chain(summary.failures).next() {
+    let error = error.into_iter().chain(summary.failures).next();
+    pull.finish(error.as_ref()).await?;
+
+    match error {
         Some(error) => Err(refusal(error)),
         None => size.ok_or_else(Refusal::not_found),
     }
@@ -247,7 +262,7 @@ impl ProgressSender {
 impl Reporter for ProgressSender {
     /// If the file cannot be opened, clients wait for the stored package.
     fn on_download_start(&self, _: &PackageId, path: &Path) {
-        let file = File::open(path).inspect_err(|error| tracing::info!("{error}"));
+        let file = File::open(path).inspect_err(|error| tracing::debug!("{error}"));
         self.update(|it| it.file = file.ok().map(|file| Arc::new(Mutex::new(file))));
     }
 

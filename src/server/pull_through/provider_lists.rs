@@ -8,15 +8,18 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
+use crate::address::ProviderAddr;
 use crate::diagnostic::Diagnostic;
 use crate::mirror::catalog::ProviderRelease;
-use crate::mirror::{Catalog, Contents, Entry, EntryId, MirrorPath, Status, index};
+use crate::mirror::{Catalog, Contents, Entry, EntryId, Status, index};
 use crate::registry::{
     AvailableVersion, AvailableVersions, ListedVersion, MirrorIndex, VersionsResponse,
 };
 use crate::server::policy::Rules;
 use crate::server::pull_through::providers::Provider;
+use crate::server::pull_through::version_lists::has_packages;
 use crate::server::refusal::Refusal;
+use crate::server::routes::ProviderList;
 
 /// How long a request may take until it has the dates for the minimum age.
 const DATES_TIMEOUT: Duration = Duration::from_secs(7);
@@ -26,7 +29,7 @@ const REUSE_PERIOD: Duration = Duration::from_secs(1);
 
 /// The lists that were just rendered, since that takes time in proportion to their length.
 #[derive(Debug, Default)]
-pub(super) struct RecentLists(Mutex<HashMap<MirrorPath, RecentList>>);
+pub(super) struct RecentLists(Mutex<HashMap<(ProviderAddr, ProviderList), RecentList>>);
 
 #[derive(Debug)]
 struct RecentList {
@@ -48,23 +51,35 @@ impl RecentLists {
     pub(super) async fn get(
         &self,
         provider: &Provider<'_>,
-        path: &MirrorPath,
+        format: ProviderList,
     ) -> Result<Bytes, Refusal> {
         let deadline = Instant::now() + DATES_TIMEOUT;
+        let upstream = match provider.versions(None).await {
+            Err(_) if has_packages(&provider.catalog) => return render_stored(provider, format),
+            upstream => upstream?,
+        };
+
         let inputs = Inputs {
-            upstream: provider.versions(None).await?,
+            upstream,
             catalog: Arc::clone(&provider.catalog),
             rules: provider.state.policy.current(),
         };
-        if let Some(list) = self.0.lock().get(path).filter(|list| list.is_valid_for(&inputs)) {
+
+        let key = (provider.addr.clone(), format);
+        if let Some(list) = self.0.lock().get(&key).filter(|list| list.is_valid_for(&inputs)) {
             return Ok(list.body.clone());
         }
+
+        // The request to the upstream may have marked versions as withdrawn.
+        let catalog = provider.state.catalog_or_empty(&provider.catalog.id).await?;
+        let provider = &Provider { catalog, ..*provider };
+
         learn_dates(provider, &inputs.upstream, deadline).await;
-        let body = Bytes::from(render(provider, &inputs.upstream, path)?);
+        let body = Bytes::from(render(provider, &inputs.upstream, format)?);
         let (mut lists, now) = (self.0.lock(), Instant::now());
         lists.retain(|_, list| now < list.expires);
         let list = RecentList { inputs, expires: now + REUSE_PERIOD, body: body.clone() };
-        lists.insert(path.clone(), list);
+        lists.insert(key, list);
         Ok(body)
     }
 }
@@ -78,19 +93,45 @@ impl RecentList {
     }
 }
 
+/// The list while the upstream is down. A client may select an older version, so it is told why.
+fn render_stored(provider: &Provider<'_>, format: ProviderList) -> Result<Bytes, Refusal> {
+    let warning = "the upstream is unavailable, so this mirror offers only its stored versions";
+    let upstream =
+        AvailableVersions { warnings: vec![warning.to_owned()], ..AvailableVersions::default() };
+
+    render(provider, &upstream, format).map(Bytes::from)
+}
+
+/// The warning if a client without a constraint would select a withdrawn version. The tools print
+/// warnings whichever version they select, so older versions get none.
+fn withdrawal_warning(allowed: &[&AvailableVersion], catalog: &Catalog) -> Option<String> {
+    let stored = index::listed_releases(catalog).map(|release| &release.version);
+    let versions = stored.chain(allowed.iter().map(|offered| &offered.version));
+    let newest = versions.max_by_key(|&version| (!version.is_prerelease(), version))?;
+
+    let entry = catalog.get(&EntryId::Provider(newest.clone()))?;
+    entry.upstream.withdrawn.is_some().then(|| {
+        format!("{newest} was withdrawn from its registry; this mirror keeps it for lock files")
+    })
+}
+
 fn render(
     provider: &Provider<'_>,
     upstream: &AvailableVersions,
-    path: &MirrorPath,
+    format: ProviderList,
 ) -> Result<Vec<u8>, Refusal> {
     let (allowed, catalog) = apply_rules(provider, upstream);
-    if path.as_str().ends_with("/index.json") {
+    if format == ProviderList::NetworkMirror {
         return Ok(mirror_index(&allowed, &catalog).render().into());
     }
     if allowed.is_empty() {
         Refusal::unless_any_listed(&catalog)?;
     }
-    let warnings = [upstream.warnings.clone(), index::status_warnings(&catalog)].concat();
+
+    let mut warnings = upstream.warnings.clone();
+    warnings.extend(index::status_warnings(&catalog));
+    warnings.extend(withdrawal_warning(&allowed, &catalog));
+
     let response = VersionsResponse { versions: listed_versions(&allowed, &catalog), warnings };
     Ok(serde_json::to_vec(&response).expect("texts make JSON"))
 }

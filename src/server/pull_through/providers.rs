@@ -3,30 +3,36 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::http::Method;
 use axum::http::request::Parts;
-use axum::response::Response;
+use axum::http::{Method, StatusCode};
+use futures_util::FutureExt as _;
 use jiff::Timestamp;
-use serde_json::{Value, json};
 
-use crate::address::{PackageId, Platform, ProviderAddr, Tool, parse_packed_name};
-use crate::diagnostic::Diagnostic;
+use crate::address::{PackageId, Platform, ProviderAddr, Tool};
+use crate::diagnostic::{Classify as _, Diagnostic};
 use crate::hash::PackageHash;
-use crate::mirror::catalog::ProviderRelease;
+use crate::mirror::index::FileUrls as _;
 use crate::mirror::layout::provider_archive;
 use crate::mirror::providers::{find_package, preview_package};
-use crate::mirror::{Catalog, CatalogId, Contents, EntryId, MirrorPath, index};
+use crate::mirror::trust::TrustError;
+use crate::mirror::{Catalog, CatalogId, Contents, EntryId, index};
 use crate::provider::{ExpectedChecksums, PackageMeta};
-use crate::registry::{ArchiveEntry, AvailableVersions, VersionDocument};
-use crate::server::files::{entry_id, index_response};
-use crate::server::metrics::Metrics;
+use crate::registry::{ArchiveEntry, AvailableVersions, PackageResponse, VersionDocument};
+use crate::server::providers::checksums;
 use crate::server::pull_through::cache::ResponseCache;
+use crate::server::pull_through::checksums::{find_checksums, has_digest};
+use crate::server::pull_through::health::RequestKind;
+use crate::server::pull_through::monitor::Monitor;
 use crate::server::pull_through::packages::{self, Progress};
 use crate::server::pull_through::provider_lists::RecentLists;
 use crate::server::pull_through::tasks::SharedTasks;
+use crate::server::pull_through::version_lists::VersionLists;
 use crate::server::pull_through::{PullThrough, upstream_refusal, upstream_timeout};
 use crate::server::refusal::Refusal;
-use crate::server::routes::ServerState;
+use crate::server::reply::{Reply, to_json};
+use crate::server::routes::{ChecksumsRoute, ProviderRoute};
+use crate::server::state::ServerState;
+use crate::server::urls::Urls;
 use crate::version::Version;
 
 /// Further downloads wait.
@@ -40,74 +46,22 @@ const TIMEOUT: Duration = Duration::from_millis(7500);
 /// How long a request waits for details that the mirror can do without.
 const DETAILS_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Platforms can have different SHA256SUMS documents, so the URL of one that is not stored says
-/// whose it is.
-const PLATFORM_PARAMETER: &str = "platform=";
-
 /// What the server has from provider registries, and is getting from them.
 #[derive(Debug)]
 pub(super) struct ProviderUpstream {
-    versions: ResponseCache<ProviderAddr, AvailableVersions>,
+    pub(super) versions: VersionLists<AvailableVersions>,
     lists: RecentLists,
     metas: ResponseCache<PackageId, PackageMeta>,
     pub(super) downloads: SharedTasks<PackageId, Progress>,
 }
 
-/// What a path in the directory of a provider stands for.
-enum Resource {
-    /// `versions` or `index.json`.
-    List,
-    /// `VERSION.json`.
-    Archives(Version),
-    /// `VERSION/download/OS/ARCH`.
-    Metadata(PackageId),
-    /// SHA256SUMS or its signature.
-    Checksums(PackageId),
-    Package(PackageId),
-}
-
 /// A provider whose registry is an upstream.
-pub(super) struct Provider<'a> {
+pub(in crate::server) struct Provider<'a> {
     pub(super) state: &'a Arc<ServerState>,
     pub(super) pull: &'a PullThrough,
     pub(super) addr: &'a ProviderAddr,
     /// With the current statuses. Empty if the mirror lacks the provider.
     pub(super) catalog: Arc<Catalog>,
-}
-
-/// Responds with the file `name` of the provider `id`. `None` if the mirror has to respond: because
-/// it has the file, or because the upstream does not have it or is down.
-pub(in crate::server) async fn get(
-    state: &Arc<ServerState>,
-    id: &CatalogId,
-    name: &str,
-    path: &MirrorPath,
-    request: &Parts,
-) -> Result<Option<Response>, Refusal> {
-    let CatalogId::Provider(addr) = id else { return Ok(None) };
-    let Some(provider) = Provider::find(state, addr).await? else { return Ok(None) };
-    let Some(resource) = Resource::parse(addr, name, path, request) else { return Ok(None) };
-    let is_stored = provider.has(&resource);
-    let timeout = match &resource {
-        // The catalog lacks the hashes of other platforms, which `tofu` locks (facts/providers 3.11).
-        Resource::Metadata(_) if is_stored && is_from_opentofu(addr) => DETAILS_TIMEOUT,
-        Resource::Metadata(_) | Resource::Checksums(_) | Resource::Package(_) if is_stored => {
-            return Ok(None);
-        }
-        Resource::Package(id) if request.method != Method::HEAD => {
-            return packages::send(&provider, id, request).await.map(Some);
-        }
-        Resource::List
-        | Resource::Archives(_)
-        | Resource::Metadata(_)
-        | Resource::Checksums(_)
-        | Resource::Package(_) => TIMEOUT,
-    };
-    let response = tokio::time::timeout(timeout, Box::pin(provider.respond(&resource, path))).await;
-    match response.unwrap_or_else(|_| Err(upstream_timeout())) {
-        Err(_) if is_stored => Ok(None),
-        response => response.map(Some),
-    }
 }
 
 /// Adds a package to the mirror, unless it is there or the rules forbid it.
@@ -117,68 +71,66 @@ pub(super) async fn pull_package(state: &Arc<ServerState>, id: &PackageId) -> Re
 }
 
 impl ProviderUpstream {
-    pub(super) fn new(ttl: Duration, metrics: &Metrics) -> Self {
+    pub(super) fn new(ttl: Duration) -> Self {
         Self {
-            versions: ResponseCache::new(ttl, metrics),
+            versions: VersionLists::new(ttl),
             lists: RecentLists::default(),
-            metas: ResponseCache::new(ttl, metrics),
+            metas: ResponseCache::new(ttl),
             downloads: SharedTasks::new(MAX_DOWNLOADS),
         }
     }
 }
 
-impl Resource {
-    fn parse(addr: &ProviderAddr, name: &str, path: &MirrorPath, request: &Parts) -> Option<Self> {
-        if matches!(name, "versions" | "index.json") {
-            return Some(Self::List);
-        }
-        let Some(EntryId::Provider(version)) = entry_id(&CatalogId::Provider(addr.clone()), name)
-        else {
-            return None;
-        };
-        if name == format!("{version}.json") {
-            return Some(Self::Archives(version));
-        }
-        let id = |platform| PackageId { addr: addr.clone(), version: version.clone(), platform };
-        if let [_, "download", os, arch] = name.split('/').collect::<Vec<_>>()[..] {
-            return format!("{os}_{arch}").parse().ok().map(id).map(Self::Metadata);
-        }
-        if name.trim_end_matches(".sig").ends_with("_SHA256SUMS") {
-            let mut query = request.uri.query()?.split('&');
-            let platform = query.find_map(|it| it.strip_prefix(PLATFORM_PARAMETER))?;
-            return platform.parse().ok().map(id).map(Self::Checksums);
-        }
-        let (_, platform) = parse_packed_name(name.rsplit('/').next()?, addr.ty())?;
-        Some(id(platform)).filter(|id| provider_archive(id) == *path).map(Self::Package)
-    }
-}
-
 impl<'a> Provider<'a> {
     /// `None` unless the server pulls from the provider's host (promise 9).
+    pub(in crate::server) fn new(
+        state: &'a Arc<ServerState>,
+        addr: &'a ProviderAddr,
+        catalog: &Arc<Catalog>,
+    ) -> Option<Self> {
+        let pull = state.pull_through.as_ref()?;
+        let is_upstream = pull.upstreams.has_registry(addr.hostname());
+
+        is_upstream.then(|| Self { state, pull, addr, catalog: Arc::clone(catalog) })
+    }
+
+    /// Like [`Self::new`], with the current catalog.
     pub(super) async fn find(
         state: &'a Arc<ServerState>,
         addr: &'a ProviderAddr,
     ) -> Result<Option<Self>, Refusal> {
-        let is_upstream = |pull: &&PullThrough| pull.upstreams.has_registry(addr.hostname());
-        let Some(pull) = state.pull_through.as_ref().filter(is_upstream) else { return Ok(None) };
         let catalog = state.catalog_or_empty(&CatalogId::Provider(addr.clone())).await?;
-        Ok(Some(Self { state, pull, addr, catalog }))
+        Ok(Self::new(state, addr, &catalog))
+    }
+
+    /// Whether the upstream may have more for `route` than the mirror.
+    pub(in crate::server) fn is_needed(&self, route: &ProviderRoute) -> bool {
+        match route {
+            ProviderRoute::List(_) | ProviderRoute::Archives(_) => true,
+            // The catalog lacks the hashes of other platforms, which `tofu` locks (facts/providers 3.11).
+            ProviderRoute::Metadata(_) => is_from_opentofu(self.addr) || !self.is_stored(route),
+            ProviderRoute::Checksums(_) | ProviderRoute::Package(_) => !self.is_stored(route),
+        }
     }
 
     /// Whether the mirror can respond without its upstream.
-    fn has(&self, resource: &Resource) -> bool {
-        match resource {
-            Resource::List => !self.catalog.is_empty(),
-            Resource::Archives(version) => self.is_listed(version),
-            Resource::Metadata(id) | Resource::Checksums(id) => {
-                let is_checksummed = |(release, _): (&ProviderRelease, _)| {
-                    release.checksummed().any(|(platform, _)| *platform == id.platform)
-                };
-                self.is_listed(&id.version)
-                    && find_package(&self.catalog, id).is_some_and(is_checksummed)
-            }
-            Resource::Package(id) => self.has_package(id),
+    pub(in crate::server) fn is_stored(&self, route: &ProviderRoute) -> bool {
+        match route {
+            ProviderRoute::List(_) => !self.catalog.is_empty(),
+            ProviderRoute::Archives(version) => self.is_listed(version),
+            ProviderRoute::Metadata(id) => self.has_checksums(id),
+            ProviderRoute::Checksums(route) => route.package(self.addr).is_none_or(|id| {
+                self.has_checksums(&id) && has_digest(&self.catalog, &id, route.digest)
+            }),
+            ProviderRoute::Package(id) => self.has_package(id),
         }
+    }
+
+    fn has_checksums(&self, id: &PackageId) -> bool {
+        let Some((release, _)) = find_package(&self.catalog, id) else { return false };
+
+        self.is_listed(&id.version)
+            && release.checksummed().any(|(platform, _)| *platform == id.platform)
     }
 
     fn has_package(&self, id: &PackageId) -> bool {
@@ -190,24 +142,76 @@ impl<'a> Provider<'a> {
         entry.is_some_and(|entry| entry.status.is_listed())
     }
 
+    /// Responds with the help of the upstream.
+    pub(in crate::server) async fn get(
+        &self,
+        route: &ProviderRoute,
+        urls: &Urls<'_>,
+        request: &Parts,
+    ) -> Result<Reply, Refusal> {
+        if let ProviderRoute::Package(id) = route
+            && request.method != Method::HEAD
+        {
+            return packages::send(self, id, request).await.map(Reply::Package);
+        }
+
+        if self.is_stored(route) && !matches!(route, ProviderRoute::List(_)) {
+            return self.respond_with_details(route, urls).await;
+        }
+
+        let reply = tokio::time::timeout(TIMEOUT, self.respond(route, urls)).await;
+        reply.unwrap_or_else(|_| Err(upstream_timeout()))
+    }
+
+    /// Like [`Self::respond`] for a stored version, so it does not wait for an upstream that is down.
+    async fn respond_with_details(
+        &self,
+        route: &ProviderRoute,
+        urls: &Urls<'_>,
+    ) -> Result<Reply, Refusal> {
+        let health = &self.pull.health;
+        let reply = self.respond(route, urls);
+
+        if health.expects_failure(self.addr.hostname(), &self.catalog.id)
+            || health.has_failed(&self.catalog.id, RequestKind::Details)
+        {
+            // One poll finds what is cached, or starts its request in the background.
+            return reply.now_or_never().unwrap_or_else(|| Err(upstream_timeout()));
+        }
+
+        // Without the list of archives, clients cannot install the other platforms.
+        let is_optional = matches!(route, ProviderRoute::Metadata(_));
+        let timeout = if is_optional { DETAILS_TIMEOUT } else { TIMEOUT };
+
+        tokio::time::timeout(timeout, reply).await.unwrap_or_else(|_| {
+            health.record_failure(&self.catalog, RequestKind::Details);
+            Err(upstream_timeout())
+        })
+    }
+
+    pub(super) fn monitor(&self) -> Monitor {
+        Monitor::new(self.state, self.addr.hostname(), &self.catalog)
+    }
+
     /// Downloads no package.
-    async fn respond(&self, resource: &Resource, path: &MirrorPath) -> Result<Response, Refusal> {
-        let body = match resource {
-            Resource::List => {
-                return Ok(index_response(path, self.pull.providers.lists.get(self, path).await?));
+    async fn respond(&self, route: &ProviderRoute, urls: &Urls<'_>) -> Result<Reply, Refusal> {
+        match route {
+            ProviderRoute::List(format) => {
+                self.pull.providers.lists.get(self, *format).await.map(Reply::List)
             }
-            Resource::Archives(version) => self.archives(version).await?.render().into(),
-            Resource::Metadata(id) => {
+            ProviderRoute::Archives(version) => {
+                Ok(Reply::Metadata(to_json(&self.archives(version, urls).await?)))
+            }
+            ProviderRoute::Metadata(id) => {
+                Ok(Reply::Metadata(to_json(&self.metadata(id, urls).await?)))
+            }
+            ProviderRoute::Checksums(route) => self.checksums(route).await,
+            ProviderRoute::Package(id) => {
                 let meta = self.meta(id).await?;
-                complete_metadata(&self.preview_file(&meta, path)?, &meta)
+                self.verify(&meta)?;
+                Ok(Reply::Package(packages::head(meta.size)))
             }
-            Resource::Checksums(id) => self.preview_file(&*self.meta(id).await?, path)?,
-            Resource::Package(id) => {
-                let meta = self.meta(id).await?;
-                return self.verify(&meta).map(|_| packages::head(meta.size));
-            }
-        };
-        Ok(index_response(path, body.into()))
+        }
     }
 
     /// The versions of the upstream. It is asked at once if its last list lacks a `required` one.
@@ -215,21 +219,48 @@ impl<'a> Provider<'a> {
         &self,
         required: Option<&Version>,
     ) -> Result<Arc<AvailableVersions>, Refusal> {
-        let (origins, addr) = (self.pull.origins.clone(), self.addr.clone());
-        let fetch = async move {
-            let versions = origins.create().source.available_versions(&addr).await?;
-            Ok(Arc::unwrap_or_clone(versions))
+        let request = || {
+            let origins = self.pull.origins.clone();
+            let addr = self.addr.clone();
+            let request = async move {
+                let versions = origins.create().source.available_versions(&addr).await?;
+                Ok::<_, Diagnostic>(Arc::unwrap_or_clone(versions))
+            };
+            request.boxed()
         };
-        let is_enough = |list: &AvailableVersions| required.is_none_or(|it| list.get(it).is_some());
-        self.pull.providers.versions.get_if(self.addr.clone(), is_enough, fetch).await
+
+        let required = required.cloned().map(EntryId::Provider);
+        self.pull.providers.versions.get(self.monitor(), required, request).await
     }
 
     /// The upstream's metadata of a package, if the rules allow its version.
     async fn meta(&self, id: &PackageId) -> Result<Arc<PackageMeta>, Refusal> {
         self.check_version(&id.version).await?;
-        let (origins, key) = (self.pull.origins.clone(), id.clone());
-        let fetch = async move { Ok(origins.create().source.package_meta(&key).await?) };
-        self.pull.providers.metas.get(id.clone(), fetch).await
+
+        let is_stored = self.is_listed(&id.version);
+        let kind = if is_stored { RequestKind::Details } else { RequestKind::Download };
+        let fetch = fetch_meta(self.monitor(), id.clone(), kind);
+        self.pull.providers.metas.get(id.clone(), Box::pin(fetch)).await
+    }
+
+    /// SHA256SUMS or its signature, if they are not the stored ones.
+    async fn checksums(&self, route: &ChecksumsRoute) -> Result<Reply, Refusal> {
+        let id = route.package(self.addr).ok_or_else(Refusal::not_found)?;
+        self.check_status(&id.version, None)?;
+
+        if let Some(issued) = route.digest.and_then(|digest| self.pull.checksums.get(&id, digest)) {
+            return Ok(Reply::Checksums(index::checksums_file(&issued, route.part).into()));
+        }
+
+        // Another server may have made the URL.
+        let meta = self.meta(&id).await?;
+        let preview = self.verify(&meta)?;
+        if !has_digest(&preview, &id, route.digest) {
+            let reason = "the publisher has just signed this version again; try again";
+            return Err(Refusal::new(StatusCode::CONFLICT, reason));
+        }
+
+        checksums(&preview, route)
     }
 
     /// Fails if a version is denied or too new.
@@ -240,7 +271,13 @@ impl<'a> Provider<'a> {
             origins.source.release_date(self.addr, version).await.map_err(Diagnostic::from)
         };
         let checked = self.state.policy.check_upstream(&self.catalog, &entry, date).await;
-        checked.map_err(|error| upstream_refusal(&self.state.metrics, &error))?
+        checked.map_err(|error| {
+            if self.is_listed(version) {
+                self.pull.health.record_failure(&self.catalog, RequestKind::Details);
+                return upstream_refusal(&self.state.metrics, &error);
+            }
+            self.monitor().pull_failed(&entry, &error)
+        })?
     }
 
     /// Like [`Self::check_version`], without asking the upstream for a date.
@@ -256,22 +293,66 @@ impl<'a> Provider<'a> {
 
     /// Checks all that can be checked without the package, and returns a catalog with only it.
     pub(super) fn verify(&self, meta: &PackageMeta) -> Result<Catalog, Refusal> {
-        let ServerState { policy, metrics, .. } = &**self.state;
         self.check_status(&meta.id.version, meta.signed_at())?;
-        preview_package(&self.catalog, meta, &policy.current().trust).map_err(|error| {
-            upstream_refusal(metrics, &error.context(format!("cannot mirror {}", meta.id)))
-        })
+
+        let rules = self.state.policy.current();
+        preview_package(&self.catalog, meta, &rules.trust).map_err(|error| self.refuse(meta, error))
     }
 
-    /// The index file that the mirror will have at `path` once it has the package.
-    fn preview_file(&self, meta: &PackageMeta, path: &MirrorPath) -> Result<Vec<u8>, Refusal> {
-        let preview = self.verify(meta)?;
-        let mut files = preview.entries().flat_map(|entry| index::entry_files(&preview, entry));
-        files.find(|file| file.path == *path).map(|file| file.bytes).ok_or_else(Refusal::not_found)
+    /// Logs why a package is refused, with the remedy.
+    fn refuse(&self, meta: &PackageMeta, error: Diagnostic) -> Refusal {
+        let PackageId { addr, version, platform } = &meta.id;
+        let entry = EntryId::Provider(version.clone());
+
+        let trust = self.state.policy.current().trust.for_adding_to(&self.catalog);
+        let signer = meta.shasums().and_then(|sums| sums.verified.signer());
+        let Err(untrusted) = trust.check_signer(addr, signer) else {
+            let error = error.context(format!("cannot mirror {}", meta.id));
+            return self.monitor().pull_failed(&entry, &error);
+        };
+
+        let confirm = "confirm the key through a channel other than the registry";
+        let remedy = if !matches!(untrusted, TrustError::NewKey { .. }) {
+            untrusted.hints().iter().map(ToString::to_string).collect()
+        } else if trust.named.fingerprints(addr).is_empty() {
+            format!(
+                "{confirm}, then run `provender mirror {addr}@{version} --platform {platform} --to MIRROR --accept-new-keys`"
+            )
+        } else {
+            format!("{confirm}, then add it to the file that `--keys` names")
+        };
+
+        self.state.metrics.upstream_error();
+        self.monitor().report_refusal(&entry, untrusted.to_string(), remedy);
+        Refusal::new(StatusCode::BAD_GATEWAY, format!("{untrusted}; see the server's log"))
+    }
+
+    /// The registry's response about a package, with the hashes that OpenTofu's registry reports.
+    async fn metadata(&self, id: &PackageId, urls: &Urls<'_>) -> Result<PackageResponse, Refusal> {
+        let meta = self.meta(id).await?;
+        let preview = self.verify(&meta)?;
+
+        // The sums, the signature and the key must all be the stored ones, or all the upstream's.
+        let catalog = if self.has_checksums(id) { &*self.catalog } else { &preview };
+        let mut response = self.pull.checksums.issue(catalog, id, urls)?;
+
+        // The hashes are those of the upstream's document.
+        let document = |catalog| find_checksums(catalog, id).map(|sums| &sums.document);
+        if let ExpectedChecksums::Registry { packages, .. } = &meta.checksums
+            && document(catalog) == document(&preview)
+        {
+            response.packages.clone_from(packages);
+        }
+
+        Ok(response)
     }
 
     /// The stored archives of a version, and those in its SHA256SUMS (facts/serving 6.4).
-    async fn archives(&self, version: &Version) -> Result<VersionDocument, Refusal> {
+    async fn archives(
+        &self,
+        version: &Version,
+        urls: &Urls<'_>,
+    ) -> Result<VersionDocument, Refusal> {
         self.check_status(version, None)?;
         let list = self.versions(Some(version)).await?;
         let mut platforms = list.get(version).ok_or_else(Refusal::not_found)?.platforms.clone();
@@ -286,13 +367,14 @@ impl<'a> Provider<'a> {
         let listed = |id: &PackageId| {
             let digest = meta.shasums()?.parsed.find_package_digest(id);
             let digest = meta.announced_digest().filter(|_| meta.id == *id).or(digest)?;
-            let entry = ArchiveEntry::new(index::archive_url(id), [PackageHash::zh(digest)]);
+            let entry =
+                ArchiveEntry::new(urls.file(&provider_archive(id)), [PackageHash::zh(digest)]);
             Some((id.platform.clone(), entry))
         };
         let mut document = VersionDocument { archives: ids.iter().filter_map(listed).collect() };
         let entry = self.catalog.get(&EntryId::Provider(version.clone()));
         if let Some(Contents::Provider(release)) = entry.map(|it| &it.contents) {
-            document.archives.extend(index::archives(self.addr, release).archives);
+            document.archives.extend(index::archives(self.addr, release, urls).archives);
         }
         Ok(document)
     }
@@ -308,21 +390,42 @@ impl<'a> Provider<'a> {
     }
 }
 
-fn is_from_opentofu(addr: &ProviderAddr) -> bool {
-    addr.hostname().for_comparison() == Tool::Tofu.default_host()
+async fn fetch_meta(
+    monitor: Monitor,
+    id: PackageId,
+    kind: RequestKind,
+) -> Result<PackageMeta, Refusal> {
+    let entry = EntryId::Provider(id.version.clone());
+    let origins = monitor.pull().origins();
+    let request = async { origins.source.package_meta(&id).await.map_err(Diagnostic::from) };
+
+    let meta = monitor.watch_package(kind, request).await.map_err(|error| match kind {
+        RequestKind::Download => monitor.pull_failed(&entry, &error),
+        RequestKind::List | RequestKind::Details => {
+            upstream_refusal(&monitor.state.metrics, &error)
+        }
+    })?;
+
+    if is_replaced(&monitor.catalog, &meta) {
+        monitor.record_replaced(&entry).await;
+    }
+    Ok(meta)
 }
 
-/// Adds the platform to the URLs of the checksums, and the hashes that OpenTofu's registry reports.
-fn complete_metadata(stored_form: &[u8], meta: &PackageMeta) -> Vec<u8> {
-    let mut response: Value = serde_json::from_slice(stored_form).expect("the index file is JSON");
-    for field in ["shasums_url", "shasums_signature_url"] {
-        let url = response[field].as_str().unwrap_or_default();
-        response[field] = format!("{url}?{PLATFORM_PARAMETER}{}", meta.id.platform).into();
-    }
-    if let ExpectedChecksums::Registry { packages, .. } = &meta.checksums
-        && !packages.is_empty()
-    {
-        response["packages"] = json!(packages);
-    }
-    response.to_string().into()
+/// Whether the SHA256SUMS of `meta` has another digest for a stored package of its version.
+fn is_replaced(catalog: &Catalog, meta: &PackageMeta) -> bool {
+    let entry = catalog.get(&EntryId::Provider(meta.id.version.clone()));
+    let Some(Contents::Provider(release)) = entry.map(|entry| &entry.contents) else {
+        return false;
+    };
+    let Some(sums) = meta.shasums() else { return false };
+
+    release.packages.iter().any(|(platform, package)| {
+        let id = PackageId { platform: platform.clone(), ..meta.id.clone() };
+        sums.parsed.find_package_digest(&id).is_some_and(|digest| digest != package.sha256)
+    })
+}
+
+fn is_from_opentofu(addr: &ProviderAddr) -> bool {
+    addr.hostname().for_comparison() == Tool::Tofu.default_host()
 }

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::extract::{RawQuery, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 
@@ -11,19 +10,17 @@ use crate::mirror::backend::PullTarget;
 use crate::server::metrics::mark_miss;
 use crate::server::pull_through::{git, modules, providers};
 use crate::server::refusal::Refusal;
-use crate::server::routes::ServerState;
+use crate::server::state::ServerState;
 
 /// Less than the ten seconds that a client waits for a response.
 const MAX_WAIT: Duration = Duration::from_secs(6);
 
 /// Responds with 204 when the mirror is up to date, and with 202 if the client has to ask again.
 pub(in crate::server) async fn get(
-    State(state): State<Arc<ServerState>>,
-    RawQuery(query): RawQuery,
+    state: &Arc<ServerState>,
+    target: PullTarget,
 ) -> Result<Response, Refusal> {
-    let target = query.as_deref().and_then(PullTarget::from_query);
-    let target = target.ok_or_else(|| Refusal::bad_request("the query is invalid"))?;
-    let Ok(is_miss) = tokio::time::timeout(MAX_WAIT, pull(&state, target)).await else {
+    let Ok(is_miss) = tokio::time::timeout(MAX_WAIT, pull(state, target)).await else {
         return Ok(StatusCode::ACCEPTED.into_response());
     };
     let response = StatusCode::NO_CONTENT.into_response();

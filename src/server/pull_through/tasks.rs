@@ -3,15 +3,30 @@
 use std::collections::HashMap;
 use std::hash::Hash;
 use std::sync::Arc;
+use std::time::Duration;
 
 use axum::http::StatusCode;
 use parking_lot::Mutex;
 use tokio::sync::{Semaphore, watch};
 
+use crate::server::pull_through::upstream_timeout;
 use crate::server::refusal::Refusal;
 
 /// The most tasks that run or wait. Clients choose the keys, so their number needs a limit.
 const MAX_TASKS: usize = 1024;
+
+/// The tools give up after ten seconds, and their retry finds the response (facts/serving 2.1).
+const FULL_WAIT: Duration = Duration::from_secs(7);
+const BRIEF_WAIT: Duration = Duration::from_millis(500);
+
+/// How long a client waits for a request to an upstream.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Wait {
+    Full,
+    /// For an upstream that is down. Only the client that starts the request waits, and only as
+    /// long as an upstream that is back would take.
+    Brief,
+}
 
 type Tasks<K, V> = Arc<Mutex<HashMap<K, watch::Receiver<Option<V>>>>>;
 
@@ -45,6 +60,32 @@ where
         work: impl Future<Output = V> + Send + 'static,
     ) -> Result<V, Refusal> {
         wait_for(&mut self.join(key, |_| work)?, |_| true).await
+    }
+
+    /// Like [`Self::run`], but fails with status 504 after the `wait`. The task goes on.
+    pub(super) async fn run_within(
+        &self,
+        key: K,
+        wait: Wait,
+        work: impl Future<Output = V> + Send + 'static,
+    ) -> Result<V, Refusal> {
+        let timeout = self.timeout(&key, wait)?;
+
+        let result = tokio::time::timeout(timeout, self.run(key, work)).await;
+        result.unwrap_or_else(|_| Err(upstream_timeout()))
+    }
+
+    /// How long a client waits for the task `key`. Fails with status 504 if it does not wait.
+    pub(super) fn timeout(&self, key: &K, wait: Wait) -> Result<Duration, Refusal> {
+        match wait {
+            Wait::Full => Ok(FULL_WAIT),
+            Wait::Brief if self.tasks.lock().contains_key(key) => Err(upstream_timeout()),
+            Wait::Brief => Ok(BRIEF_WAIT),
+        }
+    }
+
+    pub(super) fn is_running(&self, key: &K) -> bool {
+        self.tasks.lock().contains_key(key)
     }
 
     /// Like [`Self::run`], for a task that sends values on its way. Its result is the last one.

@@ -26,6 +26,25 @@ impl Upstreams {
         }
     }
 
+    /// Like [`Self::new`], without the default hosts.
+    pub(crate) fn only(named: &[Hostname]) -> Self {
+        let hosts: BTreeSet<_> = named.iter().cloned().collect();
+        let mut registries = hosts.clone();
+        let mut git_hosts = hosts;
+
+        // The role of a default host is known.
+        let defaults = Self::new(&[]);
+        registries.retain(|host| !defaults.has_git_host(host));
+        git_hosts.retain(|host| !defaults.has_registry(host));
+
+        Self { registries, git_hosts }
+    }
+
+    /// The registries and git servers, sorted.
+    pub(crate) fn hosts(&self) -> impl Iterator<Item = &Hostname> {
+        self.registries.union(&self.git_hosts)
+    }
+
     /// Whether `host` is an upstream without being named.
     pub(crate) fn is_default(host: &Hostname) -> bool {
         let defaults = Self::new(&[]);

@@ -8,7 +8,7 @@ use url::Url;
 
 /// An `http` or `https` URL that ends with `/`. It needs no escaping in a shell, or in the quoted
 /// strings of HCL, git and nginx.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(crate) struct BaseUrl(Url);
 
 /// A text that is not a [`BaseUrl`].

@@ -1,6 +1,22 @@
 //! The commands that set up a client of `provender serve`.
 
-use crate::server::settings::{BaseUrl, CLI_CONFIG_PATH, ClientSettings, GIT_CONFIG_PATH};
+use crate::server::settings::{BaseUrl, CLI_CONFIG_PATH, GIT_CONFIG_PATH};
+use crate::settings::CliConfig;
+
+const GIT_CONFIG_FILE: &str = "~/.terraform.d/provender.gitconfig";
+
+/// Where the tools clone modules, and where Terragrunt clones the sources of units and of stacks.
+/// These are patterns of `includeIf "gitdir:"` (`git-config(1)`).
+const DOWNLOAD_DIRS: [&str; 3] =
+    ["**/.terraform/modules/", "**/.terragrunt-cache/", "**/getter[0-9]*/temp/"];
+
+/// What the commands depend on.
+#[derive(Debug)]
+pub(crate) struct ClientSetup<'u> {
+    pub(crate) url: &'u BaseUrl,
+    /// If set, the downloaded files contain the client's token.
+    pub(crate) requires_token: bool,
+}
 
 /// Shell commands, and the sentence that introduces them, without its colon.
 #[derive(Debug)]
@@ -9,42 +25,69 @@ pub(in crate::server) struct SetupStep {
     pub(in crate::server) commands: String,
 }
 
-impl ClientSettings {
-    /// With `requires_token`, the downloaded files contain the client's token.
-    pub(in crate::server) fn setup_steps(url: &BaseUrl, requires_token: bool) -> Vec<SetupStep> {
-        let (login, protect, provender) = if requires_token {
-            let provender = "`provender` takes your token from the first file";
-            (r#" -u "token:$TOKEN""#, " && chmod 700 ~/.terraform.d", provender)
+impl ClientSetup<'_> {
+    pub(in crate::server) fn tools_step(&self) -> SetupStep {
+        let file = format!("~/.terraform.d/{}", CliConfig::SERVER_SETTINGS_NAME);
+        let download = self.download(CLI_CONFIG_PATH, &file);
+
+        if self.requires_token {
+            SetupStep {
+                title: "To use this mirror with `terraform` or `tofu`, set `TOKEN` to your token and run",
+                commands: format!(
+                    "mkdir -p ~/.terraform.d && chmod 700 ~/.terraform.d\n{download}"
+                ),
+            }
         } else {
-            ("", "", "`provender` needs no settings")
-        };
-        let download =
-            |path, name| format!("curl -fsS{login} {url}{path} -o ~/.terraform.d/{name}");
-        let tools = download(CLI_CONFIG_PATH, "provender.tfrc");
-        let git = download(GIT_CONFIG_PATH, "provender.gitconfig");
-        let include = "git config --global --add include.path ~/.terraform.d/provender.gitconfig";
-        let first = if requires_token {
-            "To use this mirror with `terraform` or `tofu`, set `TOKEN` to your token and run"
-        } else {
-            "To use this mirror with `terraform` or `tofu`, run on each client"
-        };
-        let steps = [
-            (first, format!("mkdir -p ~/.terraform.d{protect}\n{tools}")),
-            (
-                "For modules from git (this redirects all fetches from their hosts), also run",
-                format!("{git}\n{include}"),
-            ),
-            (provender, format!("provender install --from {url}")),
-        ];
-        steps.into_iter().map(|(title, commands)| SetupStep { title, commands }).collect()
+            SetupStep {
+                title: "To use this mirror with `terraform` or `tofu`, run on each client",
+                commands: format!("mkdir -p ~/.terraform.d\n{download}"),
+            }
+        }
     }
 
-    /// The steps as plain text.
-    pub(crate) fn instructions(url: &BaseUrl, requires_token: bool) -> String {
-        let paragraph = |SetupStep { title, commands }| {
-            format!("{title}:\n\n  {}\n", commands.replace('\n', "\n  "))
+    /// The settings never apply to a user's checkout, which needs its origin and the user's login.
+    pub(in crate::server) fn git_step(&self) -> SetupStep {
+        let mut commands = vec![self.download(GIT_CONFIG_PATH, GIT_CONFIG_FILE)];
+        commands.extend(DOWNLOAD_DIRS.map(|dir| {
+            format!("git config --global --add 'includeIf.gitdir:{dir}.path' {GIT_CONFIG_FILE}")
+        }));
+
+        SetupStep {
+            title: "Only if a client cannot reach the git hosts of its modules, also run",
+            commands: commands.join("\n"),
+        }
+    }
+
+    pub(in crate::server) fn provender_step(&self) -> SetupStep {
+        let title = if self.requires_token {
+            "`provender` takes your token from `provender.tfrc`"
+        } else {
+            "`provender` needs no settings"
         };
-        let steps = Self::setup_steps(url, requires_token).into_iter();
-        steps.map(paragraph).collect::<Vec<_>>().join("\n")
+
+        SetupStep { title, commands: format!("provender install --from {}", self.url) }
+    }
+
+    /// The steps as plain text. The clients of a server that `pulls` usually reach git hosts
+    /// themselves, so they get only a link to the step for git.
+    pub(crate) fn instructions(&self, pulls: bool) -> String {
+        let git = if pulls {
+            format!("For clients that cannot reach git hosts, see {}-/setup\n", self.url)
+        } else {
+            self.git_step().paragraph()
+        };
+
+        [self.tools_step().paragraph(), git, self.provender_step().paragraph()].join("\n")
+    }
+
+    fn download(&self, path: &str, file: &str) -> String {
+        let login = if self.requires_token { r#" -u "token:$TOKEN""# } else { "" };
+        format!("curl -fsS{login} {}{path} -o {file}", self.url)
+    }
+}
+
+impl SetupStep {
+    fn paragraph(&self) -> String {
+        format!("{}:\n\n  {}\n", self.title, self.commands.replace('\n', "\n  "))
     }
 }

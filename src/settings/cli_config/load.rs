@@ -51,6 +51,11 @@ pub struct CliConfig {
 }
 
 impl CliConfig {
+    /// The name under which clients save the settings that a server hands out.
+    pub(crate) const SERVER_SETTINGS_NAME: &str = "provender.tfrc";
+    /// How those settings start, under any name.
+    pub(crate) const SERVER_SETTINGS_HEADER: &str = "# Makes `terraform` and `tofu` use the mirror";
+
     /// Finds, reads and merges the configuration of `tool`.
     ///
     /// `home` is the user's home directory, used if the environment does not set one. Relative file
@@ -80,6 +85,27 @@ impl CliConfig {
         let hosts = hosts.map(|(host, entry)| (host, entry.location.file));
         Self { ignored_token_files: hosts.collect(), ..config }
     }
+
+    /// The configuration without the files that a server has handed out. Their `host` blocks would
+    /// lead a server to itself, and their tokens replace those of its upstreams (promise 5).
+    pub(crate) fn without_server_settings(self, tool: Tool, environment: &Environment) -> Self {
+        if !self.files.iter().any(|file| is_server_settings(file)) {
+            return self;
+        }
+
+        let mut loader = Loader { tool, environment, config: Self::default() };
+        for file in self.files.iter().filter(|file| !is_server_settings(file)) {
+            loader.load_file(file, false);
+        }
+        Self { ignored_token_files: self.ignored_token_files, ..loader.finish() }
+    }
+}
+
+fn is_server_settings(file: &Path) -> bool {
+    let header = CliConfig::SERVER_SETTINGS_HEADER.as_bytes();
+
+    file.ends_with(CliConfig::SERVER_SETTINGS_NAME)
+        || fs::read_capped(file, v1::MAX_BYTES).is_ok_and(|content| content.starts_with(header))
 }
 
 struct Loader<'e> {

@@ -6,6 +6,10 @@ use std::path::PathBuf;
 use super::module_fixture::{ModuleFixture, Repository, git};
 use crate::support::{Outcome, Reply};
 
+/// What a repository has in place of a file in git-lfs.
+pub(super) const LFS_POINTER: &str =
+    "version https://git-lfs.github.com/spec/v1\noid sha256:1\nsize 8\n";
+
 /// The mark of a command that ran.
 pub(super) fn marker_file(fixture: &ModuleFixture) -> PathBuf {
     fixture.fixture.cx.path("ran")

@@ -9,7 +9,9 @@ use clap::{Arg, Command};
 use super::command;
 
 /// Options of other programs that the pages show.
-const FOREIGN: [&str; 16] = [
+const FOREIGN: [&str; 18] = [
+    "--pace",
+    "--storage",
     "--provider-cache",
     "--bin",
     "--add",

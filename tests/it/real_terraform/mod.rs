@@ -11,6 +11,8 @@ mod root_pair;
 
 #[cfg(unix)]
 mod air_gap;
+#[cfg(unix)]
+mod client_settings;
 mod configurations;
 #[cfg(unix)]
 mod exec;

@@ -101,7 +101,12 @@ impl MirrorServer {
         self.send(&format!("GET /{path}"), &[])
     }
 
-    /// Saves the server's settings where its instructions say, and makes `client` use them.
+    /// The home page, as a browser gets it.
+    pub fn home_page(&self) -> String {
+        self.send("GET /", &["Accept: text/html"]).text()
+    }
+
+    /// Makes `client` use the server's settings. Those for git apply in every directory.
     pub fn configure(&self, client: &mut TestContext) {
         let dir = client.home().join(".terraform.d");
         std::fs::create_dir_all(&dir).expect("the home can be written");
@@ -114,21 +119,56 @@ impl MirrorServer {
         client.env("GIT_CONFIG_GLOBAL", dir.join("gitconfig"));
     }
 
+    /// Runs the commands of the server's set-up page in `client`, including those for git.
+    pub fn run_setup(&self, client: &mut TestContext) {
+        client.env_remove("TF_CLI_CONFIG_FILE");
+        client.env("TOKEN", TOKEN);
+        let shell =
+            |script: &str| client.run_program("sh".as_ref(), ["-ec", script]).expect_code(0);
+
+        shell(&format!("curl -fsS -u token:$TOKEN {}-/setup -o setup.html", self.url));
+        let page = client.read("setup.html").replace("&quot;", "\"").replace("&amp;", "&");
+        let page = page.replace("<span class=\"string\">", "").replace("</span>", "");
+
+        let is_command =
+            |text: &&str| ["mkdir ", "curl "].iter().any(|start| text.starts_with(start));
+        let steps: Vec<_> = page.split(['<', '>']).filter(is_command).collect();
+        assert_eq!(steps.len(), 2, "{page}");
+        shell(&steps.join("\n"));
+    }
+
     /// The most memory that it has used, in KiB. Known only on Linux.
     pub fn peak_memory(&self) -> Option<u64> {
         super::process::peak_memory(&self.child)
     }
 
+    /// Sends a signal, such as `HUP`.
+    pub fn signal(&self, name: &str) {
+        super::process::send_signal(&self.child, name);
+    }
+
     /// Sends SIGTERM, and waits until the server says that it stops.
     pub fn terminate(&mut self) {
-        super::process::send_signal(&self.child, "TERM");
+        self.signal("TERM");
         self.wait_for_stderr("stopping after");
+    }
+
+    /// Sends SIGTERM, and returns the unread part of stderr.
+    pub fn stop_and_read_log(&mut self) -> String {
+        super::process::send_signal(&self.child, "TERM");
+        self.wait().2
     }
 
     /// Reads stderr up to a line that contains `text`.
     pub fn wait_for_stderr(&mut self, text: &str) {
         let stderr = BufReader::new(self.child.stderr.as_mut().expect("stderr is piped"));
         assert!(stderr.lines().map_while(Result::ok).any(|line| line.contains(text)));
+    }
+
+    /// Kills it, and returns the unread part of stderr.
+    pub fn kill(&mut self) -> String {
+        self.child.kill().expect("it is running");
+        self.wait().2
     }
 
     /// Waits for its end. Returns the exit code, and the unread parts of stdout and stderr.

@@ -4,7 +4,6 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 
-use crate::cli::commands::mirror::misses::mirror_misses;
 use crate::cli::output::{JsonReport, format_bytes, format_list, pluralize};
 use crate::cli::session::{MirrorAccess, Session};
 use crate::diagnostic::{Diagnostic, ExitCode};
@@ -21,13 +20,6 @@ pub(crate) struct ExportArgs {
     #[arg(long, value_name = "RECEIPT")]
     since: Option<PathBuf>,
 
-    /// First mirror what the clients of the other mirror's server have missed
-    ///
-    /// The receipt lists these providers, modules and repositories. They are fetched from the public
-    /// registries and `github.com`, without credentials. Other hosts need `--allow-host`.
-    #[arg(long, requires = "since")]
-    include_misses: bool,
-
     /// Mirror to export [default: `PROVENDER_MIRROR`, or `mirror` in the project file]
     #[arg(long, alias = "from", value_name = "MIRROR")]
     mirror: Option<String>,
@@ -37,12 +29,11 @@ impl ExportArgs {
     pub(crate) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
         let since = self.since.as_ref().map(|path| read_receipt(&session.resolve_path(path)));
         let since = since.transpose()?;
-        let access = if self.include_misses { MirrorAccess::Write } else { MirrorAccess::Read };
-        let location = session.required_mirror(self.mirror.as_deref(), access, "--mirror")?;
+
+        let location =
+            session.required_mirror(self.mirror.as_deref(), MirrorAccess::Read, "--mirror")?;
         let mirror = session.existing_mirror(&location).await?;
-        if let Some(receipt) = since.as_ref().filter(|_| self.include_misses) {
-            mirror_misses(session, &mirror, receipt).await?;
-        }
+
         let target = RootedPath::from_file(&session.resolve_path(&self.file));
         let export = export(&mirror, since.as_ref(), target, session.settings.jobs).await?;
         if session.printer.is_json() {
@@ -60,12 +51,7 @@ impl ExportArgs {
             let denied = format_list(&export.denied);
             printer.note(&format!("left out what the other mirror denies: {denied}"));
         }
-        if !(export.misses.is_empty() || self.include_misses) {
-            printer.note("clients of the other mirror have missed these; to add them, pass `--include-misses`:");
-            for miss in &export.misses {
-                printer.note(&format!("  {miss}"));
-            }
-        }
+
         let Some(digest) = export.digest else {
             return printer.note(&format!("nothing new; `{file}` was not written"));
         };

@@ -18,7 +18,6 @@ use crate::mirror::transfer::{ExportFile, Importer};
 use crate::mirror::trust::{NewKeyPolicy, TrustPolicy};
 use crate::provider::SignaturePolicy;
 use crate::report::WriteMode;
-use crate::settings::temp_dir;
 
 const DIGEST_HINT: &str = "pass the digest that `provender mirror export` printed with `--digest sha256:…`; carry it separately from the file";
 
@@ -63,7 +62,7 @@ impl ImportArgs {
         // The mirror that wrote the export has pinned its keys, and the digest protects them.
         let trust = session.trust_policy(session.tool, &session.signer_files(None))?;
         let trust = TrustPolicy { new_keys: NewKeyPolicy::Accept, ..trust };
-        let temporary = TempDir::create_scratch_in(&temp_dir(session.environment))?;
+        let temporary = TempDir::create_scratch_in(&session.temp_dir())?;
         let policy = session.policy();
         let importer = Importer {
             mirror: &mirror,

@@ -3,7 +3,6 @@
 mod args;
 mod export;
 mod import;
-mod misses;
 mod receipt;
 mod run;
 mod settings;

@@ -23,7 +23,7 @@ use crate::provider::{
     add_for_new_providers, add_signers,
 };
 use crate::report::{Reporter, Summary};
-use crate::settings::{PROJECT_FILE_NAME, temp_dir};
+use crate::settings::PROJECT_FILE_NAME;
 use crate::signature::{KnownSigners, KnownSignersFile};
 
 /// The destination of a run, and its platforms.
@@ -171,8 +171,19 @@ impl<'a> MirrorRun<'a> {
                 run.mirror_providers(session, &clients, &trust, &reporter, requirements);
             summary.merge(Summary { modules: modules.outcomes, ..Box::pin(providers).await });
             summary.failures.extend(modules.failures);
+            summary.failures.extend(self.record_other_services(&clients).await.err());
         }
         Ok(summary)
+    }
+
+    async fn record_other_services(&self, clients: &Clients) -> Result<(), Diagnostic> {
+        match &clients.modules.registry {
+            Some(registry) if !self.args.dry_run => {
+                let hosts = registry.discovery().hosts_with_other_services();
+                self.mirror.record_other_services(&hosts).await
+            }
+            Some(_) | None => Ok(()),
+        }
     }
 
     /// Copies everything that another mirror has.
@@ -255,11 +266,7 @@ impl<'a> MirrorRun<'a> {
             present: args.present_check(),
             overwrite: args.overwrite(),
             effect: args.write_mode(),
-            ..MirrorModulesRequest::empty(
-                session.tool,
-                session.settings.jobs,
-                temp_dir(session.environment),
-            )
+            ..MirrorModulesRequest::empty(session.tool, session.settings.jobs, session.temp_dir())
         }
     }
 

@@ -2,6 +2,7 @@
 
 use clap::Args;
 
+use crate::address::Hostname;
 use crate::cli::commands::serve::open_served_mirror;
 use crate::cli::output::Lines;
 use crate::cli::session::Session;
@@ -21,6 +22,10 @@ pub(crate) struct SettingsArgs {
     #[arg(long, value_name = "MIRROR")]
     mirror: Option<String>,
 
+    /// Redirect this registry although that hides its other services; can be repeated
+    #[arg(long, value_name = "HOST", conflicts_with = "nginx")]
+    include: Vec<Hostname>,
+
     /// Print a `server` block for nginx instead
     #[arg(long)]
     nginx: bool,
@@ -30,7 +35,12 @@ impl SettingsArgs {
     pub(crate) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
         let usage = "mirror settings URL --mirror MIRROR";
         let mirror = open_served_mirror(session, self.mirror.as_deref(), usage).await?;
-        let settings = ClientSettings::read(&mirror).await?;
+
+        let mut settings = ClientSettings::read(&mirror).await?;
+        for host in &self.include {
+            settings.include(host).map_err(|error| ExitCode::Usage.error(error.to_string()))?;
+        }
+
         let text = if self.nginx {
             let root =
                 std::path::absolute(mirror.backend().location()).ok().filter(|it| it.is_dir());

@@ -22,7 +22,6 @@ use crate::project::{
 };
 use crate::provider::SignaturePolicy;
 use crate::report::VerifyReport;
-use crate::settings::temp_dir;
 
 impl VerifyArgs {
     /// Verifies the target. The repairs are those of a mirror that is verified by itself.
@@ -59,7 +58,7 @@ impl VerifyArgs {
             roots: sources.attach(roots.iter().cloned()),
             platforms: parse_platforms(&self.platform)?,
             jobs: hashing_jobs(session),
-            temp_dir: temp_dir(session.environment),
+            temp_dir: session.temp_dir(),
         };
 
         let cache = session.existing_cache();
@@ -83,7 +82,7 @@ impl VerifyArgs {
             fetcher: &clients.fetcher(reporter, None),
             mirror,
             trust: &self.trust_policy(session)?,
-            temp_dir: temp_dir(session.environment),
+            temp_dir: session.temp_dir(),
         };
         Ok(verify_mirrored(&check, &request).await)
     }
@@ -118,7 +117,7 @@ impl VerifyArgs {
             providers,
             modules: sources.attach(roots.iter().cloned()),
             jobs: session.settings.jobs,
-            temp_dir: temp_dir(session.environment),
+            temp_dir: session.temp_dir(),
         };
         Ok(verify_published(request).await)
     }

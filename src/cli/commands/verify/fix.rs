@@ -22,7 +22,6 @@ use crate::project::{
 };
 use crate::provider::{LockMode, ProviderFetcher};
 use crate::report::{Finding, Fixability, Summary, VerifyReport};
-use crate::settings::temp_dir;
 
 pub(crate) struct Fixer<'a> {
     pub(crate) session: &'a Session<'a>,
@@ -45,7 +44,7 @@ impl Fixer<'_> {
             trust: &self.trust,
             providers: &self.provider_mirror(mirror, &clients, &fetcher),
             modules: &clients.modules,
-            temp_dir: &temp_dir(self.session.environment),
+            temp_dir: &self.session.temp_dir(),
         };
         Ok(repairer.apply(repairs).await)
     }
@@ -168,7 +167,7 @@ impl Fixer<'_> {
                 link_mode: self.session.cache.link_mode,
                 jobs: self.session.settings.jobs,
                 scope,
-                temp_dir: temp_dir(self.session.environment),
+                temp_dir: self.session.temp_dir(),
             };
             let results = install_roots(&fetcher, &request).await;
             let tree = RootsSummary::new("install", &request.roots, results);

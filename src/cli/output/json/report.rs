@@ -147,9 +147,6 @@ struct JsonExport {
     digest: Option<String>,
     packages: usize,
     bytes: u64,
-    /// Those of the receipt.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    misses: Vec<String>,
 }
 
 /// A root module, with `--recursive`.
@@ -295,12 +292,7 @@ impl JsonReport {
 
     pub(crate) fn from_export(export: &Export) -> Self {
         let digest = export.digest.map(|digest| format!("sha256:{digest}"));
-        let export = JsonExport {
-            digest,
-            packages: export.packages,
-            bytes: export.bytes,
-            misses: export.misses.clone(),
-        };
+        let export = JsonExport { digest, packages: export.packages, bytes: export.bytes };
         Self { export: Some(export), ..Self::empty("mirror") }
     }
 

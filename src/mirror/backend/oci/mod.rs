@@ -35,7 +35,7 @@ use crate::mirror::backend::oci::tags::{
     CATALOG_PREFIX, catalog_tag, package_manifest, package_tag,
 };
 use crate::mirror::backend::{
-    ByteStream, MAX_CONCURRENT_REQUESTS, MirrorBackend, Revision, old_format_error,
+    ByteStream, MAX_CONCURRENT_REQUESTS, MirrorRead, MirrorWrite, Revision, old_format_error,
 };
 use crate::mirror::catalog::{Catalog, CatalogId};
 use crate::mirror::layout::{MirrorPath, PackageFile};
@@ -82,7 +82,7 @@ impl OciBackend {
     }
 }
 
-impl MirrorBackend for OciBackend {
+impl MirrorRead for OciBackend {
     fn location(&self) -> String {
         self.location.to_string()
     }
@@ -91,6 +91,52 @@ impl MirrorBackend for OciBackend {
         format!("{}/{path}", self.location)
     }
 
+    fn read_catalog<'a>(
+        &'a self,
+        id: &'a CatalogId,
+    ) -> BoxFuture<'a, Result<Option<(Vec<u8>, Revision)>, Diagnostic>> {
+        Box::pin(async move {
+            let found = self.catalogs().read(&catalog_tag(id)).await?;
+            Ok(found.map(|(bytes, digest)| (bytes, Revision(digest.to_string()))))
+        })
+    }
+
+    fn revision<'a>(
+        &'a self,
+        id: &'a CatalogId,
+    ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>> {
+        Box::pin(async move {
+            let found = self.catalogs().layer(&catalog_tag(id)).await?;
+            Ok(found.map(|(_, digest)| Revision(digest.to_string())))
+        })
+    }
+
+    fn size<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<Option<u64>, Diagnostic>> {
+        Box::pin(async move {
+            let tag = package_tag(&file.catalog, &file.path);
+            Ok(self.packages(&file.catalog)?.stored_layer(&tag).await?.map(|layer| layer.size))
+        })
+    }
+
+    fn fetch<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<LocalCopy, Diagnostic>> {
+        Box::pin(async move {
+            let (repository, tag) =
+                (self.packages(&file.catalog)?, package_tag(&file.catalog, &file.path));
+            let Some((layer, _)) = repository.layer(&tag).await? else {
+                return Err(ExitCode::NotFound
+                    .error(format!("`{}:{tag}` does not exist", repository.name))
+                    .hint("to restore it, run `provender verify --mirror MIRROR --fix`"));
+            };
+            let download = self.scratch.new_download()?;
+            self.client
+                .pull_file(&repository.name, (layer.digest, layer.size), &download.file)
+                .await?;
+            Ok(download.finish()?)
+        })
+    }
+}
+
+impl MirrorWrite for OciBackend {
     fn check(&self) -> BoxFuture<'_, Result<(), Diagnostic>> {
         Box::pin(async move {
             if self.catalogs().tags().await?.iter().any(|tag| tag.starts_with("wanted__")) {
@@ -112,26 +158,6 @@ impl MirrorBackend for OciBackend {
             };
             let ids: BTreeSet<_> = try_map(tags, id).await?.into_iter().flatten().collect();
             Ok(ids.into_iter().collect())
-        })
-    }
-
-    fn read_catalog<'a>(
-        &'a self,
-        id: &'a CatalogId,
-    ) -> BoxFuture<'a, Result<Option<(Vec<u8>, Revision)>, Diagnostic>> {
-        Box::pin(async move {
-            let found = self.catalogs().read(&catalog_tag(id)).await?;
-            Ok(found.map(|(bytes, digest)| (bytes, Revision(digest.to_string()))))
-        })
-    }
-
-    fn revision<'a>(
-        &'a self,
-        id: &'a CatalogId,
-    ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>> {
-        Box::pin(async move {
-            let found = self.catalogs().layer(&catalog_tag(id)).await?;
-            Ok(found.map(|(_, digest)| Revision(digest.to_string())))
         })
     }
 
@@ -182,30 +208,6 @@ impl MirrorBackend for OciBackend {
             content.discard();
             repository.push(&package_manifest(file)).await?;
             Ok(true)
-        })
-    }
-
-    fn size<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<Option<u64>, Diagnostic>> {
-        Box::pin(async move {
-            let tag = package_tag(&file.catalog, &file.path);
-            Ok(self.packages(&file.catalog)?.stored_layer(&tag).await?.map(|layer| layer.size))
-        })
-    }
-
-    fn fetch<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<LocalCopy, Diagnostic>> {
-        Box::pin(async move {
-            let (repository, tag) =
-                (self.packages(&file.catalog)?, package_tag(&file.catalog, &file.path));
-            let Some((layer, _)) = repository.layer(&tag).await? else {
-                return Err(ExitCode::NotFound
-                    .error(format!("`{}:{tag}` does not exist", repository.name))
-                    .hint("to restore it, run `provender verify --mirror MIRROR --fix`"));
-            };
-            let download = self.scratch.new_download()?;
-            self.client
-                .pull_file(&repository.name, (layer.digest, layer.size), &download.file)
-                .await?;
-            Ok(download.finish()?)
         })
     }
 

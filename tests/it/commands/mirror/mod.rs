@@ -26,4 +26,6 @@ pub(super) mod prune;
 #[cfg(unix)]
 mod repositories;
 mod selection;
+#[cfg(unix)]
+mod storage;
 mod without_catalog;

@@ -4,7 +4,7 @@
 use std::fs;
 
 use crate::commands::fixture::{Fixture, HOST, LINUX};
-use crate::commands::git_fixture::{add_submodule, marker_file, mirror};
+use crate::commands::git_fixture::{LFS_POINTER, add_submodule, marker_file, mirror};
 use crate::commands::mirror::from::{archives as copied_archives, copy, mirrored};
 use crate::commands::mirror::modules::{locate, mirror_dir, publish, repository_catalog, scene};
 use crate::commands::module_fixture::{ModuleFixture, call, file};
@@ -251,7 +251,7 @@ fn a_mirrored_module_gets_nothing_by_git_lfs() {
     fs::write(fixture.fixture.cx.home().join(".gitconfig"), filter).unwrap();
     let repository = fixture.repository("net");
     let attributes = (".gitattributes", "big.bin filter=lfs\n");
-    repository.commit([("main.tf", ""), ("big.bin", "x"), attributes], "v1");
+    repository.commit([("main.tf", ""), ("big.bin", LFS_POINTER), attributes], "v1");
     fixture.root("a", [("x", &repository.source("?ref=v1"))]);
     assert!(mirror(&fixture, &[]).expect_code(0).stderr.contains("uses git-lfs"));
     assert!(!marker_file(&fixture).exists());

@@ -428,7 +428,7 @@ fn nothing_secret_is_in_the_mirror_while_a_repository_is_cloned() {
         use std::os::unix::fs::PermissionsExt;
         path.metadata().unwrap().permissions().mode() & 0o777
     };
-    let left = fs::read_dir(fixture.fixture.cx.path("tmp")).unwrap();
+    let left = fs::read_dir(fixture.fixture.cx.work_dir()).unwrap();
     for entry in left.map(|entry| entry.unwrap().path()) {
         let has_clone = entry.join("settings").exists();
         assert!(!has_clone || mode(&entry) == 0o700, "{}", entry.display());

@@ -50,7 +50,6 @@ fn hostile_paths_and_methods_are_refused() {
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
     server.terminate();
     server.wait();
-    std::fs::remove_file(mirror.join("catalogs/misses.json")).unwrap();
     assert_eq!(tree::tree_with_digests(&mirror), before);
 }
 

@@ -1,5 +1,7 @@
 //! Tokens, signed URLs, metrics and the access log.
 
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+
 use std::path::Path;
 
 use insta::assert_snapshot;
@@ -14,8 +16,15 @@ use crate::support::serve::{MirrorServer, RawResponse, TOKEN};
 const OTHER_TOKEN: &str = "another-token-0123456789";
 
 fn start(cx: &TestContext, tokens: &[&str], options: &[&str]) -> MirrorServer {
-    cx.write("tokens", tokens.join("\n"));
-    let arguments = [&["serve", "mirror", "--token-file", "tokens"], options].concat();
+    // A server reloads its file, so servers with other tokens need another one.
+    let mut hasher = DefaultHasher::new();
+    tokens.hash(&mut hasher);
+    let file = format!("tokens-{}", hasher.finish());
+    if !cx.path(&file).exists() {
+        cx.write(&file, tokens.join("\n"));
+    }
+
+    let arguments = [&["serve", "mirror", "--token-file", &file], options].concat();
     MirrorServer::from_command(cx.command(arguments))
 }
 
@@ -26,9 +35,10 @@ fn get_with_token(server: &MirrorServer, path: &str) -> RawResponse {
 /// The path and query of the URL at `pointer` in the JSON file `path`.
 fn signed_path(server: &MirrorServer, path: &str, pointer: &str) -> String {
     let document: Value = serde_json::from_slice(&get_with_token(server, path).body).unwrap();
-    let url = url::Url::parse(&format!("{}{path}", server.url)).unwrap();
-    let url = url.join(document.pointer(pointer).unwrap().as_str().unwrap()).unwrap();
-    url.as_str().strip_prefix(&server.url).unwrap().to_owned()
+    let url = url::Url::parse(document.pointer(pointer).unwrap().as_str().unwrap()).unwrap();
+
+    // Removes the path of the public URL, as a proxy may.
+    url[url::Position::BeforePath..].trim_start_matches("/tf")[1..].to_owned()
 }
 
 #[test]
@@ -107,7 +117,7 @@ fn requests_are_counted_and_logged_without_secrets() {
     let fixture = Fixture::standard();
     mirror_to(&fixture, "mirror", &format!("{NET}@1.0.0"));
     let options = ["--access-log=json", "--public-url=https://mirror.example/tf", "-vv"];
-    let mut server = start(&fixture.cx, &[TOKEN], &options);
+    let mut server = start(&fixture.cx, &[OTHER_TOKEN, &format!("{TOKEN} # ci eu")], &options);
     let settings = get_with_token(&server, "settings/provender.tfrc");
     assert_eq!(settings.header("cache-control"), Some("no-store"));
     assert!(settings.text().contains(&format!("\"https://mirror.example/tf/{HOST}/\"")));
@@ -117,14 +127,19 @@ fn requests_are_counted_and_logged_without_secrets() {
     let size = server.send(&format!("GET /{signed}"), &["X-Forwarded-For: a, 10.0.0.7"]).body.len();
     server.get("\"quoted\"");
     let metrics = get_with_token(&server, "metrics").text();
-    let samples = metrics.lines().filter(|it| !it.starts_with('#') && !it.contains("bytes"));
-    assert_snapshot!(samples.collect::<Vec<_>>().join("\n"), @r#"
-    provender_requests_total 5
-    provender_hits_total 1
-    provender_misses_total 0
-    provender_upstream_errors_total 0
-    provender_refusals_total{status="401"} 1
-    "#);
+    for sample in [
+        "requests_total 5",
+        "hits_total 1",
+        "misses_total 0",
+        "upstream_errors_total 0",
+        "refusals_total{status=\"401\"} 1",
+        "request_duration_seconds_count{cache=\"hit\"} 1",
+        "evictions_total 0",
+        &format!("stored_bytes {size}"),
+    ] {
+        assert!(metrics.contains(&format!("\nprovender_{sample}\n")), "{sample}: {metrics}");
+    }
+
     server.terminate();
     let (_, stdout, stderr) = server.wait();
     for secret in [TOKEN, signed.rsplit('=').next().unwrap()] {
@@ -135,6 +150,10 @@ fn requests_are_counted_and_logged_without_secrets() {
     let hit = lines.iter().find(|line| line["cache"] == "hit").unwrap();
     assert_eq!(hit["path"], format!("/{}", archive_path("1.0.0")));
     assert_eq!((&hit["client"], &hit["bytes"]), (&"10.0.0.7".into(), &size.into()));
+    for line in &lines {
+        assert_eq!(line["token"].as_str(), (line["status"] != 401).then_some("ci-eu"), "{line}");
+    }
+
     let sent = lines.iter().filter(|it| it["path"] != "/metrics");
     let sent: u64 = sent.map(|it| it["bytes"].as_u64().unwrap()).sum();
     assert!(metrics.contains(&format!("provender_sent_bytes_total {sent}\n")), "{metrics}");

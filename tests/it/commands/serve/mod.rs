@@ -2,10 +2,15 @@
 
 mod access;
 mod modules;
+mod operation;
 mod page;
 mod policy;
 mod providers;
+mod routes;
+mod settings;
+mod size_limit;
 mod stored;
+mod upstream;
 
 use super::fixture::{Fixture, HOST, LINUX};
 use super::module_fixture::file;

@@ -7,18 +7,18 @@ use insta::assert_snapshot;
 use serde_json::json;
 
 use crate::commands::fixture::{Fixture, HOST, module};
-use crate::commands::git_fixture::{add_submodule, require_password};
+use crate::commands::git_fixture::{LFS_POINTER, add_submodule, require_password};
 use crate::commands::module_fixture::{ModuleFixture, call, file, git};
 use crate::support::archive::zip;
 use crate::support::serve::MirrorServer;
 use crate::support::server::Transport;
 use crate::support::{Fault, Outcome, ProviderSpec, Reply, TestContext, TestServer, tree};
 
-const ORIGIN: &str = "/v1/modules/acme/vpc/aws";
-const SERVED: &str = "modules/registry.example.test/acme/vpc/aws";
+pub(super) const ORIGIN: &str = "/v1/modules/acme/vpc/aws";
+pub(super) const SERVED: &str = "modules/registry.example.test/acme/vpc/aws";
 
 /// A registry with modules and `acme/net`, and a git server with TLS.
-fn origins() -> ModuleFixture {
+pub(super) fn origins() -> ModuleFixture {
     let mut origins = ModuleFixture::with_transport(Transport::Tls);
     let Fixture { cx, registry } = &mut origins.fixture;
     let services = ["modules", "providers"]
@@ -29,7 +29,7 @@ fn origins() -> ModuleFixture {
 }
 
 /// Lists these versions of `acme/vpc/aws`, each with its location.
-fn publish(origins: &ModuleFixture, versions: &[(&str, &str)]) {
+pub(super) fn publish(origins: &ModuleFixture, versions: &[(&str, &str)]) {
     let registry = &origins.fixture.registry;
     let list: Vec<_> = versions.iter().map(|(it, _)| json!({ "version": it })).collect();
     let list = json!({ "modules": [{ "versions": list }] });
@@ -40,7 +40,7 @@ fn publish(origins: &ModuleFixture, versions: &[(&str, &str)]) {
     }
 }
 
-fn start(origins: &ModuleFixture, flags: &[&str]) -> MirrorServer {
+pub(super) fn start(origins: &ModuleFixture, flags: &[&str]) -> MirrorServer {
     let (cx, git_host) = (&origins.fixture.cx, origins.server.host());
     let usual = ["serve", "mirror", "--pull-through", "--upstream", HOST, "--upstream", &git_host];
     MirrorServer::from_command(cx.command(usual.iter().chain(flags)))
@@ -57,8 +57,15 @@ fn run_git(client: &TestContext, arguments: &str) -> Outcome {
     client.run_program(Path::new("git"), arguments.split(' '))
 }
 
-fn list_refs(server: &MirrorServer, address: &str) -> u16 {
+pub(super) fn list_refs(server: &MirrorServer, address: &str) -> u16 {
     server.get(&format!("git/{address}/info/refs?service=git-upload-pack")).status()
+}
+
+#[track_caller]
+fn assert_location(server: &MirrorServer, version: &str, name: &str) {
+    let response = server.get(&format!("{SERVED}/{version}/download"));
+    let expected = format!("{}{SERVED}/{version}/{name}", server.url);
+    assert_eq!(response.header("x-terraform-get").unwrap(), expected);
 }
 
 fn stored_files(origins: &ModuleFixture) -> Vec<String> {
@@ -78,14 +85,14 @@ fn only_the_archive_request_fetches_a_module() {
     let server = start(&origins, &[]);
     let get = |name: &str| server.get(&format!("{SERVED}/{name}"));
     assert_snapshot!(get("versions").text(), @r#"{"modules":[{"versions":[{"version":"1.0.0"}]}]}"#);
-    assert_eq!(get("1.0.0/download").header("x-terraform-get"), Some("./module.zip//sub"));
+    assert_location(&server, "1.0.0", "module.zip//sub");
     let head = server.send(&format!("HEAD /{SERVED}/1.0.0/module.zip"), &[]);
     assert_eq!((head.status(), head.header("content-length")), (200, None));
     assert_eq!((origins.requests(), stored_files(&origins)), (vec![], vec![]));
 
     // A version that is newer than the list.
     publish(&origins, &[("1.0.0", &plain), ("2.0.0", &pattern), ("3.0.0", &plain)]);
-    assert_eq!(get("2.0.0/download").header("x-terraform-get"), Some("./module.zip"));
+    assert_location(&server, "2.0.0", "module.zip");
     let archives = ["1.0.0", "2.0.0"].map(|it| get(&format!("{it}/module.zip")).body);
     assert!(archives.iter().all(|it| it.starts_with(b"PK")));
     origins.fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
@@ -96,8 +103,8 @@ fn only_the_archive_request_fetches_a_module() {
     let server = start(&origins, &[]);
     let get = |name: &str| server.get(&format!("{SERVED}/{name}"));
     assert_snapshot!(get("versions").text(), @r#"{"modules":[{"versions":[{"version":"1.0.0"},{"version":"2.0.0"}]}]}"#);
-    assert_eq!(get("1.0.0/download").header("x-terraform-get"), Some("./module.zip//sub"));
-    assert_eq!(get("2.0.0/download").header("x-terraform-get"), Some("./module.zip"));
+    assert_location(&server, "1.0.0", "module.zip//sub");
+    assert_location(&server, "2.0.0", "module.zip");
     assert_eq!(get("1.0.0/module.zip").body, archives[0]);
     assert_eq!(["3.0.0/download", "3.0.0/module.zip"].map(|it| get(it).status()), [410, 410]);
 }
@@ -138,9 +145,6 @@ fn repositories_are_fetched_on_a_miss_and_for_unknown_refs() {
     );
 
     net.commit([("main.tf", "# 2")], "v2");
-    origins.requests();
-    run_git(&client, &format!("clone --branch=v1 {url} b")).expect_code(0);
-    assert_eq!(origins.requests(), [""; 0]);
     run_git(&client, &format!("clone --depth=1 --branch=v2 {url} c")).expect_code(0);
     assert_eq!(client.read("c/main.tf"), "# 2");
     let third = net.commit([("main.tf", "# 3")], "v3");
@@ -150,10 +154,10 @@ fn repositories_are_fetched_on_a_miss_and_for_unknown_refs() {
 }
 
 #[test]
-fn old_repository_is_refreshed_unless_its_origin_is_down() {
+fn clone_has_the_current_branch_unless_the_origin_is_down() {
     let origins = origins();
     let net = origins.repository("net");
-    let server = start(&origins, &["--list-ttl", "0"]);
+    let server = start(&origins, &[]);
     let (client, url) = (client(&server), origins.server.url("/net.git"));
     for (dir, content) in [("a", "# 1"), ("b", "# 2")] {
         net.commit([("main.tf", content)], dir);
@@ -249,4 +253,57 @@ fn locked_commit_is_pulled_if_the_stored_branch_is_older() {
         origins.install(dir, ["--no-cache", "--from", &server.url]).expect_code(0);
         assert_eq!(origins.content(dir, "x/main.tf"), format!("# {dir}"));
     }
+}
+
+#[test]
+fn git_settings_apply_only_to_downloads_that_are_not_excluded() {
+    let origins = origins();
+    let net = origins.repository("net");
+    net.commit([("main.tf", "# 1")], "v1");
+    let server = start(&origins, &[]);
+    let mut client = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+    server.run_setup(&mut client);
+
+    let settings = server.get("settings/gitconfig?exclude=github.com/acme").body;
+    fs::write(client.home().join(".terraform.d/provender.gitconfig"), settings).unwrap();
+    assert_eq!(server.get("settings/gitconfig?exclude=acme").status(), 400);
+
+    for (dir, url, is_redirected) in [
+        ("checkout", "https://github.com/other/a", false),
+        ("checkout/.terraform/modules/a", "https://github.com/other/a", true),
+        ("checkout/.terraform/modules/a", "https://github.com/acme/a", false),
+        (".terragrunt-cache/a/b", "git@github.com:acme-labs/a", true),
+        (".terragrunt-cache/a/b", "git@github.com:acme/a", false),
+        ("getter123/temp", "ssh://git@github.com/other/a", true),
+    ] {
+        run_git(&client, &format!("init {dir}")).expect_code(0);
+        let used = run_git(&client, &format!("-C {dir} ls-remote --get-url {url}")).expect_code(0);
+        assert_eq!(used.stdout.trim() != url, is_redirected, "{url} in {dir}");
+    }
+
+    // `install` clones elsewhere, and does not trust the origin's certificate.
+    client.write("main.tf", call("net", &net.source("?ref=v1")));
+    client.run(["install"]).expect_code(0);
+    assert_ne!(stored_files(&origins), [""; 0]);
+}
+
+#[test]
+fn module_without_its_lfs_files_is_refused() {
+    let origins = origins();
+    let net = origins.repository("net");
+    net.commit([("sub/.gitattributes", "*.zip filter=lfs\n"), ("sub/a.zip", "real")], "v1");
+    net.commit([("main.tf", ""), ("sub/b.zip", LFS_POINTER)], "v2");
+    publish(&origins, &[("1.0.0", &net.source("?ref=v1")), ("2.0.0", &net.source("?ref=v2"))]);
+    let server = start(&origins, &[]);
+
+    assert_eq!(server.get(&format!("{SERVED}/1.0.0/module.zip")).status(), 200);
+    assert_eq!(server.get(&format!("{SERVED}/2.0.0/module.zip")).status(), 502);
+
+    let mut client = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+    client.write("main.tf", call("net", &net.source("?ref=v2")));
+    let refused = client.run(["install", "--from", &server.url]).expect_code(10);
+    assert!(refused.stderr.contains("uses git-lfs for `sub/b.zip`"), "{refused}");
+
+    client.env("GIT_LFS_SKIP_SMUDGE", "1");
+    client.run(["install", "--from", &server.url]).expect_code(0);
 }

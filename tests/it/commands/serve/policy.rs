@@ -6,12 +6,10 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 
 use super::{NET, archive_path, mirror_module, mirror_to};
-use crate::commands::fixture::{Fixture, HOST, LINUX, change};
-use crate::commands::module_fixture::ModuleFixture;
-use crate::support::registry::paths;
+use crate::commands::fixture::{Fixture, HOST, change};
+use crate::support::ProviderSpec;
 use crate::support::serve::MirrorServer;
 use crate::support::signing::Signer;
-use crate::support::{ProviderSpec, Reply, TestBucket};
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
@@ -133,11 +131,17 @@ fn mirror_that_cannot_or_must_not_be_written_is_served() {
     let fixture = Fixture::standard();
     let outside = fixture.cx.path("outside");
     mirror_to(&fixture, outside.to_str().unwrap(), NET);
+
+    // A server that may write would record the download.
+    let catalog = outside.join(format!("catalogs/providers/{NET}.json"));
+    change(&catalog, |catalog| catalog["entries"][0]["requested"] = json!("2020-01-01"));
+    let before = fs::read(&catalog).unwrap();
+
     let assert_serves = |server: MirrorServer| {
         assert_eq!(server.get(&format!("{HOST}/acme/dns/versions")).status(), 404);
         assert_eq!(server.get(&archive_path("2.0.0")).status(), 200);
         stop(server);
-        assert!(!outside.join("catalogs/misses.json").exists());
+        assert_eq!(fs::read(&catalog).unwrap(), before);
     };
     fixture.cx.write("provender.hcl", format!("mirror = {outside:?}\n"));
     assert_serves(MirrorServer::from_command(fixture.cx.command(["serve"])));
@@ -145,62 +149,6 @@ fn mirror_that_cannot_or_must_not_be_written_is_served() {
     fs::remove_file(outside.join("catalogs/.lock")).unwrap();
     fs::create_dir(outside.join("catalogs/.lock")).unwrap();
     assert_serves(MirrorServer::start(&fixture.cx, outside.to_str().unwrap()));
-}
-
-#[test]
-fn misses_of_replicas_cross_the_air_gap() {
-    let mut modules = ModuleFixture::new();
-    let repository = modules.repository("net");
-    repository.commit([("main.tf", "")], "v1");
-    let fixture = &mut modules.fixture;
-    let rewrite = format!("[url {:?}]\ninsteadOf = https://github.com/acme/net\n", repository.bare);
-    let git_config = fixture.cx.write("gitconfig", rewrite);
-    fixture.cx.env("GIT_CONFIG_GLOBAL", git_config);
-    mirror_module(fixture, &["1.0.0"]);
-    fs::remove_dir_all(fixture.cx.work_dir().join("mirror")).unwrap();
-    fixture.registry.route(&paths::versions("acme/typo"), Reply::status(404));
-    let bucket = TestBucket::start(&mut fixture.cx);
-    let inside = bucket.url("tf");
-
-    let servers = [(); 2].map(|()| MirrorServer::start(&fixture.cx, &inside));
-    for (server, path) in servers.iter().cycle().zip([
-        format!("{NET}/1.0.0/download/linux/amd64"),
-        format!("{HOST}/acme/typo/versions"),
-        format!("modules/{HOST}/acme/vpc/aws/versions"),
-        "git/github.com/acme/net.git/info/refs?service=git-upload-pack".to_owned(),
-        format!("{NET}/not-a-version.json"),
-        "favicon.ico".to_owned(),
-    ]) {
-        assert_eq!(server.get(&path).status(), 404, "{path}");
-    }
-    servers.into_iter().for_each(stop);
-    let misses = || {
-        fixture.run(["mirror", "receipt", "receipt.json", "--mirror", &inside]).expect_code(0);
-        serde_json::from_str::<Value>(&fixture.cx.read("receipt.json")).unwrap()["misses"].take()
-    };
-    let (typo, vpc) = (format!("{HOST}/acme/typo"), format!("{HOST}/acme/vpc/aws"));
-    let net = format!("{NET}@1.0.0/{LINUX}");
-    assert_eq!(misses(), json!([net, typo, vpc, "git::https://github.com/acme/net"]));
-
-    fs::create_dir(fixture.cx.work_dir().join("mirror")).unwrap();
-    let export = |options: &[&str]| {
-        let usual =
-            ["mirror", "export", "new.tar", "--since", "receipt.json", "--mirror", "mirror"];
-        fixture.cx.run(usual.iter().chain(options)).expect_code(0)
-    };
-    fixture.registry.clear_requests();
-    let offered = export(&[]);
-    assert!(offered.stderr.contains(&vpc) && offered.stdout.is_empty(), "{offered}");
-    let public = export(&["--include-misses"]);
-    assert!(public.stderr.contains(&format!("pass `--allow-host {HOST}`")), "{public}");
-    assert_eq!(fixture.registry.request_lines(), [""; 0]);
-    let all = export(&["--include-misses", "--allow-host", HOST]);
-    let digest = all.stdout.trim();
-    fixture
-        .run(["mirror", "import", "new.tar", "--digest", digest, "--to", &inside])
-        .expect_code(0);
-    assert_eq!(misses(), json!([typo]), "{public}{all}");
-    fixture.run(["verify", "--mirror", &inside]).expect_code(0);
 }
 
 #[test]

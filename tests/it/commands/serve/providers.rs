@@ -112,7 +112,7 @@ fn only_the_request_for_a_package_downloads_it() {
 }
 
 #[test]
-fn lists_are_kept_until_a_version_is_unknown_and_outlive_their_upstream() {
+fn lists_are_kept_until_a_version_is_unknown_or_their_upstream_fails() {
     let net = |a, b| ProviderSpec::new("acme/net").version(a).version(b);
     let fixture = Fixture::with_providers([net("0.9.0", "1.0.0")]);
     mirror_to(&fixture, "mirror", &format!("{NET}@0.9.0"));
@@ -127,7 +127,7 @@ fn lists_are_kept_until_a_version_is_unknown_and_outlive_their_upstream() {
     assert_eq!(versions(&caching), ["0.9.0", "1.0.0", "2.0.0"]);
 
     fixture.registry.fault(&paths::versions("acme/net"), Fault::status(400));
-    assert_eq!(versions(&eager), ["0.9.0", "1.0.0", "2.0.0"]);
+    assert_eq!(versions(&eager), ["0.9.0"]);
     let restarted = start(&fixture, &[]);
     assert_eq!(versions(&restarted), ["0.9.0"]);
     json(&restarted, &format!("{NET}/0.9.0.json"));

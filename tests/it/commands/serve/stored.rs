@@ -5,6 +5,9 @@ use std::io::Cursor;
 use std::path::Path;
 
 use insta::assert_snapshot;
+use provender::hash::Sha256Digest;
+use serde_json::Value;
+use url::Url;
 
 use super::{NET, archive_path, large_fixture, mirror_module, mirror_to};
 use crate::commands::fixture::{Fixture, HOST, LINUX};
@@ -14,8 +17,19 @@ use crate::support::oci::{OciAuth, TestOciRegistry};
 use crate::support::serve::{MirrorServer, RawResponse};
 use crate::support::{ProviderSpec, Reply, Signing, TestBucket, tree};
 
+/// Makes the URLs in the index file at `base` absolute.
+fn resolve_urls(document: &mut Value, base: &Url) {
+    for (name, value) in document.as_object_mut().into_iter().flatten() {
+        if name.ends_with("url") || name == "location" {
+            *value = base.join(value.as_str().unwrap()).unwrap().as_str().into();
+        } else {
+            resolve_urls(value, base);
+        }
+    }
+}
+
 #[test]
-fn responses_are_the_files_of_a_directory_mirror() {
+fn responses_are_the_files_of_a_directory_mirror_with_absolute_urls() {
     let net = ProviderSpec::new("acme/net").version("1.0.0").version("1.1.0+b1");
     let mut fixture = Fixture::with_providers([net]);
     mirror_to(&fixture, "mirror", &format!("{NET}@1.0.0"));
@@ -30,12 +44,20 @@ fn responses_are_the_files_of_a_directory_mirror() {
     assert!(names.len() > 15, "{names:?}");
     for name in names {
         let response = server.get(&name);
-        assert_eq!(response.body, fs::read(root.join(&name)).unwrap(), "{name}: {}", response.head);
+        let stored = fs::read(root.join(&name)).unwrap();
+
+        if let Ok(mut expected) = serde_json::from_slice::<Value>(&stored) {
+            resolve_urls(&mut expected, &format!("{}{name}", server.url).parse().unwrap());
+            assert_eq!(response.text().parse::<Value>().unwrap(), expected, "{name}");
+        } else {
+            assert_eq!(response.body, stored, "{name}: {}", response.head);
+        }
     }
     let index = server.get(&format!("{NET}/index.json"));
     assert_eq!(index.header("content-type"), Some("application/json"));
     let download = server.get(&format!("modules/{HOST}/acme/vpc/aws/2.0.0/download"));
-    assert_eq!(download.header("x-terraform-get"), Some("./module.zip//sub"));
+    let location = format!("{}modules/{HOST}/acme/vpc/aws/2.0.0/module.zip//sub", server.url);
+    assert_eq!(download.header("x-terraform-get").unwrap(), location);
 }
 
 fn assert_serves_large_package(fixture: &Fixture, location: &str) {
@@ -148,10 +170,12 @@ fn sigterm_lets_a_running_download_finish() {
       mkdir -p ~/.terraform.d
       curl -fsS [URL]/settings/provender.tfrc -o ~/.terraform.d/provender.tfrc
 
-    For modules from git (this redirects all fetches from their hosts), also run:
+    Only if a client cannot reach the git hosts of its modules, also run:
 
       curl -fsS [URL]/settings/gitconfig -o ~/.terraform.d/provender.gitconfig
-      git config --global --add include.path ~/.terraform.d/provender.gitconfig
+      git config --global --add 'includeIf.gitdir:**/.terraform/modules/.path' ~/.terraform.d/provender.gitconfig
+      git config --global --add 'includeIf.gitdir:**/.terragrunt-cache/.path' ~/.terraform.d/provender.gitconfig
+      git config --global --add 'includeIf.gitdir:**/getter[0-9]*/temp/.path' ~/.terraform.d/provender.gitconfig
 
     `provender` needs no settings:
 
@@ -191,25 +215,16 @@ fn settings_have_the_address_of_the_request() {
       }
     }
 
-    # These providers are not signed. All files together may have only one such block.
-    provider_installation {
-      network_mirror {
-        url     = "https://mirror.example/"
-        include = ["registry.opentofu.org/acme/dns"]
-      }
-      direct {
-        exclude = ["registry.opentofu.org/acme/dns"]
-      }
-    }
+    # These providers are not signed:
+    #   registry.opentofu.org/acme/dns
+    # If `init` refuses one, run `provender install --from https://mirror.example/`.
+    # That URL also works as a `network_mirror`.
     "#);
     let printed =
         fixture.run(["mirror", "settings", "https://mirror.example", "--mirror", "mirror"]);
     assert_eq!(printed.expect_code(0).stdout, served);
     let plain = server.get("settings/provender.tfrc").text();
-    assert!(
-        plain.contains("acme/dns is not signed") && !plain.contains("network_mirror"),
-        "{plain}"
-    );
+    assert!(plain.contains("acme/dns") && !plain.contains("network_mirror"), "{plain}");
 }
 
 #[test]
@@ -298,4 +313,37 @@ fn archives_are_served_under_their_original_urls() {
     assert_eq!(rest, "?archive=zip");
     let packed = ::zip::ZipArchive::new(Cursor::new(get(&format!("{url}.bin")).body)).unwrap();
     assert_eq!((packed.len(), packed.index_for_name("main.tf")), (1, Some(0)));
+}
+
+#[test]
+fn foreign_host_reads_only_its_own_archives_from_a_private_server() {
+    let modules = ModuleFixture::new();
+    let origin = &modules.server;
+    origin.route("/a.zip", Reply::body(zip(&[file("main.tf", "")])));
+    origin.route("/latest", Reply::status(200).header("X-Terraform-Get", &origin.url("/a.zip")));
+    modules.root("a", [("a", &origin.url("/latest"))]);
+    modules.fixture.run(["mirror", "--root", "a", "--to", "mirror"]).expect_code(0);
+
+    // Test servers have only loopback names, so give the stored archive another origin.
+    let source = "http://files.example/latest";
+    let old = Sha256Digest::compute(origin.url("/latest").as_bytes()).to_string();
+    let new = Sha256Digest::compute(source.as_bytes()).to_string();
+    let cx = &modules.fixture.cx;
+    let catalog = cx.read(&format!("mirror/catalogs/archives/{old}.json"));
+    let catalog = catalog.replace(&old, &new).replace(&origin.url("/latest"), source);
+    cx.write(&format!("mirror/catalogs/archives/{new}.json"), catalog);
+    let dir = cx.work_dir().join("mirror/archives");
+    fs::rename(dir.join(old), dir.join(new)).unwrap();
+
+    let command = cx.command(["serve", "mirror", "--upstream", "localhost:1"]);
+    let server = MirrorServer::from_command(command);
+    let get = |target: &str, host: &str| {
+        server.send(&format!("GET {target}"), &[&format!("Host: {host}")])
+    };
+
+    let redirect = get("/latest?terraform-get=1", "files.example");
+    let location = redirect.header("x-terraform-get").unwrap();
+    assert_eq!(get(location, "files.example").status(), 200);
+    assert_eq!(get(location, "rebound.example").status(), 403);
+    assert_eq!(get("/metrics", "files.example").status(), 403);
 }

@@ -1,0 +1,76 @@
+//! The client of a pull-through server.
+
+use std::fmt::Display;
+
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::http::Response;
+use crate::mirror::backend::{HttpBackend, MirrorRead, PULL_PATH, PullTarget};
+use crate::mirror::catalog::CatalogId;
+use crate::mirror::index;
+use crate::mirror::layout::MirrorPath;
+use crate::secret::excerpt;
+
+/// A server holds each for some seconds, so this is about an hour (promise 8).
+const MAX_PULL_REQUESTS: usize = 600;
+const MAX_REASON_LEN: usize = 500;
+
+/// Asks a pull-through server for what one of its catalogs lacks.
+#[derive(Debug)]
+pub(crate) struct PullClient<'a> {
+    server: &'a HttpBackend,
+    catalog: &'a CatalogId,
+}
+
+impl<'a> PullClient<'a> {
+    /// `None` if `server` does not pull through.
+    pub(crate) async fn detect(
+        server: &'a HttpBackend,
+        catalog: &'a CatalogId,
+    ) -> Result<Option<Self>, Diagnostic> {
+        Ok(server.pulls_through(catalog).await?.then_some(Self { server, catalog }))
+    }
+
+    /// The `versions` document, which lists more than the catalog. `None` if no upstream has one.
+    pub(crate) async fn versions(&self) -> Result<Option<Vec<u8>>, Diagnostic> {
+        let [_, versions, _] = index::list_paths(self.catalog);
+        let response = self.server.get(self.server.url(&versions)).await?;
+
+        match response.status {
+            200 => Ok(Some(response.body)),
+            404 => Ok(None),
+            _ => Err(self.refusal_error("a list of versions", &response)),
+        }
+    }
+
+    /// Asks the server to add `target`, and waits for it. Afterwards, the catalog tells whether
+    /// `target` exists.
+    pub(crate) async fn pull(&self, target: &PullTarget) -> Result<(), Diagnostic> {
+        let mut url = self.server.url(&MirrorPath::new(PULL_PATH).expect("a plain name"));
+        url.set_query(Some(&target.to_query()));
+
+        for _ in 0..MAX_PULL_REQUESTS {
+            let response = self.server.get(url.clone()).await?;
+            match response.status {
+                202 => tracing::info!("waiting for the server to fetch {target}"),
+                204 | 404 => return Ok(()),
+                _ => return Err(self.refusal_error(target, &response)),
+            }
+        }
+
+        let message = format!("the server `{}` is still fetching {target}", self.server.location());
+        Err(ExitCode::Remote.error(message).hint("try again later"))
+    }
+
+    /// The body of `response` is the server's reason.
+    fn refusal_error(&self, what: impl Display, response: &Response) -> Diagnostic {
+        let reason = String::from_utf8_lossy(&response.body).replace(char::is_control, "");
+        let reason = excerpt(&reason, MAX_REASON_LEN);
+        let location = self.server.location();
+
+        let message = format!("the server `{location}` did not provide {what}: {reason}");
+        match response.status {
+            410 => ExitCode::NotFound.error(message).hint("select another version"),
+            _ => ExitCode::Remote.error(message).hint("try again later, or see the server's log"),
+        }
+    }
+}

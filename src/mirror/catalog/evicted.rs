@@ -1,0 +1,63 @@
+//! What a catalog remembers of evicted entries: their digests and tags, so that a replaced release
+//! is still refused (promise 3).
+
+use std::sync::Arc;
+
+use crate::mirror::catalog::{Catalog, Contents, Entry, EntryId, ModuleRelease};
+
+impl Catalog {
+    /// The evicted entries. Some of their packages may be in the mirror again.
+    pub fn evicted_entries(&self) -> impl Iterator<Item = &Entry> {
+        self.evicted.values().map(Arc::as_ref)
+    }
+
+    /// All that an entry had when it was evicted, also in earlier evictions.
+    pub fn evicted(&self, id: &EntryId) -> Option<&Contents> {
+        self.evicted.get(id).map(|entry| &entry.contents)
+    }
+
+    /// Makes [`Self::merge`] refuse other contents for an entry, even after it is removed.
+    pub(in crate::mirror) fn keep_digests(&mut self, id: &EntryId) {
+        let Some(entry) = self.get(id) else { return };
+
+        let mut contents = self.evicted(id).unwrap_or(&entry.contents).clone();
+        // Each pull of a repository makes new bundles, so the earlier ones identify nothing.
+        if let Contents::Repository(repository) = &mut contents {
+            repository.bundles.clear();
+        }
+        contents.add(entry.contents.clone());
+
+        self.evicted.insert(id.clone(), Arc::new(Entry::new(contents)));
+    }
+
+    /// Drops all evicted entries, for an export.
+    pub(in crate::mirror) fn forget_evicted(&mut self) {
+        self.evicted.clear();
+    }
+
+    /// A catalog with only what this one knows about the entry `id`, and without keys.
+    pub(in crate::mirror) fn only(&self, id: &EntryId) -> Self {
+        let pair = |entry: &Arc<Entry>| (id.clone(), Arc::clone(entry));
+
+        let mut catalog = Self::new(self.id.clone());
+        catalog.entries.extend(self.entries.get(id).map(pair));
+        catalog.evicted.extend(self.evicted.get(id).map(pair));
+        catalog
+    }
+
+    /// Describes how `new` contradicts the evicted entry of its version, if it does.
+    pub(super) fn conflict_with_evicted(&self, new: &Entry) -> Option<String> {
+        let evicted = self.evicted(&new.id())?;
+
+        // A later version of this program may pack the same commit or archive into other bytes.
+        if let Contents::Module(ModuleRelease { package: Some(old), .. }) = evicted
+            && let Contents::Module(ModuleRelease { package: Some(new), .. }) = &new.contents
+            && old.identity() == new.identity()
+            && old.subdir == new.subdir
+        {
+            return None;
+        }
+
+        evicted.clone().add(new.contents.clone())
+    }
+}

@@ -1,0 +1,28 @@
+//! What a pull-through server has found out about the origin of an entry.
+
+use std::collections::BTreeSet;
+
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+
+/// How the origin differs from what is stored. Unless this is empty, the mirror may have the only
+/// copy. No index file depends on it.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct UpstreamChanges {
+    /// When the version or the repository was first missing at its origin.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub withdrawn: Option<Timestamp>,
+    /// The tags of a repository that its origin has moved or deleted, without `refs/tags/`.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub moved_tags: BTreeSet<String>,
+    /// Whether the origin has other content for this version.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub replaced: bool,
+}
+
+impl UpstreamChanges {
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+}

@@ -1,0 +1,143 @@
+//! Pulled packages: how a server marks them, and how it evicts them.
+//!
+//! An entry leaves its catalog first, and its files are deleted afterwards. In between, another
+//! server may list the files again. So both call [`Mirror::forget_missing`] when they are done, and
+//! the later one notices.
+
+use std::collections::BTreeSet;
+use std::fmt;
+use std::sync::Arc;
+
+use futures_util::future::BoxFuture;
+use jiff::Timestamp;
+
+use crate::diagnostic::Diagnostic;
+use crate::fs::run_cpu_bound;
+use crate::mirror::trust::{TrustPolicy, check_consistency};
+use crate::mirror::{Catalog, Entry, EntryId, IndexCheck, Mirror, PackageFile, Snapshot};
+
+/// Decides whether a pulled package may be stored.
+pub(crate) trait Quota: fmt::Debug + Send + Sync {
+    /// Makes room for `file`. Fails if there is none.
+    fn reserve<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<(), Diagnostic>>;
+}
+
+impl Mirror {
+    /// Evicts an entry, if `may_evict` agrees with its latest state. Returns the deleted files.
+    pub(crate) async fn evict(
+        &self,
+        snapshot: &mut Snapshot,
+        id: &EntryId,
+        may_evict: &(dyn Fn(&Entry) -> bool + Sync),
+    ) -> Result<Vec<PackageFile>, Diagnostic> {
+        let remove = |catalog: &mut Catalog| {
+            let Some(entry) = catalog.get(id).filter(|entry| may_evict(entry)) else {
+                return Ok(Vec::new());
+            };
+
+            let files = entry.files(&catalog.id);
+            catalog.keep_digests(id);
+            catalog.remove(id);
+            Ok(files)
+        };
+
+        let files = self.update(snapshot, remove).await?;
+        for file in &files {
+            self.delete_evicted(snapshot, file).await?;
+        }
+        Ok(files)
+    }
+
+    /// Deletes a package of an evicted entry, unless the catalog has it again.
+    pub(crate) async fn delete_evicted(
+        &self,
+        snapshot: &mut Snapshot,
+        file: &PackageFile,
+    ) -> Result<(), Diagnostic> {
+        self.refresh(snapshot).await?;
+
+        let paths = [file.path.clone(), file.other_path()];
+        let current = snapshot.catalog.get(&file.entry).map(|entry| entry.files(&file.catalog));
+        if current.iter().flatten().any(|current| paths.contains(&current.path)) {
+            return Ok(());
+        }
+
+        self.backend().delete(&file.catalog, &paths).await?;
+        self.forget_missing(snapshot, &file.entry).await
+    }
+
+    /// Treats the packages of a pulled entry that do not exist as evicted.
+    pub(crate) async fn forget_missing(
+        &self,
+        snapshot: &mut Snapshot,
+        id: &EntryId,
+    ) -> Result<(), Diagnostic> {
+        self.refresh(snapshot).await?;
+
+        let entry = snapshot.catalog.get(id).filter(|entry| entry.pulled);
+        let files = entry.map(|entry| entry.files(&snapshot.catalog.id)).unwrap_or_default();
+        for file in files {
+            if self.locate(&file).await?.is_some() {
+                continue;
+            }
+
+            let remove = |catalog: &mut Catalog| {
+                if catalog.get(id).is_some_and(|entry| entry.files(&catalog.id).contains(&file)) {
+                    catalog.keep_digests(id);
+                    catalog.remove_package(&file);
+                }
+                Ok(())
+            };
+            self.update(snapshot, remove).await?;
+        }
+        Ok(())
+    }
+
+    /// Publishes what an interrupted writer has left unpublished (promise 10), and returns the
+    /// evicted packages that still exist. Fails, and writes nothing, if an entry contradicts its
+    /// signature: the index files may have the only intact copy.
+    pub(crate) async fn finish_publishing(
+        &self,
+        snapshot: &mut Snapshot,
+    ) -> Result<Vec<PackageFile>, Diagnostic> {
+        let check = IndexCheck::Entries(BTreeSet::new());
+        let mut plan = self.backend().plan(&snapshot.catalog, &check).await?;
+
+        if !plan.is_published() {
+            let catalog = Arc::clone(&snapshot.catalog);
+            run_cpu_bound(move || {
+                check_consistency(&catalog, catalog.entries(), &TrustPolicy::default())
+            })
+            .await?;
+
+            plan = self.publish(snapshot, BTreeSet::new()).await?;
+        }
+
+        let catalog = &snapshot.catalog;
+        let exists = |file: &PackageFile| {
+            plan.strays.contains(&file.path) || plan.strays.contains(&file.other_path())
+        };
+        let evicted = catalog.evicted_entries().flat_map(|entry| entry.files(&catalog.id));
+        Ok(evicted.filter(exists).collect())
+    }
+}
+
+/// Sets [`Entry::pulled`] after a pull has changed the `earlier` catalog: for the entries that it
+/// has given their first package or has listed again, and for those that were pulled before.
+pub(super) fn mark_pulled(catalog: &mut Catalog, earlier: &Catalog, now: Timestamp) {
+    let has_packages = |entry: &Entry| !entry.files(&earlier.id).is_empty();
+    let unmarked = catalog
+        .entries()
+        .filter(|entry| !entry.pulled && entry.status.is_listed() && has_packages(entry));
+    let unmarked: Vec<EntryId> = unmarked.map(Entry::id).collect();
+
+    for id in unmarked {
+        let was_added = earlier
+            .get(&id)
+            .is_some_and(|old| !old.pulled && !old.status.is_pruned() && has_packages(old));
+        if !was_added && let Some(entry) = catalog.get_mut(&id) {
+            entry.pulled = true;
+            entry.used.get_or_insert(now);
+        }
+    }
+}

@@ -1,0 +1,58 @@
+//! Tests whether the storage of a mirror works.
+
+use std::path::Path;
+
+use crate::diagnostic::Diagnostic;
+use crate::fs::{self, DiskError, RootedPath, TempFile, run_blocking};
+use crate::mirror::Mirror;
+use crate::mirror::layout::CATALOGS_DIR;
+
+impl Mirror {
+    /// Fails if the storage cannot be listed now, or if its directory is gone.
+    pub(crate) async fn check_readable(&self) -> Result<(), Diagnostic> {
+        match self.backend().local_dir().map(Path::to_owned) {
+            Some(dir) => Ok(run_blocking(move || list_top_dirs(&dir)).await?),
+            None => self.backend().check().await,
+        }
+    }
+
+    /// Fails if this process may not write to a directory or bucket. Creates a missing directory.
+    /// A full disk passes, since it still serves what is stored.
+    pub(crate) async fn check_writable(&self) -> Result<(), Diagnostic> {
+        let Some(dir) = self.backend().local_dir() else {
+            // A bucket tests this with a write.
+            return self.backend().allows_concurrent_writers().await.map(drop);
+        };
+
+        let root = RootedPath::new(dir).inheriting_access();
+        match run_blocking(move || write_to_top_dirs(&root)).await {
+            Err(error) if error.is_disk_full() => Ok(()),
+            result => Ok(result?),
+        }
+    }
+
+    /// Whether the mirror is a directory on a full disk. Slow, so ask only after a failure.
+    pub(crate) async fn is_disk_full(&self) -> bool {
+        match self.backend().local_dir().map(Path::to_owned) {
+            Some(dir) => run_blocking(move || fs::is_disk_full(&dir)).await,
+            None => false,
+        }
+    }
+}
+
+fn list_top_dirs(root: &Path) -> Result<(), DiskError> {
+    if fs::file_names(root)?.iter().any(|name| name == CATALOGS_DIR) {
+        fs::file_names(&root.join(CATALOGS_DIR))?;
+    }
+    Ok(())
+}
+
+fn write_to_top_dirs(root: &RootedPath) -> Result<(), DiskError> {
+    let catalogs = root.join(CATALOGS_DIR);
+    TempFile::create_beside(&catalogs)?;
+
+    if catalogs.checked_exists()? {
+        TempFile::create_beside(&catalogs.join("probe"))?;
+    }
+    Ok(())
+}

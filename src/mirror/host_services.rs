@@ -1,0 +1,36 @@
+//! Records which hosts are more than a registry. The settings for clients depend on it, and a
+//! server behind an air gap cannot ask the hosts.
+
+use crate::address::Hostname;
+use crate::diagnostic::Diagnostic;
+use crate::mirror::{Catalog, CatalogId, Mirror};
+
+impl Mirror {
+    /// Sets [`Catalog::host_has_other_services`] for the providers and modules of `hosts`.
+    pub(crate) async fn record_other_services(&self, hosts: &[Hostname]) -> Result<(), Diagnostic> {
+        if hosts.is_empty() {
+            return Ok(());
+        }
+
+        let mut ids = self.backend().catalog_ids().await?;
+        ids.retain(|id| match id {
+            CatalogId::Provider(addr) => hosts.contains(addr.hostname()),
+            CatalogId::Module(addr) => hosts.contains(addr.hostname()),
+            CatalogId::Repository(_) | CatalogId::Archive(_) => false,
+        });
+
+        for id in ids {
+            let mut snapshot = self.read(&id).await?;
+            if snapshot.catalog.host_has_other_services {
+                continue;
+            }
+
+            let record = |catalog: &mut Catalog| {
+                catalog.host_has_other_services = !catalog.is_empty();
+                Ok(())
+            };
+            self.update(&mut snapshot, record).await?;
+        }
+        Ok(())
+    }
+}

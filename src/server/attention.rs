@@ -1,0 +1,275 @@
+//! [`Attention`]: the problems with packages that an operator should know, each with its remedy.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use jiff::Timestamp;
+use parking_lot::Mutex;
+
+use crate::mirror::{Catalog, CatalogId, Entry, EntryId, Status};
+use crate::secret::sanitize_server_text;
+
+/// Clients choose the names that fail, so their number needs a limit.
+const MAX_FAILURES: usize = 100;
+const MAX_NOTICES: usize = 200;
+const MAX_LOGGED: usize = 4096;
+/// How many versions or tags one line names.
+const MAX_NAMES: usize = 10;
+/// How long a line is not logged again.
+const LOG_INTERVAL: Duration = Duration::from_secs(3600);
+
+/// One problem. Clients may read it, so it names no URL of an upstream or of the storage.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Notice {
+    /// The mirror need not have it.
+    pub(super) catalog: CatalogId,
+    /// An address and a version, or a repository.
+    pub(super) subject: String,
+    pub(super) problem: String,
+    /// Has backticks around commands.
+    pub(super) remedy: String,
+    pub(super) since: Timestamp,
+}
+
+/// The notices of a server. Clones share them.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Attention(Arc<Shared>);
+
+#[derive(Debug, Default)]
+struct Shared {
+    /// The pulls that have failed.
+    failures: Mutex<HashMap<(CatalogId, EntryId), Failure>>,
+    /// What the catalogs say about their origins. Has no empty lists.
+    changes: Mutex<HashMap<CatalogId, Vec<Notice>>>,
+    logged: Mutex<HashMap<String, Instant>>,
+}
+
+#[derive(Debug)]
+struct Failure {
+    notice: Notice,
+    expires: Instant,
+    /// How many packages the entry had. One more shows that the cause is gone.
+    stored_files: usize,
+}
+
+impl Notice {
+    pub(super) fn new(catalog: &Catalog, entry: &EntryId, problem: String, remedy: String) -> Self {
+        let subject = match entry.version() {
+            Some(version) => format!("{} {version}", catalog.name()),
+            None => catalog.name(),
+        };
+
+        Self { catalog: catalog.id.clone(), subject, problem, remedy, since: Timestamp::now() }
+    }
+
+    fn log_line(&self) -> String {
+        format!("{}: {}; {}", self.subject, self.problem, self.remedy)
+    }
+}
+
+impl Attention {
+    /// The failed pulls, then the changes at origins; the newest first.
+    pub(super) fn all(&self) -> Vec<Notice> {
+        let mut changes: Vec<_> = self.0.changes.lock().values().flatten().cloned().collect();
+        changes.sort_by_key(|notice| Reverse(notice.since));
+
+        let mut notices = self.failures();
+        notices.extend(changes);
+        notices.truncate(MAX_NOTICES);
+        notices
+    }
+
+    /// Like [`Self::all`], for one package.
+    pub(super) fn for_catalog(&self, catalog: &Catalog) -> Vec<Notice> {
+        let mut notices = self.failures();
+        notices.retain(|notice| notice.catalog == catalog.id);
+
+        notices.extend(self.0.changes.lock().get(&catalog.id).into_iter().flatten().cloned());
+        notices
+    }
+
+    fn failures(&self) -> Vec<Notice> {
+        let mut failures = self.0.failures.lock();
+        failures.retain(|_, failure| Instant::now() < failure.expires);
+
+        let mut notices: Vec<_> = failures.values().map(|failure| failure.notice.clone()).collect();
+        notices.sort_by_key(|notice| Reverse(notice.since));
+        notices
+    }
+
+    /// Logs a failed pull. Shows it until `entry` gains a package, or for `period`.
+    pub(super) fn add_failure(
+        &self,
+        catalog: &Catalog,
+        entry: &EntryId,
+        mut notice: Notice,
+        period: Duration,
+    ) {
+        self.log(notice.log_line());
+
+        let key = (catalog.id.clone(), entry.clone());
+        let mut failures = self.0.failures.lock();
+        if let Some(earlier) = failures.get(&key) {
+            notice.since = earlier.notice.since;
+        }
+
+        let stored_files = count_files(catalog, entry);
+        failures.insert(key, Failure { notice, expires: Instant::now() + period, stored_files });
+
+        if failures.len() > MAX_FAILURES {
+            let first = failures.iter().min_by_key(|(_, failure)| failure.expires);
+            if let Some(key) = first.map(|(key, _)| key.clone()) {
+                failures.remove(&key);
+            }
+        }
+    }
+
+    /// Updates the notices from a new revision of a catalog, and logs the new ones.
+    pub(super) fn observe(&self, catalog: &Catalog) {
+        self.0.failures.lock().retain(|(id, entry), failure| {
+            *id != catalog.id || count_files(catalog, entry) <= failure.stored_files
+        });
+
+        let listed = catalog.entries().rev().filter(|entry| entry.status.is_listed());
+        let mut notices: Vec<_> =
+            listed.filter_map(|entry| change_notice(catalog, entry)).take(MAX_NOTICES).collect();
+
+        let mut changes = self.0.changes.lock();
+        let earlier = changes.remove(&catalog.id).unwrap_or_default();
+        for notice in &mut notices {
+            let is_same =
+                |old: &&Notice| old.subject == notice.subject && old.problem == notice.problem;
+            match earlier.iter().find(is_same) {
+                Some(old) => notice.since = old.since,
+                None => self.log(notice.log_line()),
+            }
+        }
+
+        if !notices.is_empty() {
+            changes.insert(catalog.id.clone(), notices);
+        }
+    }
+
+    /// Logs the versions of a module that the rules take away. The tools show no warnings of a
+    /// module's list, so their users see only that a version is missing.
+    pub(super) fn log_blocked<'s>(
+        &self,
+        catalog: &Catalog,
+        versions: impl Iterator<Item = (String, &'s Status)>,
+    ) {
+        let mut by_status: BTreeMap<&Status, Vec<String>> = BTreeMap::new();
+        for (version, status) in versions {
+            by_status.entry(status).or_default().push(version);
+        }
+
+        for (status, versions) in by_status {
+            let name = catalog.name();
+            let rule = format!("`allow \"{name}@{}\" {{}}`", versions[0]);
+            let remedy = match status {
+                Status::Denied { .. } => format!(
+                    "add {rule} at the end of the project file; if the mirror stores the denial, then run `provender mirror` with that file"
+                ),
+                Status::HeldBack { .. } => format!("add {rule} to the project file"),
+                Status::Listed | Status::Pruned { .. } => continue,
+            };
+
+            let verb = if versions.len() == 1 { "is" } else { "are" };
+            let versions = join_names(&versions);
+            self.log(format!("{name} {versions} {verb} {status}; to serve a version, {remedy}"));
+        }
+    }
+
+    fn log(&self, line: String) {
+        let mut logged = self.0.logged.lock();
+        if logged.get(&line).is_some_and(|time| time.elapsed() < LOG_INTERVAL) {
+            return;
+        }
+        if logged.len() >= MAX_LOGGED {
+            logged.clear();
+        }
+
+        tracing::warn!("{line}");
+        logged.insert(line, Instant::now());
+    }
+}
+
+fn count_files(catalog: &Catalog, entry: &EntryId) -> usize {
+    catalog.get(entry).map_or(0, |entry| entry.files(&catalog.id).len())
+}
+
+/// How the origin of `entry` has changed, if it has.
+fn change_notice(catalog: &Catalog, entry: &Entry) -> Option<Notice> {
+    let changes = &entry.upstream;
+    if changes.is_empty() {
+        return None;
+    }
+
+    let id = entry.id();
+    let name = catalog.name();
+    let (problem, remedy) = match (id.version(), changes.withdrawn) {
+        (Some(version), Some(_)) => (
+            "the registry has withdrawn this version, and the mirror still serves it".to_owned(),
+            format!("to stop that, add `deny \"{name}@{version}\" {{}}` to the project file"),
+        ),
+        (Some(version), None) => (
+            "the publisher has replaced this version, and the mirror serves the original"
+                .to_owned(),
+            replace_remedy(&format!("{name}@{version}")),
+        ),
+        (None, Some(_)) => (
+            "the repository was withdrawn or is private, and the mirror still serves it".to_owned(),
+            "change the sources that name it; if it is private, name it in `--allow-host`"
+                .to_owned(),
+        ),
+        (None, None) => {
+            let quote = |tag: &String| format!("`{}`", sanitize_server_text(tag));
+            let tags: Vec<_> = changes.moved_tags.iter().map(quote).collect();
+            let problem = format!(
+                "the origin has moved or deleted {}, and the mirror keeps the old tags",
+                join_names(&tags)
+            );
+            (problem, replace_remedy("--root DIR"))
+        }
+    };
+
+    let notice = Notice::new(catalog, &id, problem, remedy);
+    Some(Notice { since: changes.withdrawn.unwrap_or(notice.since), ..notice })
+}
+
+/// How to accept other content for what these arguments of `mirror` select.
+pub(super) fn replace_remedy(arguments: &str) -> String {
+    format!(
+        "ask the publisher why; to accept other content, run `provender mirror {arguments} --to MIRROR --replace`"
+    )
+}
+
+fn join_names(names: &[String]) -> String {
+    let (shown, more) = names.split_at(names.len().min(MAX_NAMES));
+    let shown = shown.join(", ");
+
+    if more.is_empty() { shown } else { format!("{shown} and {} more", more.len()) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn many_brief_failures_do_not_displace_a_lasting_one() {
+        let attention = Attention::default();
+        let catalog = Catalog::new("providers/example.com/acme/net".parse().unwrap());
+
+        for patch in 0..2 * MAX_FAILURES {
+            let entry = EntryId::Provider(format!("1.0.{patch}").parse().unwrap());
+            let notice = Notice::new(&catalog, &entry, String::new(), String::new());
+            let period = if patch == 0 { 24 * LOG_INTERVAL } else { LOG_INTERVAL };
+            attention.add_failure(&catalog, &entry, notice, period);
+        }
+
+        let notices = attention.all();
+        assert_eq!(notices.len(), MAX_FAILURES);
+        assert!(notices.iter().any(|notice| notice.subject == "example.com/acme/net 1.0.0"));
+    }
+}

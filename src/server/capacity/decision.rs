@@ -1,0 +1,192 @@
+//! Which entries have to go so that a new package fits.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use jiff::Timestamp;
+
+use crate::mirror::{Entry, Status};
+use crate::report::format_bytes;
+
+/// Why an entry must stay.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Protection {
+    Added,
+    /// The entry holds the denial.
+    Denied,
+    /// The mirror may have the only copy.
+    ChangedUpstream,
+    UpstreamDown,
+    /// The upstream was asked, and has failed or lacks it.
+    NotOffered,
+    InUse,
+}
+
+/// A stored entry, with all its platforms or bundles.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Candidate {
+    /// In bytes.
+    pub(super) size: u64,
+    pub(super) used: Option<Timestamp>,
+    pub(super) protection: Option<Protection>,
+}
+
+/// Why a package does not fit. Sizes are in bytes. Names no package, so any client may see it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(in crate::server) struct Shortage {
+    limit: u64,
+    pub(super) needed: u64,
+    protected: BTreeMap<Protection, u64>,
+}
+
+/// The positions of the `candidates` to evict, least recently used first, so that `needed` more
+/// bytes fit within `limit`. Selects nothing unless that is enough.
+pub(super) fn select_evictions(
+    candidates: &[Candidate],
+    limit: u64,
+    needed: u64,
+) -> Result<Vec<usize>, Shortage> {
+    let mut total = needed;
+    let mut evictable = Vec::new();
+    let mut protected = BTreeMap::<Protection, u64>::new();
+    for (position, candidate) in candidates.iter().enumerate() {
+        total += candidate.size;
+        match candidate.protection {
+            Some(reason) => *protected.entry(reason).or_default() += candidate.size,
+            None => evictable.push(position),
+        }
+    }
+
+    evictable.sort_by_key(|&position| candidates[position].used);
+
+    let mut selected = Vec::new();
+    for position in evictable {
+        if total <= limit {
+            break;
+        }
+        total -= candidates[position].size;
+        selected.push(position);
+    }
+
+    if total <= limit { Ok(selected) } else { Err(Shortage { limit, needed, protected }) }
+}
+
+impl Protection {
+    /// The reason that follows from the catalog alone.
+    pub(super) fn from_entry(entry: &Entry) -> Option<Self> {
+        if !entry.pulled {
+            Some(Self::Added)
+        } else if matches!(entry.status, Status::Denied { .. }) {
+            Some(Self::Denied)
+        } else if !entry.upstream.is_empty() {
+            Some(Self::ChangedUpstream)
+        } else {
+            None
+        }
+    }
+
+    fn description(self) -> &'static str {
+        match self {
+            Self::Added => "added or imported",
+            Self::Denied => "denied",
+            Self::ChangedUpstream => "withdrawn or changed upstream",
+            Self::UpstreamDown => "from an upstream that is down",
+            Self::NotOffered => "not available upstream",
+            Self::InUse => "in use",
+        }
+    }
+}
+
+impl Shortage {
+    pub(in crate::server) const REMEDY: &'static str =
+        "raise `--max-size`, or remove packages with `provender prune`";
+}
+
+impl fmt::Display for Shortage {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let limit = format_bytes(self.limit);
+        if self.needed > self.limit {
+            let needed = format_bytes(self.needed);
+            return write!(f, "a package of {needed} is larger than the size limit of {limit}");
+        }
+
+        let reasons: Vec<String> = self
+            .protected
+            .iter()
+            .map(|(reason, size)| format!("{} {}", format_bytes(*size), reason.description()))
+            .collect();
+        write!(
+            f,
+            "the size limit of {limit} is reached, and these must stay: {}",
+            reasons.join(", ")
+        )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Protection::{Added, ChangedUpstream, Denied, InUse, UpstreamDown};
+    use super::*;
+    use crate::mirror::Contents;
+    use crate::mirror::catalog::Repository;
+
+    fn pulled(size: u64, second: i64) -> Candidate {
+        Candidate { size, used: Some(Timestamp::from_second(second).unwrap()), protection: None }
+    }
+
+    fn protected(size: u64, reason: Protection) -> Candidate {
+        Candidate { protection: Some(reason), ..pulled(size, 0) }
+    }
+
+    #[test]
+    fn least_recently_used_entries_go_until_the_package_fits() {
+        for (candidates, needed, expected) in [
+            (vec![], 10, Some(vec![])),
+            (vec![pulled(4, 2), pulled(4, 1)], 2, Some(vec![])),
+            (vec![pulled(4, 2), pulled(4, 1)], 3, Some(vec![1])),
+            (vec![pulled(4, 2), pulled(4, 1)], 7, Some(vec![1, 0])),
+            (vec![pulled(4, 2), pulled(4, 1)], 11, None),
+            (vec![pulled(8, 2), pulled(8, 1)], 0, Some(vec![1])),
+            (vec![protected(4, Added), pulled(4, 1)], 6, Some(vec![1])),
+            (vec![protected(4, Added), pulled(4, 1)], 7, None),
+            (vec![protected(5, InUse), protected(5, UpstreamDown)], 1, None),
+        ] {
+            let selected = select_evictions(&candidates, 10, needed).ok();
+            assert_eq!(selected, expected, "{candidates:?} + {needed}");
+        }
+    }
+
+    #[test]
+    fn shortage_sums_the_sizes_by_reason() {
+        let candidates =
+            [protected(3, Added), protected(2, InUse), protected(4, Added), pulled(1, 1)];
+
+        let shortage = select_evictions(&candidates, 10, 2).unwrap_err();
+
+        assert_eq!(shortage.protected, BTreeMap::from([(Added, 7), (InUse, 2)]));
+    }
+
+    #[test]
+    fn catalog_protects_what_cannot_be_pulled_again() {
+        let entry = |change: fn(&mut Entry)| {
+            let contents = Contents::Repository(Repository::default());
+            let mut entry = Entry { pulled: true, ..Entry::new(contents) };
+            change(&mut entry);
+            entry
+        };
+
+        for (entry, expected) in [
+            (entry(|_| {}), None),
+            (entry(|entry| entry.status = Status::Pruned { at: Timestamp::MIN }), None),
+            (entry(|entry| entry.pulled = false), Some(Added)),
+            (entry(|entry| entry.status = Status::Denied { reason: None }), Some(Denied)),
+            (entry(|entry| entry.upstream.withdrawn = Some(Timestamp::MIN)), Some(ChangedUpstream)),
+            (
+                entry(|entry| entry.upstream.moved_tags = ["v1".into()].into()),
+                Some(ChangedUpstream),
+            ),
+        ] {
+            assert_eq!(Protection::from_entry(&entry), expected, "{entry:?}");
+        }
+    }
+}

@@ -1,0 +1,216 @@
+//! Makes room: observes the mirror, decides, confirms with the upstreams, and evicts.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use jiff::Timestamp;
+
+use crate::diagnostic::Diagnostic;
+use crate::mirror::{Catalog, CatalogId, Entry, EntryId, PackageFile};
+use crate::report::format_bytes;
+use crate::server::capacity::decision::{Candidate, Protection, Shortage, select_evictions};
+use crate::server::capacity::{entry_size, read_catalogs};
+use crate::server::pull_through::confirm_offered;
+use crate::server::state::ServerState;
+
+/// All pulls wait while an upstream is asked about an entry.
+const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// What room is made for.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Demand<'a> {
+    /// A package that is about to be stored. The caller removes its reservation.
+    Package(&'a PackageFile),
+    /// This many bytes, which are not reserved.
+    Bytes(u64),
+}
+
+/// The entries with packages, and a candidate at the same position for each. The further candidates
+/// are reservations.
+#[derive(Default)]
+struct Inventory<'c> {
+    entries: Vec<(&'c Catalog, &'c Entry)>,
+    candidates: Vec<Candidate>,
+}
+
+/// Evicts until `demand` fits. Returns the reason if it cannot, and keeps that for the page.
+pub(super) async fn make_room(
+    state: &Arc<ServerState>,
+    demand: Demand<'_>,
+) -> Result<Option<Shortage>, Diagnostic> {
+    let capacity = &state.capacity;
+    let Some(limit) = capacity.limit else { return Ok(None) };
+    let _deciding = capacity.deciding.lock().await;
+
+    // A reservation ends after its catalog is written, so in this order none is overlooked.
+    let mut reserved = capacity.reserved.lock().clone();
+    let catalogs = read_catalogs(state).await?;
+    let mut inventory = Inventory::new(state, &catalogs);
+
+    for file in inventory.files() {
+        if matches!(demand, Demand::Package(lost) if *lost == file) {
+            return Ok(None);
+        }
+        reserved.remove(&file.path);
+    }
+    for size in reserved.into_values() {
+        let protection = Some(Protection::InUse);
+        inventory.candidates.push(Candidate { size, used: None, protection });
+    }
+
+    let needed = match demand {
+        Demand::Package(file) => file.size,
+        Demand::Bytes(bytes) => bytes,
+    };
+    inventory.set_activity_delay(state);
+    let shortage = inventory.evict(state, limit, needed).await?;
+
+    if let Some(shortage) = &shortage {
+        if capacity.shortage.lock().replace(shortage.clone()).is_none() {
+            tracing::warn!("{shortage}; {}", Shortage::REMEDY);
+        }
+    } else if let Demand::Package(file) = demand {
+        capacity.reserved.lock().insert(file.path.clone(), file.size);
+        *capacity.shortage.lock() = None;
+    }
+    Ok(shortage)
+}
+
+/// Takes a shortage off the page if its package would fit now, and deletes the private copies of
+/// the repositories that any server has evicted.
+pub(super) async fn review(state: &ServerState) -> Result<(), Diagnostic> {
+    let Some(limit) = state.capacity.limit else { return Ok(()) };
+    let catalogs = read_catalogs(state).await?;
+
+    let candidates = Inventory::new(state, &catalogs).candidates;
+    let fits =
+        |shortage: &mut Shortage| select_evictions(&candidates, limit, shortage.needed).is_ok();
+    state.capacity.shortage.lock().take_if(fits);
+
+    for catalog in &catalogs {
+        if catalog.is_empty() {
+            discard_copy(state, &catalog.id).await;
+        }
+    }
+    Ok(())
+}
+
+impl<'c> Inventory<'c> {
+    fn new(state: &ServerState, catalogs: &'c [Arc<Catalog>]) -> Self {
+        let mut inventory = Self::default();
+        for catalog in catalogs {
+            for entry in catalog.entries() {
+                let size = entry_size(catalog, entry);
+                if size == 0 {
+                    continue;
+                }
+
+                let used = state.activity.last_use(&catalog.id, entry);
+                let protection = find_protection(state, catalog, entry);
+                inventory.entries.push((catalog.as_ref(), entry));
+                inventory.candidates.push(Candidate { size, used, protection });
+            }
+        }
+        inventory
+    }
+
+    fn files(&self) -> Vec<PackageFile> {
+        self.entries.iter().flat_map(|(catalog, entry)| entry.files(&catalog.id)).collect()
+    }
+
+    /// Other servers have to learn of a use long before its entry could be the oldest.
+    fn set_activity_delay(&self, state: &ServerState) {
+        let evictable = self.candidates.iter().filter(|candidate| candidate.protection.is_none());
+        let now = Timestamp::now();
+        let oldest = evictable.filter_map(|candidate| candidate.used).min().unwrap_or(now);
+
+        state.activity.set_max_delay(now.duration_since(oldest) / 10);
+    }
+
+    /// Decides again whenever a selected entry turns out to be protected.
+    async fn evict(
+        &mut self,
+        state: &Arc<ServerState>,
+        limit: u64,
+        needed: u64,
+    ) -> Result<Option<Shortage>, Diagnostic> {
+        loop {
+            let position = match select_evictions(&self.candidates, limit, needed) {
+                Ok(selected) if selected.is_empty() => return Ok(None),
+                Ok(selected) => selected[0],
+                Err(shortage) => return Ok(Some(shortage)),
+            };
+
+            let (catalog, entry) = self.entries[position];
+            let used = self.candidates[position].used;
+            if let Some(protection) = evict_entry(state, catalog, entry, used).await? {
+                self.candidates[position].protection = Some(protection);
+            } else {
+                self.entries.remove(position);
+                self.candidates.remove(position);
+            }
+        }
+    }
+}
+
+/// What protects an entry, as far as the server knows without asking its upstream.
+fn find_protection(state: &ServerState, catalog: &Catalog, entry: &Entry) -> Option<Protection> {
+    if let Some(protection) = Protection::from_entry(entry) {
+        return Some(protection);
+    }
+    if state.pull_through.as_ref().is_none_or(|pull| pull.is_upstream_down(catalog)) {
+        return Some(Protection::UpstreamDown);
+    }
+
+    let is_in_use = state.capacity.in_use.contains(&(catalog.id.clone(), entry.id()));
+    is_in_use.then_some(Protection::InUse)
+}
+
+/// Evicts an entry whose last known use was at `used`. Returns what protects it, if it stays.
+async fn evict_entry(
+    state: &Arc<ServerState>,
+    catalog: &Catalog,
+    entry: &Entry,
+    used: Option<Timestamp>,
+) -> Result<Option<Protection>, Diagnostic> {
+    let capacity = &state.capacity;
+    let id = entry.id();
+
+    // Nobody has asked about an unused entry for long, so its upstream may have changed unnoticed.
+    let confirmation = Box::pin(confirm_offered(state, catalog, &id));
+    let is_offered = tokio::time::timeout(CONFIRMATION_TIMEOUT, confirmation).await == Ok(true);
+
+    let protection = |latest: &Entry| {
+        let is_used_again = state.activity.last_use(&catalog.id, latest) > used;
+        find_protection(state, catalog, latest)
+            .or((!is_offered).then_some(Protection::NotOffered))
+            .or(is_used_again.then_some(Protection::InUse))
+    };
+    let may_evict = |latest: &Entry| protection(latest).is_none();
+
+    let _deleting = capacity.deleting.lock().await;
+    let mut snapshot = state.mirror.read(&catalog.id).await?;
+    let files = state.mirror.evict(&mut snapshot, &id, &may_evict).await.inspect_err(|_| {
+        capacity.unfinished.lock().insert(catalog.id.clone());
+    })?;
+
+    if !files.is_empty() {
+        let size: u64 = files.iter().map(|file| file.size).sum();
+        capacity.evictions.fetch_add(files.len() as u64, Ordering::Relaxed);
+        capacity.evicted_bytes.fetch_add(size, Ordering::Relaxed);
+        capacity.has_changed.store(true, Ordering::Relaxed);
+        tracing::info!("evicted {} ({})", catalog.entry_name(entry), format_bytes(size));
+
+        discard_copy(state, &catalog.id).await;
+    }
+
+    Ok(snapshot.catalog.get(&id).map(|latest| protection(latest).unwrap_or(Protection::InUse)))
+}
+
+async fn discard_copy(state: &ServerState, id: &CatalogId) {
+    let key = (id.clone(), EntryId::Source);
+    if matches!(id, CatalogId::Repository(_)) && !state.capacity.in_use.contains(&key) {
+        state.repositories.discard_copy(id).await;
+    }
+}

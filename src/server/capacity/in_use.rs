@@ -1,0 +1,49 @@
+//! The entries that this server is sending or pulling.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use futures_util::{Stream, StreamExt as _};
+use parking_lot::Mutex;
+
+use crate::server::capacity::EntryKey;
+
+/// How many guards each entry has. Clones share them.
+#[derive(Debug, Clone, Default)]
+pub(super) struct InUse(Arc<Mutex<HashMap<EntryKey, usize>>>);
+
+/// Marks an entry as in use until it is dropped. The default marks nothing.
+#[derive(Debug, Default)]
+pub(in crate::server) struct UseGuard(Option<(InUse, EntryKey)>);
+
+impl InUse {
+    pub(super) fn insert(&self, key: EntryKey) -> UseGuard {
+        *self.0.lock().entry(key.clone()).or_default() += 1;
+        UseGuard(Some((self.clone(), key)))
+    }
+
+    pub(super) fn contains(&self, key: &EntryKey) -> bool {
+        self.0.lock().contains_key(key)
+    }
+}
+
+impl UseGuard {
+    /// Keeps the guard for as long as the body of a response exists.
+    pub(in crate::server) fn attach<S: Stream>(self, body: S) -> impl Stream<Item = S::Item> {
+        body.map(move |chunk| {
+            let _held_until_the_end = &self;
+            chunk
+        })
+    }
+}
+
+impl Drop for UseGuard {
+    fn drop(&mut self) {
+        let Some((in_use, key)) = self.0.take() else { return };
+
+        let mut counts = in_use.0.lock();
+        if let Some(count @ 2..) = counts.remove(&key) {
+            counts.insert(key, count - 1);
+        }
+    }
+}

@@ -1,0 +1,91 @@
+//! The background work of a pull-through server: it finishes interrupted pulls and evictions
+//! (promise 10), and applies the size limit when other writers have added packages.
+
+use std::mem;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use tokio::sync::watch;
+
+use crate::diagnostic::{Diagnostic, ExitCode, with_causes};
+use crate::mirror::CatalogId;
+use crate::server::capacity::eviction::{Demand, make_room, review};
+use crate::server::state::ServerState;
+
+const MIN_PAUSE: Duration = Duration::from_secs(1);
+const MAX_PAUSE: Duration = Duration::from_secs(300);
+/// How often all catalogs are checked, for the work of another server that was killed.
+const FULL_CHECK_INTERVAL: Duration = Duration::from_secs(24 * 3600);
+
+/// Runs until `stop` becomes true, and then leaves no eviction half done.
+pub(in crate::server) async fn maintain(state: Arc<ServerState>, mut stop: watch::Receiver<bool>) {
+    if state.pull_through.is_none() {
+        return;
+    }
+
+    let mut next_full_check = Instant::now();
+    let mut next_review = Instant::now() + MAX_PAUSE;
+    loop {
+        if Instant::now() >= next_full_check && log_failure(queue_all(&state).await) {
+            next_full_check = Instant::now() + FULL_CHECK_INTERVAL;
+        }
+        finish_catalogs(&state, &stop).await;
+
+        log_failure(Box::pin(make_room(&state, Demand::Bytes(0))).await.map(drop));
+        if Instant::now() >= next_review {
+            log_failure(review(&state).await);
+            next_review = Instant::now() + MAX_PAUSE;
+        }
+
+        let pause = async {
+            tokio::time::sleep(MIN_PAUSE).await;
+            tokio::time::timeout(MAX_PAUSE, state.capacity.needs_maintenance.notified()).await
+        };
+        tokio::select! {
+            _ = stop.changed() => return,
+            _ = pause => {}
+        }
+    }
+}
+
+async fn queue_all(state: &ServerState) -> Result<(), Diagnostic> {
+    let ids = state.mirror.backend().catalog_ids().await?;
+    state.capacity.unfinished.lock().extend(ids);
+    Ok(())
+}
+
+/// A catalog that fails stays queued, unless it is damaged.
+async fn finish_catalogs(state: &ServerState, stop: &watch::Receiver<bool>) {
+    let ids = mem::take(&mut *state.capacity.unfinished.lock());
+    for id in ids {
+        let result = Box::pin(finish_catalog(state, &id)).await;
+        if result.as_ref().is_err_and(|error| error.exit_code() != ExitCode::Verification) {
+            state.capacity.unfinished.lock().insert(id);
+        }
+        log_failure(result);
+
+        if *stop.borrow() {
+            return;
+        }
+    }
+}
+
+async fn finish_catalog(state: &ServerState, id: &CatalogId) -> Result<(), Diagnostic> {
+    let ServerState { mirror, capacity, .. } = state;
+
+    let mut snapshot = mirror.read(id).await?;
+    for file in mirror.finish_publishing(&mut snapshot).await? {
+        let _deleting = capacity.deleting.lock().await;
+        if !capacity.in_use.contains(&(id.clone(), file.entry.clone())) {
+            mirror.delete_evicted(&mut snapshot, &file).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Returns whether `result` is a success.
+fn log_failure(result: Result<(), Diagnostic>) -> bool {
+    result
+        .map_err(|error| tracing::warn!("cannot maintain the mirror: {}", with_causes(&error)))
+        .is_ok()
+}

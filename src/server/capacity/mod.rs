@@ -1,0 +1,162 @@
+//! The size of the mirror, and the limit of `--max-size`.
+//!
+//! The size is the sum of the packages in all catalogs, so servers that share a mirror agree on it.
+//!
+//! - `pull` wraps every pull, and asks for room once a package is verified.
+//! - `decision` selects what has to go, and `eviction` observes for it and applies it.
+//! - `in_use` knows what is being sent or pulled.
+//! - `maintenance` finishes interrupted work, and applies the limit between pulls.
+
+mod decision;
+mod eviction;
+mod in_use;
+mod maintenance;
+mod pull;
+
+use std::collections::{BTreeSet, HashMap};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::time::{Duration, Instant};
+
+use futures_util::{FutureExt as _, StreamExt as _, stream};
+use parking_lot::Mutex;
+use tokio::sync::Notify;
+
+pub(super) use decision::Shortage;
+pub(super) use maintenance::maintain;
+pub(super) use pull::Pull;
+
+use crate::diagnostic::{Diagnostic, with_causes};
+use crate::mirror::{Catalog, CatalogId, Entry, EntryId, MirrorPath};
+use crate::server::capacity::in_use::{InUse, UseGuard};
+use crate::server::state::ServerState;
+
+/// How long a measured size is shown, unless this server changes the mirror.
+const REUSE_PERIOD: Duration = Duration::from_secs(10);
+/// How long the page and the metrics wait for a measurement.
+const MEASURE_TIMEOUT: Duration = Duration::from_secs(3);
+const MAX_CONCURRENT_READS: usize = 16;
+
+type EntryKey = (CatalogId, EntryId);
+
+/// What pulls, downloads and evictions have to know about each other.
+#[derive(Debug, Default)]
+pub(super) struct Capacity {
+    /// In bytes.
+    limit: Option<u64>,
+    in_use: InUse,
+    /// The sizes of the packages that running pulls may store.
+    reserved: Mutex<HashMap<MirrorPath, u64>>,
+    /// Held from measuring to reserving, so that two pulls do not get the same room.
+    deciding: tokio::sync::Mutex<()>,
+    /// Held while files are deleted, so that no pull adopts them.
+    deleting: tokio::sync::Mutex<()>,
+    shortage: Mutex<Option<Shortage>>,
+    /// The sizes of the packages that found no room, so that a retry fails without a download.
+    refused: Mutex<HashMap<EntryKey, u64>>,
+    /// The catalogs in which a pull or an eviction has failed.
+    unfinished: Mutex<BTreeSet<CatalogId>>,
+    needs_maintenance: Notify,
+    /// The size in bytes, and when it was measured.
+    measured: tokio::sync::Mutex<Option<(u64, Instant)>>,
+    last_usage: Mutex<Option<Usage>>,
+    has_changed: AtomicBool,
+    evictions: AtomicU64,
+    evicted_bytes: AtomicU64,
+}
+
+/// The figures for the page and the metrics. Sizes are in bytes.
+#[derive(Debug, Clone)]
+pub(super) struct Usage {
+    pub(super) stored_bytes: u64,
+    pub(super) limit: Option<u64>,
+    /// The packages that this server has evicted since its start.
+    pub(super) evictions: u64,
+    pub(super) evicted_bytes: u64,
+    /// Why pulls fail, if they do.
+    pub(super) shortage: Option<Shortage>,
+}
+
+impl Capacity {
+    /// `limit` is in bytes.
+    pub(super) fn new(limit: Option<u64>) -> Self {
+        Self { limit, ..Self::default() }
+    }
+
+    /// Keeps this server from evicting an entry while the guard exists.
+    pub(super) fn protect(&self, catalog: &CatalogId, entry: &EntryId) -> UseGuard {
+        match self.limit {
+            Some(_) => self.in_use.insert((catalog.clone(), entry.clone())),
+            None => UseGuard::default(),
+        }
+    }
+
+    /// Starts the maintenance at once if a catalog has unfinished work.
+    pub(super) fn retry_unfinished(&self, catalog: &CatalogId) {
+        if self.unfinished.lock().contains(catalog) {
+            self.needs_maintenance.notify_one();
+        }
+    }
+}
+
+impl ServerState {
+    /// The current usage, or the last one if the storage is slow. The measurement continues then.
+    pub(super) async fn recent_usage(self: &Arc<Self>) -> Option<Usage> {
+        let state = Arc::clone(self);
+        let measurement = tokio::spawn(async move {
+            let usage = state.usage().await;
+            *state.capacity.last_usage.lock() = Some(usage);
+        });
+
+        let _elapsed = tokio::time::timeout(MEASURE_TIMEOUT, measurement).await;
+        self.capacity.last_usage.lock().clone()
+    }
+
+    /// Has the last known size if the mirror cannot be read.
+    pub(super) async fn usage(&self) -> Usage {
+        let capacity = &self.capacity;
+        let mut measured = capacity.measured.lock().await;
+
+        let has_changed = capacity.has_changed.swap(false, Ordering::Relaxed);
+        if has_changed || measured.is_none_or(|(_, time)| time.elapsed() >= REUSE_PERIOD) {
+            match read_catalogs(self).await {
+                Ok(catalogs) => *measured = Some((total_size(&catalogs), Instant::now())),
+                Err(error) => {
+                    tracing::warn!("cannot measure the mirror: {}", with_causes(&error));
+                    // Otherwise each waiting request would wait for the storage in turn.
+                    *measured = Some((measured.map_or(0, |(bytes, _)| bytes), Instant::now()));
+                }
+            }
+        }
+
+        Usage {
+            stored_bytes: measured.map_or(0, |(bytes, _)| bytes),
+            limit: capacity.limit,
+            evictions: capacity.evictions.load(Ordering::Relaxed),
+            evicted_bytes: capacity.evicted_bytes.load(Ordering::Relaxed),
+            shortage: capacity.shortage.lock().clone(),
+        }
+    }
+}
+
+/// All catalogs as they are now. A damaged one is logged and left out, so that it stops no pull.
+async fn read_catalogs(state: &ServerState) -> Result<Vec<Arc<Catalog>>, Diagnostic> {
+    let ids = state.mirror.backend().catalog_ids().await?;
+
+    let read = |id: CatalogId| async move { state.catalog_or_empty(&id).await };
+    let results = stream::iter(ids).map(read).buffered(MAX_CONCURRENT_READS);
+    let results = results.collect::<Vec<_>>().boxed().await;
+
+    Ok(results.into_iter().flatten().collect())
+}
+
+fn total_size(catalogs: &[Arc<Catalog>]) -> u64 {
+    catalogs
+        .iter()
+        .flat_map(|catalog| catalog.entries().map(move |entry| entry_size(catalog, entry)))
+        .fold(0, u64::saturating_add)
+}
+
+fn entry_size(catalog: &Catalog, entry: &Entry) -> u64 {
+    entry.files(&catalog.id).iter().map(|file| file.size).fold(0, u64::saturating_add)
+}

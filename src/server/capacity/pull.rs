@@ -1,0 +1,142 @@
+//! [`Pull`]: the access of one pull to the mirror.
+
+use std::fmt;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use axum::http::StatusCode;
+use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
+
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::mirror::{CatalogId, EntryId, Mirror, MirrorPath, PackageFile, Quota};
+use crate::server::capacity::eviction::{Demand, make_room};
+use crate::server::capacity::in_use::UseGuard;
+use crate::server::capacity::{EntryKey, Shortage};
+use crate::server::refusal::Refusal;
+use crate::server::state::ServerState;
+
+/// Clients choose what is pulled, so the number of remembered sizes needs a limit.
+const MAX_REFUSED: usize = 1000;
+
+/// A running pull of one entry. Its room stays reserved until it is dropped.
+pub(in crate::server) struct Pull {
+    state: Arc<ServerState>,
+    key: EntryKey,
+    reserved: Mutex<Vec<MirrorPath>>,
+    shortage: Mutex<Option<Shortage>>,
+    _in_use: UseGuard,
+}
+
+impl Pull {
+    /// Fails with 507 if the entry has found no room before, and there still is none.
+    pub(in crate::server) async fn begin(
+        state: &Arc<ServerState>,
+        catalog: CatalogId,
+        entry: EntryId,
+    ) -> Result<Arc<Self>, Refusal> {
+        let capacity = &state.capacity;
+        let in_use = capacity.protect(&catalog, &entry);
+        let key = (catalog, entry);
+
+        // An eviction of this entry may have begun before it was protected.
+        drop(capacity.deleting.lock().await);
+
+        let known_size = capacity.refused.lock().get(&key).copied();
+        if let Some(size) = known_size
+            && state.catalog_or_empty(&key.0).await?.get(&key.1).is_none()
+            && let Some(shortage) = Box::pin(make_room(state, Demand::Bytes(size))).await?
+        {
+            return Err(no_room(&shortage));
+        }
+
+        Ok(Arc::new(Self {
+            state: Arc::clone(state),
+            key,
+            reserved: Mutex::default(),
+            shortage: Mutex::default(),
+            _in_use: in_use,
+        }))
+    }
+
+    /// The mirror to write to. It obeys the size limit, and marks new entries as pulled.
+    pub(in crate::server) fn mirror(self: &Arc<Self>) -> Mirror {
+        self.state.mirror.for_pull(Arc::<Self>::clone(self))
+    }
+
+    /// Ends the pull, whose error is `failure`. Fails with 507 if it has found no room.
+    pub(in crate::server) async fn finish(
+        &self,
+        failure: Option<&Diagnostic>,
+    ) -> Result<(), Refusal> {
+        let ServerState { capacity, mirror, .. } = &*self.state;
+        let (catalog, entry) = &self.key;
+        capacity.has_changed.store(true, Ordering::Relaxed);
+
+        let shortage = self.shortage.lock().take();
+        if let Some(shortage) = shortage {
+            self.remember_size(shortage.needed);
+            return Err(no_room(&shortage));
+        }
+
+        let has_stored = !self.reserved.lock().is_empty();
+        if failure.is_some() {
+            if has_stored {
+                capacity.unfinished.lock().insert(catalog.clone());
+            }
+            return Ok(());
+        }
+
+        if capacity.limit.is_some() {
+            capacity.refused.lock().remove(&self.key);
+
+            // Another server may have taken the same room, or evicted this entry.
+            if has_stored {
+                capacity.needs_maintenance.notify_one();
+            }
+            let mut snapshot = mirror.read(catalog).await?;
+            Box::pin(mirror.forget_missing(&mut snapshot, entry)).await?;
+        }
+        Ok(())
+    }
+
+    fn remember_size(&self, size: u64) {
+        let mut refused = self.state.capacity.refused.lock();
+        if refused.len() >= MAX_REFUSED {
+            refused.clear();
+        }
+        refused.insert(self.key.clone(), size);
+    }
+}
+
+impl Quota for Pull {
+    fn reserve<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<(), Diagnostic>> {
+        Box::pin(async move {
+            let Some(shortage) = make_room(&self.state, Demand::Package(file)).await? else {
+                self.reserved.lock().push(file.path.clone());
+                return Ok(());
+            };
+
+            let error = ExitCode::Local.error(shortage.to_string()).hint(Shortage::REMEDY);
+            *self.shortage.lock() = Some(shortage);
+            Err(error)
+        })
+    }
+}
+
+impl Drop for Pull {
+    fn drop(&mut self) {
+        let own = self.reserved.get_mut();
+        self.state.capacity.reserved.lock().retain(|path, _| !own.contains(path));
+    }
+}
+
+impl fmt::Debug for Pull {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Pull").field("key", &self.key).finish_non_exhaustive()
+    }
+}
+
+fn no_room(shortage: &Shortage) -> Refusal {
+    Refusal::new(StatusCode::INSUFFICIENT_STORAGE, shortage.to_string())
+}

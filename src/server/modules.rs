@@ -1,0 +1,119 @@
+//! The module registry protocol.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use axum::http::request::Parts;
+use axum::response::Response;
+use bytes::Bytes;
+use serde_json::json;
+
+use crate::address::ModuleAddr;
+use crate::mirror::layout::module_archive;
+use crate::mirror::modules::stored_package;
+use crate::mirror::{Catalog, CatalogId, Contents, EntryId, Status};
+use crate::server::attention::Attention;
+use crate::server::catalogs::DocumentKey;
+use crate::server::files::{listed_entry, send_listed};
+use crate::server::pull_through::modules::UpstreamModule;
+use crate::server::refusal::Refusal;
+use crate::server::reply::Reply;
+use crate::server::routes::ModuleRoute;
+use crate::server::state::ServerState;
+use crate::server::urls::Urls;
+use crate::version::ModuleVersion;
+
+/// Responds from the mirror, or from the upstream if that has more.
+pub(super) async fn get(
+    state: &Arc<ServerState>,
+    addr: &ModuleAddr,
+    route: &ModuleRoute,
+    urls: &Urls<'_>,
+    request: &Parts,
+) -> Result<Reply, Refusal> {
+    let stored = state.catalogs.get_or_empty(&CatalogId::Module(addr.clone())).await?;
+    let catalog = &stored.catalog;
+    if matches!(route, ModuleRoute::Versions) {
+        state.activity.record_list(&stored);
+    }
+
+    if let Some(upstream) = UpstreamModule::new(state, addr, catalog)
+        && !upstream.is_stored(route)
+    {
+        return Box::pin(upstream.get(route, urls, request)).await;
+    }
+
+    match route {
+        ModuleRoute::Versions => {
+            let render = |catalog: &Catalog| stored_versions(catalog, &state.attention);
+            let body = stored.document(Some(DocumentKey::ModuleList), render)?;
+            Ok(Reply::List(body))
+        }
+        ModuleRoute::Location(version) => {
+            let entry = listed_entry(catalog, &EntryId::Module(version.clone()))?;
+            let (package, file) =
+                stored_package(catalog, &entry.id()).ok_or_else(Refusal::not_found)?;
+
+            Ok(Reply::ModuleLocation(urls.module(&file.path, package.subdir.as_deref())))
+        }
+        ModuleRoute::Package(version) => {
+            send_version(state, catalog, version, request).await.map(Reply::Package)
+        }
+    }
+}
+
+/// Responds with the package of a listed version.
+pub(super) async fn send_version(
+    state: &Arc<ServerState>,
+    catalog: &Catalog,
+    version: &ModuleVersion,
+    request: &Parts,
+) -> Result<Response, Refusal> {
+    let entry = EntryId::Module(version.clone());
+    let path = module_archive(&catalog.id, version);
+
+    send_listed(state, catalog, &entry, &path, request).await
+}
+
+/// A module's `versions`, without those of an upstream.
+pub(super) fn stored_versions(catalog: &Catalog, attention: &Attention) -> Result<Bytes, Refusal> {
+    module_versions(catalog, BTreeMap::new(), attention).ok_or_else(Refusal::not_found)
+}
+
+/// A module's `versions`: those of its catalog, and the `upstream` ones.
+///
+/// The tools show a reason only for a refused `download`, so the list also has the denied and
+/// held-back versions that are older than every listed release. A constraint that selects one of
+/// these would otherwise select nothing.
+pub(super) fn module_versions(
+    catalog: &Catalog,
+    upstream: BTreeMap<&ModuleVersion, Status>,
+    attention: &Attention,
+) -> Option<Bytes> {
+    let stored = catalog.entries().filter_map(|entry| {
+        let Contents::Module(release) = &entry.contents else { return None };
+        let is_known = release.package.is_some() || !entry.status.is_listed();
+        is_known.then(|| (&release.version, entry.status.clone()))
+    });
+
+    let mut all: BTreeMap<_, _> = stored.collect();
+    all.extend(upstream);
+
+    let blocked = all.iter().rev().filter(|(_, status)| !status.is_listed());
+    attention.log_blocked(catalog, blocked.map(|(version, status)| (version.to_string(), status)));
+
+    let listed =
+        all.iter().filter(|(version, status)| status.is_listed() && !version.is_prerelease());
+    let oldest = listed.map(|(version, _)| *version).min_by(|a, b| a.cmp_precedence(b));
+    let offered = all.iter().filter(|(version, status)| match status {
+        Status::Listed => true,
+        Status::Denied { .. } | Status::HeldBack { .. } => {
+            oldest.is_none_or(|oldest| version.cmp_precedence(oldest).is_lt())
+        }
+        Status::Pruned { .. } => false,
+    });
+
+    let versions: Vec<_> = offered.map(|(version, _)| json!({ "version": version })).collect();
+    (!versions.is_empty())
+        .then(|| json!({ "modules": [{ "versions": versions }] }).to_string().into())
+}

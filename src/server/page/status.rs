@@ -1,0 +1,160 @@
+//! The state of the server: its size, its upstreams, and what needs the operator's attention.
+//!
+//! Every client can see it, so it names no file of the server and quotes no error of the storage.
+
+use std::sync::Arc;
+
+use maud::{Markup, html};
+
+use crate::address::Hostname;
+use crate::mirror::Catalog;
+use crate::report::format_bytes;
+use crate::server::attention::Notice;
+use crate::server::capacity::{Shortage, Usage};
+use crate::server::page::directory::Named;
+use crate::server::page::widgets::prose;
+use crate::server::pull_through::UpstreamState;
+use crate::server::reload::Reloadable;
+use crate::server::state::ServerState;
+use crate::settings::format_utc_minute;
+
+/// How many problems show before the rest is collapsed.
+const MAX_OPEN_PROBLEMS: usize = 3;
+
+/// The part of the home page. `stored` are the catalogs that have a page to link to.
+pub(super) async fn overview(state: &Arc<ServerState>, stored: &[Named]) -> Markup {
+    let usage = state.recent_usage().await;
+
+    let mut problems = server_problems(state, usage.as_ref());
+    for notice in state.attention.all() {
+        let has_page = stored.iter().any(|named| named.id == notice.catalog);
+        let link = has_page.then(|| format!("-/{}", notice.catalog));
+        problems.push(package_problem(&notice, link));
+    }
+
+    html! {
+        div.wrap.status {
+            ul.tiles {
+                (size_tile(usage.as_ref()))
+                @if let Some(pull) = &state.pull_through {
+                    @for host in pull.upstreams.hosts() {
+                        (upstream_tile(host, pull.health.state(host)))
+                    }
+                }
+            }
+            (attention(&problems))
+        }
+    }
+}
+
+/// The part of a package's page; empty if all is well.
+pub(super) fn for_package(state: &ServerState, catalog: &Catalog) -> Markup {
+    let is_down = state.pull_through.as_ref().is_some_and(|pull| pull.is_upstream_down(catalog));
+    let notices = state.attention.for_catalog(catalog);
+    let problems: Vec<_> = notices.iter().map(|notice| package_problem(notice, None)).collect();
+
+    html! {
+        @if is_down {
+            section.notice.bad {
+                h2 { "The upstream is down" }
+                p { "Until it is back, clients can install only what this mirror has stored." }
+            }
+        }
+        (attention(&problems))
+    }
+}
+
+fn size_tile(usage: Option<&Usage>) -> Markup {
+    html! {
+        li.card {
+            p { "Stored packages" }
+            @if let Some(usage) = usage {
+                strong { (format_bytes(usage.stored_bytes)) }
+                @if let Some(limit) = usage.limit {
+                    small { " of " (format_bytes(limit)) }
+                    progress value=(usage.stored_bytes) max=(limit) aria-label="Used space" {}
+                }
+            } @else {
+                strong { "not measured yet" }
+            }
+        }
+    }
+}
+
+fn upstream_tile(host: &Hostname, state: UpstreamState) -> Markup {
+    html! {
+        li.card {
+            p { bdi { (host) } }
+            @match state {
+                UpstreamState::Unknown => strong.dot.plain { "not asked yet" },
+                UpstreamState::Up => strong.dot.good { "up" },
+                UpstreamState::Down { since } => {
+                    strong.dot.bad { "down" }
+                    " " small { "since " (format_utc_minute(since)) }
+                },
+            }
+        }
+    }
+}
+
+fn server_problems(state: &ServerState, usage: Option<&Usage>) -> Vec<Markup> {
+    let mut problems = Vec::new();
+
+    if let Some(shortage) = usage.and_then(|usage| usage.shortage.as_ref()) {
+        let title = html! { "New pulls fail" };
+        problems.push(problem(&title, &shortage.to_string(), Shortage::REMEDY));
+    }
+
+    let stale = [
+        state.tls.as_ref().and_then(Reloadable::name_if_stale),
+        state.access.name_if_stale(),
+        state.policy.name_if_stale(),
+    ];
+    for name in stale.into_iter().flatten() {
+        problems.push(problem(
+            &html! { "Cannot reload the " (name) },
+            &format!("the server still uses the old {name}"),
+            "repair the file that the server's log names",
+        ));
+    }
+
+    problems
+}
+
+fn package_problem(notice: &Notice, link: Option<String>) -> Markup {
+    let title = html! {
+        @if let Some(link) = link { a href=(link) { bdi { (notice.subject) } } }
+        @else { bdi { (notice.subject) } }
+        " " small { "since " (format_utc_minute(notice.since)) }
+    };
+    problem(&title, &notice.problem, &notice.remedy)
+}
+
+fn problem(title: &Markup, description: &str, remedy: &str) -> Markup {
+    html! {
+        div.problem {
+            h3 { (title) }
+            p { (prose(description)) }
+            p { b { "What to do: " } (prose(remedy)) }
+        }
+    }
+}
+
+fn attention(problems: &[Markup]) -> Markup {
+    let (open, collapsed) = problems.split_at(problems.len().min(MAX_OPEN_PROBLEMS));
+
+    html! {
+        @if !open.is_empty() {
+            section.notice.warn {
+                h2 { "Needs attention" }
+                @for problem in open { (problem) }
+                @if !collapsed.is_empty() {
+                    details {
+                        summary { (collapsed.len()) " more" }
+                        @for problem in collapsed { (problem) }
+                    }
+                }
+            }
+        }
+    }
+}

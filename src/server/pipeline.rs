@@ -1,0 +1,169 @@
+//! The steps of every request: parse its route, check its host and its token, and call the handler.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::body::Body;
+use axum::extract::{Request, State};
+use axum::http::request::Parts;
+use axum::http::{StatusCode, Uri};
+use axum::response::{IntoResponse, Redirect, Response};
+use axum::{Router, middleware};
+use tower_http::catch_panic::CatchPanicLayer;
+use tower_http::timeout::RequestBodyTimeoutLayer;
+
+use crate::server::access::Token;
+use crate::server::middleware::around_request;
+use crate::server::pull_through::pull;
+use crate::server::refusal::Refusal;
+use crate::server::request::base_url;
+use crate::server::routes::Route;
+use crate::server::settings::{self, BaseUrl};
+use crate::server::state::ServerState;
+use crate::server::urls::Urls;
+use crate::server::{archives, discovery, files, git, host_check, modules, page, providers};
+
+pub(super) fn router(state: Arc<ServerState>, timeout: Duration) -> Router {
+    Router::new()
+        .fallback(respond)
+        .layer(RequestBodyTimeoutLayer::new(timeout))
+        .layer(CatchPanicLayer::new())
+        .layer(middleware::from_fn_with_state(Arc::clone(&state), around_request))
+        .with_state(state)
+}
+
+async fn respond(
+    State(state): State<Arc<ServerState>>,
+    request: Request,
+) -> Result<Response, Refusal> {
+    let (mut request, body) = request.into_parts();
+    let original = request.uri.clone();
+    let route = parse_route(state.public_url.as_ref(), &mut request);
+
+    if !state.host_check.accepts(&request, state.public_url.as_ref()) {
+        let route = route.as_ref().ok();
+        return Box::pin(host_check::get_foreign(&state, route, &original, &request)).await;
+    }
+
+    let access = state.access.current();
+    let token = access.admit(route.as_ref().ok(), &request)?;
+
+    let response = match &route {
+        Ok(route) => dispatch(&state, route, token, &request, body).await,
+        Err(refusal) => redirect_to_home(&state, &original).ok_or_else(|| refusal.clone()),
+    };
+    let refusal = match response {
+        Err(refusal) if refusal.is_unknown_path() => refusal,
+        response => return response,
+    };
+
+    // The original URL of a module archive can have any path.
+    match Box::pin(archives::get(&state, &original, &request)).await {
+        Err(other) if other.is_unknown_path() => {
+            if let Ok(route) = &route {
+                log_miss(route, &request);
+            }
+            Err(refusal)
+        }
+        response => response,
+    }
+}
+
+/// Calls the handler of a route. Rare ones are boxed, to keep the future of every request small.
+async fn dispatch(
+    state: &Arc<ServerState>,
+    route: &Route,
+    token: Option<&Token>,
+    request: &Parts,
+    body: Body,
+) -> Result<Response, Refusal> {
+    let urls = || base_url(request).map(|base| Urls::new(base, token));
+
+    Ok(match route {
+        Route::Provider(addr, route) => {
+            providers::get(state, addr, route, &urls()?, request).await?.into_response()
+        }
+        Route::Module(addr, route) => {
+            modules::get(state, addr, route, &urls()?, request).await?.into_response()
+        }
+        Route::Discovery(host) => discovery::services(host.as_ref(), &urls()?).into_response(),
+        Route::Unqualified(route) => {
+            Box::pin(discovery::get(state, route, &urls()?, request)).await?.into_response()
+        }
+        Route::Git(address, route) => {
+            Box::pin(git::respond(state, address, *route, request, body)).await?
+        }
+
+        Route::Catalog(id) => files::get_catalog(state, id).await?,
+        Route::SourceFile(id, path) => files::get_source_file(state, id, path, request).await?,
+        Route::Pull(target) => Box::pin(pull::get(state, target.clone())).await?,
+
+        Route::Page(route) => Box::pin(page::get(state, route, request)).await?,
+        Route::CliConfig => {
+            let url = base_url(request)?;
+            Box::pin(settings::serve::cli_config(state, &url, token, request.uri.query())).await?
+        }
+        Route::GitConfig => {
+            let url = base_url(request)?;
+            Box::pin(settings::serve::git_config(state, &url, token, request.uri.query())).await?
+        }
+
+        Route::Health => "ok\n".into_response(),
+        Route::Readiness => Box::pin(check_readiness(state)).await?,
+        Route::Metrics => state.metrics.render(Box::pin(state.recent_usage()).await.as_ref()),
+    })
+}
+
+/// Parses the route, and removes the path of the public URL from `request` unless the proxy has.
+///
+/// The prefix may equal the start of a route, as `/modules` does. So it counts as a prefix only if a
+/// route follows it.
+fn parse_route(public_url: Option<&BaseUrl>, request: &mut Parts) -> Result<Route, Refusal> {
+    let Some(stripped) = public_url.and_then(|url| strip_prefix(url, &request.uri)) else {
+        return Route::parse(&request.method, &request.uri);
+    };
+
+    match Route::parse(&request.method, &stripped) {
+        Ok(route) => {
+            request.uri = stripped;
+            Ok(route)
+        }
+        Err(refusal) => Route::parse(&request.method, &request.uri).or(Err(refusal)),
+    }
+}
+
+fn strip_prefix(public_url: &BaseUrl, uri: &Uri) -> Option<Uri> {
+    let rest = uri.path_and_query()?.as_str().strip_prefix(path_prefix(public_url)?)?;
+    if rest.starts_with('/') { rest.parse().ok() } else { None }
+}
+
+/// The path of the public URL without the final `/`, if it has one.
+fn path_prefix(public_url: &BaseUrl) -> Option<&str> {
+    public_url.as_url().path().strip_suffix('/').filter(|prefix| !prefix.is_empty())
+}
+
+/// Adds the final `/` to a bare prefix, since the links of the home page are relative.
+fn redirect_to_home(state: &ServerState, uri: &Uri) -> Option<Response> {
+    let url = state.public_url.as_ref()?;
+    let is_bare_prefix = path_prefix(url)? == uri.path();
+
+    is_bare_prefix.then(|| Redirect::temporary(url.as_url().as_str()).into_response())
+}
+
+/// Names a missing package, so that the operator can add it.
+fn log_miss(route: &Route, request: &Parts) {
+    let is_package = route.registry_host().is_some()
+        || matches!(route, Route::Unqualified(_) | Route::Git(..) | Route::Catalog(_));
+
+    if is_package {
+        tracing::info!("not in this mirror: {}", request.uri.path().escape_default());
+    }
+}
+
+async fn check_readiness(state: &ServerState) -> Result<Response, Refusal> {
+    if state.readiness.is_ready(&state.mirror).await {
+        return Ok("ok\n".into_response());
+    }
+
+    Err(Refusal::new(StatusCode::SERVICE_UNAVAILABLE, "the server cannot reach its storage"))
+}

@@ -1,0 +1,146 @@
+//! The provider registry protocol and the network mirror protocol.
+
+use std::sync::Arc;
+
+use axum::http::request::Parts;
+use bytes::Bytes;
+
+use crate::address::{PackageId, ProviderAddr};
+use crate::mirror::catalog::ProviderRelease;
+use crate::mirror::layout::provider_archive;
+use crate::mirror::{Catalog, CatalogId, Contents, EntryId, index};
+use crate::registry::PackageResponse;
+use crate::server::catalogs::{CachedCatalog, DocumentKey};
+use crate::server::files::{listed_entry, send_listed};
+use crate::server::pull_through::providers::Provider;
+use crate::server::refusal::Refusal;
+use crate::server::reply::{Reply, to_json};
+use crate::server::routes::{ChecksumsRoute, ProviderList, ProviderRoute};
+use crate::server::state::ServerState;
+use crate::server::urls::Urls;
+use crate::version::Version;
+
+/// Responds from the mirror, or from the upstream if that has more.
+pub(super) async fn get(
+    state: &Arc<ServerState>,
+    addr: &ProviderAddr,
+    route: &ProviderRoute,
+    urls: &Urls<'_>,
+    request: &Parts,
+) -> Result<Reply, Refusal> {
+    let stored = state.catalogs.get_or_empty(&CatalogId::Provider(addr.clone())).await?;
+    if matches!(route, ProviderRoute::List(_)) {
+        state.activity.record_list(&stored);
+    }
+
+    if let Some(upstream) = Provider::new(state, addr, &stored.catalog)
+        && upstream.is_needed(route)
+    {
+        let reply = Box::pin(upstream.get(route, urls, request)).await;
+        if reply.is_ok() || !upstream.is_stored(route) {
+            return reply;
+        }
+    }
+
+    match route {
+        ProviderRoute::List(format) => list(&stored, *format).map(Reply::List),
+        ProviderRoute::Archives(version) => {
+            archives(&stored, addr, version, urls).map(Reply::Metadata)
+        }
+        ProviderRoute::Metadata(id) => metadata(state, &stored, id, urls).map(Reply::Metadata),
+        ProviderRoute::Checksums(route) => checksums(&stored.catalog, route),
+        ProviderRoute::Package(id) => {
+            let entry = EntryId::Provider(id.version.clone());
+            let path = provider_archive(id);
+            send_listed(state, &stored.catalog, &entry, &path, request).await.map(Reply::Package)
+        }
+    }
+}
+
+fn list(stored: &CachedCatalog, format: ProviderList) -> Result<Bytes, Refusal> {
+    stored.document(Some(DocumentKey::ProviderList(format)), |catalog| {
+        let body = match format {
+            ProviderList::Registry => {
+                Refusal::unless_any_listed(catalog)?;
+                index::version_list(catalog)
+            }
+            ProviderList::NetworkMirror => index::mirror_index(catalog),
+        };
+
+        body.map(Bytes::from).ok_or_else(Refusal::not_found)
+    })
+}
+
+fn archives(
+    stored: &CachedCatalog,
+    addr: &ProviderAddr,
+    version: &Version,
+    urls: &Urls<'_>,
+) -> Result<Bytes, Refusal> {
+    let key = urls.reusable_base().map(|base| DocumentKey::Archives(base, version.clone()));
+
+    stored.document(key, |catalog| {
+        let document = index::archives(addr, listed_release(catalog, version)?, urls);
+        if document.archives.is_empty() {
+            return Err(Refusal::not_found());
+        }
+
+        Ok(to_json(&document))
+    })
+}
+
+fn metadata(
+    state: &ServerState,
+    stored: &CachedCatalog,
+    id: &PackageId,
+    urls: &Urls<'_>,
+) -> Result<Bytes, Refusal> {
+    let key = urls
+        .reusable_base()
+        .map(|base| DocumentKey::Metadata(base, id.version.clone(), id.platform.clone()));
+
+    stored.document(key, |catalog| {
+        let response = match &state.pull_through {
+            Some(pull) => pull.checksums.issue(catalog, id, urls)?,
+            None => package_response(catalog, id, urls)?,
+        };
+
+        Ok(to_json(&response))
+    })
+}
+
+/// The registry's response about a listed package of `catalog`.
+pub(super) fn package_response(
+    catalog: &Catalog,
+    id: &PackageId,
+    urls: &dyn index::FileUrls,
+) -> Result<PackageResponse, Refusal> {
+    let release = listed_release(catalog, &id.version)?;
+    let package = release.checksummed().find(|(platform, _)| **platform == id.platform);
+    let (_, package) = package.ok_or_else(Refusal::not_found)?;
+
+    Ok(index::package_response(catalog, release, id, package, urls))
+}
+
+/// SHA256SUMS of a listed version of `catalog`, or its signature.
+pub(super) fn checksums(catalog: &Catalog, route: &ChecksumsRoute) -> Result<Reply, Refusal> {
+    let id = EntryId::Provider(route.version.clone());
+    let release = match (catalog.get(&id), catalog.evicted(&id)) {
+        // The client has read the metadata just before the eviction.
+        (None, Some(Contents::Provider(evicted))) => evicted,
+        _ => listed_release(catalog, &route.version)?,
+    };
+    let checksums = release.checksums.as_ref().ok_or_else(Refusal::not_found)?;
+
+    Ok(Reply::Checksums(index::checksums_file(checksums, route.part).into()))
+}
+
+fn listed_release<'c>(
+    catalog: &'c Catalog,
+    version: &Version,
+) -> Result<&'c ProviderRelease, Refusal> {
+    let entry = listed_entry(catalog, &EntryId::Provider(version.clone()))?;
+    let Contents::Provider(release) = &entry.contents else { return Err(Refusal::not_found()) };
+
+    Ok(release)
+}

@@ -1,0 +1,65 @@
+//! Keeps the SHA256SUMS document, its signature and its key together.
+//!
+//! A client gets them in three requests, and the publisher may sign again in between. So the
+//! response with the key names the other two by a digest.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use crate::address::PackageId;
+use crate::hash::Sha256Digest;
+use crate::mirror::Catalog;
+use crate::mirror::catalog::Checksums;
+use crate::mirror::providers::find_package;
+use crate::registry::PackageResponse;
+use crate::server::providers::package_response;
+use crate::server::pull_through::cache::ResponseCache;
+use crate::server::refusal::Refusal;
+use crate::server::urls::Urls;
+
+/// The checksums that recent responses have named.
+#[derive(Debug)]
+pub(in crate::server) struct IssuedChecksums(ResponseCache<(PackageId, Sha256Digest), Checksums>);
+
+impl IssuedChecksums {
+    pub(super) fn new() -> Self {
+        // What has a digest in its key never becomes stale.
+        Self(ResponseCache::new(Duration::MAX))
+    }
+
+    /// The registry's response about a package of `catalog`, whose checksums stay available.
+    pub(in crate::server) fn issue(
+        &self,
+        catalog: &Catalog,
+        id: &PackageId,
+        urls: &Urls<'_>,
+    ) -> Result<PackageResponse, Refusal> {
+        let Some(checksums) = find_checksums(catalog, id) else {
+            return package_response(catalog, id, urls);
+        };
+
+        let digest = digest(checksums);
+        let response = package_response(catalog, id, &urls.for_checksums(&id.platform, digest))?;
+
+        self.0.insert((id.clone(), digest), checksums.clone());
+        Ok(response)
+    }
+
+    pub(super) fn get(&self, id: &PackageId, digest: Sha256Digest) -> Option<Arc<Checksums>> {
+        self.0.fresh(&(id.clone(), digest))
+    }
+}
+
+/// Whether `catalog` has the package `id` with the checksums that a URL names, if it names any.
+pub(super) fn has_digest(catalog: &Catalog, id: &PackageId, named: Option<Sha256Digest>) -> bool {
+    named.is_none() || find_checksums(catalog, id).map(digest) == named
+}
+
+pub(super) fn find_checksums<'c>(catalog: &'c Catalog, id: &PackageId) -> Option<&'c Checksums> {
+    let (release, _) = find_package(catalog, id)?;
+    release.checksums.as_ref()
+}
+
+fn digest(checksums: &Checksums) -> Sha256Digest {
+    Sha256Digest::compute(&[checksums.document.as_slice(), &checksums.signature].concat())
+}

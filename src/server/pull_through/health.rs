@@ -1,0 +1,191 @@
+//! [`Health`]: which upstreams respond, as this server has seen them.
+//!
+//! One package can fail on a host that works. So requests for other packages stop waiting for a
+//! host only after a timeout, or after a second package has failed.
+
+use std::collections::{BTreeMap, HashMap};
+use std::time::{Duration, Instant};
+
+use jiff::Timestamp;
+use parking_lot::Mutex;
+
+use crate::address::Hostname;
+use crate::mirror::{Catalog, CatalogId};
+
+/// The result of the last request to an upstream.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(in crate::server) enum UpstreamState {
+    /// It was not asked yet.
+    Unknown,
+    Up,
+    Down {
+        since: Timestamp,
+    },
+}
+
+/// The requests for a package that fail separately, since they can go to different hosts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum RequestKind {
+    /// Its versions or refs.
+    List,
+    /// What the upstream adds to the response about a stored version.
+    Details,
+    /// The files of a version that is not stored.
+    Download,
+}
+
+/// How a request to a host has failed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum HostFailure {
+    Error,
+    Timeout,
+}
+
+#[derive(Debug, Default)]
+pub(in crate::server) struct Health {
+    /// Has only the hosts that the operator allows. `None` for one that is up.
+    hosts: Mutex<BTreeMap<Hostname, Option<Outage>>>,
+    /// The times of the last failures. Has only stored packages.
+    packages: Mutex<HashMap<(CatalogId, RequestKind), Instant>>,
+}
+
+#[derive(Debug)]
+struct Outage {
+    since: Timestamp,
+    /// The package that failed first.
+    first: CatalogId,
+    affects_all: bool,
+}
+
+impl RequestKind {
+    /// How long a failure counts, unless a success follows.
+    fn failure_period(self) -> Duration {
+        match self {
+            Self::List | Self::Details => Duration::from_secs(60),
+            Self::Download => Duration::from_secs(300),
+        }
+    }
+}
+
+impl Health {
+    pub(in crate::server) fn state(&self, host: &Hostname) -> UpstreamState {
+        match self.hosts.lock().get(host) {
+            None => UpstreamState::Unknown,
+            Some(None) => UpstreamState::Up,
+            Some(Some(outage)) => UpstreamState::Down { since: outage.since },
+        }
+    }
+
+    pub(in crate::server) fn is_down(&self, host: &Hostname) -> bool {
+        matches!(self.state(host), UpstreamState::Down { .. })
+    }
+
+    /// Whether a request for the list of the package `id` is likely to fail.
+    pub(super) fn expects_failure(&self, host: &Hostname, id: &CatalogId) -> bool {
+        let affects_all =
+            matches!(self.hosts.lock().get(host), Some(Some(Outage { affects_all: true, .. })));
+
+        affects_all || self.has_failed(id, RequestKind::List)
+    }
+
+    pub(super) fn has_failed(&self, id: &CatalogId, kind: RequestKind) -> bool {
+        self.failure_age(id, kind).is_some_and(|age| age < kind.failure_period())
+    }
+
+    /// The time since the last request failed; `None` if it has succeeded.
+    pub(super) fn failure_age(&self, id: &CatalogId, kind: RequestKind) -> Option<Duration> {
+        let packages = self.packages.lock();
+        if packages.is_empty() {
+            return None;
+        }
+
+        packages.get(&(id.clone(), kind)).map(Instant::elapsed)
+    }
+
+    pub(super) fn record_failure(&self, catalog: &Catalog, kind: RequestKind) {
+        if !catalog.is_empty() {
+            self.packages.lock().insert((catalog.id.clone(), kind), Instant::now());
+        }
+    }
+
+    pub(super) fn record_success(&self, id: &CatalogId, kind: RequestKind) {
+        self.packages.lock().remove(&(id.clone(), kind));
+    }
+
+    pub(super) fn record_up(&self, host: &Hostname) {
+        if let Some(Some(_)) = self.hosts.lock().insert(host.clone(), None) {
+            tracing::info!("the upstream `{host}` is up again");
+
+            // Failures from the outage would keep the size limit from evicting for minutes.
+            self.packages.lock().retain(|(id, _), _| match id {
+                CatalogId::Provider(addr) => addr.hostname() != host,
+                CatalogId::Module(addr) => addr.hostname() != host,
+                CatalogId::Repository(_) | CatalogId::Archive(_) => true,
+            });
+        }
+    }
+
+    /// Returns whether this begins an outage.
+    pub(super) fn record_down(
+        &self,
+        host: &Hostname,
+        catalog: &Catalog,
+        failure: HostFailure,
+    ) -> bool {
+        let mut hosts = self.hosts.lock();
+        let slot = hosts.entry(host.clone()).or_default();
+        let is_new = slot.is_none();
+
+        let outage = slot.get_or_insert_with(|| {
+            tracing::warn!("the upstream `{host}` is down; serving what is stored");
+            Outage { since: Timestamp::now(), first: catalog.id.clone(), affects_all: false }
+        });
+
+        // A client can invent names that a host rejects, so only stored packages count.
+        let is_second = outage.first != catalog.id && !catalog.is_empty();
+        outage.affects_all |= is_second || failure == HostFailure::Timeout;
+        is_new
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::mirror::catalog::ProviderRelease;
+    use crate::mirror::{Contents, Entry};
+
+    /// Only names that start with `stored` have an entry.
+    fn catalog(name: &str) -> Catalog {
+        let mut catalog =
+            Catalog::new(format!("providers/example.com/acme/{name}").parse().unwrap());
+        if name.starts_with("stored") {
+            let release = ProviderRelease::new("1.0.0".parse().unwrap());
+            catalog.insert(Entry::new(Contents::Provider(release)));
+        }
+        catalog
+    }
+
+    #[test]
+    fn outage_affects_other_packages_after_a_timeout_or_a_second_package() {
+        let host: Hostname = "example.com".parse().unwrap();
+        let other = catalog("other").id;
+
+        for (names, failure, expected) in [
+            ("stored1 stored1", HostFailure::Error, false),
+            ("unknown1 unknown2", HostFailure::Error, false),
+            ("stored1 stored2", HostFailure::Error, true),
+            ("stored1", HostFailure::Timeout, true),
+        ] {
+            let health = Health::default();
+            for name in names.split(' ') {
+                health.record_down(&host, &catalog(name), failure);
+            }
+            assert!(health.is_down(&host));
+            assert_eq!(health.expects_failure(&host, &other), expected, "{names}");
+
+            health.record_up(&host);
+            assert_eq!(health.state(&host), UpstreamState::Up);
+            assert!(!health.expects_failure(&host, &other));
+        }
+    }
+}

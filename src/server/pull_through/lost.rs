@@ -1,0 +1,39 @@
+//! Packages that a catalog lists, but that something else has deleted.
+
+use std::sync::Arc;
+
+use crate::mirror::{CatalogId, EntryId, PackageFile};
+use crate::server::pull_through::modules::UpstreamModule;
+use crate::server::pull_through::providers::Provider;
+use crate::server::pull_through::{git, packages};
+use crate::server::refusal::Refusal;
+use crate::server::state::ServerState;
+
+/// Pulls a missing package, which has to match its catalog. Does nothing unless its host is an
+/// upstream (promise 9). A repository gets a new bundle, which may have another name.
+pub(in crate::server) async fn pull_again(
+    state: &Arc<ServerState>,
+    file: &PackageFile,
+) -> Result<(), Refusal> {
+    let catalog = state.catalog_or_empty(&file.catalog).await?;
+    if catalog.get(&file.entry).is_some() {
+        tracing::warn!("`{}` is missing from the mirror", file.path);
+    }
+
+    if let Some(id) = file.package_id()
+        && let Some(provider) = Provider::new(state, &id.addr, &catalog)
+    {
+        return packages::store(&provider, &id).await;
+    }
+
+    if let (CatalogId::Module(addr), EntryId::Module(version)) = (&file.catalog, &file.entry)
+        && let Some(module) = UpstreamModule::new(state, addr, &catalog)
+    {
+        return module.download(version.clone()).await;
+    }
+
+    if matches!(file.catalog, CatalogId::Repository(_)) {
+        git::update(state, &catalog.name(), None).await?;
+    }
+    Ok(())
+}

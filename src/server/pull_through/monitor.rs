@@ -1,0 +1,250 @@
+//! [`Monitor`]: records what the requests for one package show about its upstream.
+
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+use jiff::Timestamp;
+
+use crate::address::Hostname;
+use crate::diagnostic::{Diagnostic, ExitCode, with_causes};
+use crate::mirror::catalog::UpstreamChanges;
+use crate::mirror::{Catalog, CatalogId, EntryId};
+use crate::server::attention::{Notice, replace_remedy};
+use crate::server::pull_through::health::{Health, HostFailure, RequestKind};
+use crate::server::pull_through::modules::UpstreamModule;
+use crate::server::pull_through::providers::Provider;
+use crate::server::pull_through::{PullThrough, git, upstream_refusal};
+use crate::server::refusal::Refusal;
+use crate::server::state::ServerState;
+
+/// A request counts as failed after this time, until it succeeds. Clients wait a little longer.
+const SLOW_RESPONSE: Duration = Duration::from_secs(6);
+/// How often an upstream that is down is asked without a client's request.
+const PROBE_INTERVAL: Duration = Duration::from_secs(15);
+
+/// How long the page shows a failed download.
+const FAILURE_PERIOD: Duration = Duration::from_secs(3600);
+/// How long the page shows a refused package.
+const REFUSAL_PERIOD: Duration = Duration::from_secs(7 * 24 * 3600);
+
+/// A package on a pull-through server. Tasks that outlive their request own one.
+#[derive(Clone)]
+pub(super) struct Monitor {
+    pub(super) state: Arc<ServerState>,
+    pub(super) host: Hostname,
+    /// As it was before the request. Empty if the mirror lacks the package.
+    pub(super) catalog: Arc<Catalog>,
+}
+
+impl Monitor {
+    pub(super) fn new(state: &Arc<ServerState>, host: &Hostname, catalog: &Arc<Catalog>) -> Self {
+        Self { state: Arc::clone(state), host: host.clone(), catalog: Arc::clone(catalog) }
+    }
+
+    pub(super) fn pull(&self) -> &PullThrough {
+        self.state.pull_through.as_ref().expect("only a pull-through server has upstreams")
+    }
+
+    pub(super) fn health(&self) -> &Health {
+        &self.pull().health
+    }
+
+    /// Runs a request for a list, and records whether the host responds.
+    pub(super) async fn watch_host<T>(
+        &self,
+        request: impl Future<Output = Result<T, Diagnostic>>,
+    ) -> Result<T, Diagnostic> {
+        let result = on_delay(request, || self.record_down(HostFailure::Timeout)).await;
+
+        let kind = result.as_ref().err().map(Diagnostic::exit_code);
+        if kind == Some(ExitCode::Remote) {
+            self.record_down(HostFailure::Error);
+        } else if kind != Some(ExitCode::Local) {
+            self.health().record_up(&self.host);
+        }
+
+        result
+    }
+
+    /// Runs a request, and records whether the package is available.
+    pub(super) async fn watch_package<T>(
+        &self,
+        kind: RequestKind,
+        request: impl Future<Output = Result<T, Diagnostic>>,
+    ) -> Result<T, Diagnostic> {
+        let record_failure = || self.health().record_failure(&self.catalog, kind);
+        let result = on_delay(request, record_failure).await;
+
+        if result.as_ref().is_err_and(is_unavailable) {
+            record_failure();
+        } else {
+            self.health().record_success(&self.catalog.id, kind);
+        }
+
+        result
+    }
+
+    fn record_down(&self, failure: HostFailure) {
+        if self.health().record_down(&self.host, &self.catalog, failure) {
+            tokio::spawn(self.clone().probe());
+        }
+    }
+
+    /// Repeats the failed request until this outage has ended.
+    async fn probe(self) {
+        let outage = self.health().state(&self.host);
+        loop {
+            tokio::time::sleep(PROBE_INTERVAL).await;
+            if !self.health().is_down(&self.host) || self.health().state(&self.host) != outage {
+                return;
+            }
+
+            if let Ok(catalog) = self.state.catalog_or_empty(&self.catalog.id).await {
+                Box::pin(check_upstream(&self.state, &catalog)).await;
+            }
+        }
+    }
+
+    /// Logs why a version cannot be pulled, and tells the operator what to do.
+    pub(super) fn pull_failed(&self, entry: &EntryId, error: &Diagnostic) -> Refusal {
+        let refusal = upstream_refusal(&self.state.metrics, error);
+
+        if error.exit_code() == ExitCode::Verification {
+            let version = entry.version().unwrap_or_default();
+            let is_known =
+                self.catalog.get(entry).is_some() || self.catalog.evicted(entry).is_some();
+            let remedy = if is_known {
+                replace_remedy(&format!("{}@{version}", self.catalog.name()))
+            } else {
+                "tell the publisher the cause, which is in the log".to_owned()
+            };
+            self.report_refusal(entry, "the upstream's package failed verification".into(), remedy);
+        } else if is_unavailable(error) {
+            self.health().record_failure(&self.catalog, RequestKind::Download);
+
+            let problem = "the download has failed".to_owned();
+            let remedy = "the log has the cause, and the next request tries again".to_owned();
+            let notice = Notice::new(&self.catalog, entry, problem, remedy);
+            self.state.attention.add_failure(&self.catalog, entry, notice, FAILURE_PERIOD);
+        }
+
+        refusal
+    }
+
+    /// Logs and shows a problem that stays until somebody acts.
+    pub(super) fn report_refusal(&self, entry: &EntryId, problem: String, remedy: String) {
+        let notice = Notice::new(&self.catalog, entry, problem, remedy);
+        self.state.attention.add_failure(&self.catalog, entry, notice, REFUSAL_PERIOD);
+    }
+
+    /// Marks the entries that the origin lacks as withdrawn, and the others as not.
+    pub(super) async fn record_withdrawn(&self, is_offered: impl Fn(&EntryId) -> bool) {
+        let now = Timestamp::now();
+
+        self.record_changes(|entry, changes| {
+            changes.withdrawn = (!is_offered(entry)).then(|| changes.withdrawn.unwrap_or(now));
+        })
+        .await;
+    }
+
+    /// Marks an entry whose origin has other content.
+    pub(super) async fn record_replaced(&self, replaced: &EntryId) {
+        self.record_changes(|entry, changes| changes.replaced |= entry == replaced).await;
+    }
+
+    /// Stores what `update` changes. It sees only entries that had packages before the request,
+    /// since a later one may be newer than the response.
+    pub(super) async fn record_changes(&self, update: impl Fn(&EntryId, &mut UpstreamChanges)) {
+        let mut changed = Vec::new();
+        for entry in self.catalog.entries() {
+            let mut changes = entry.upstream.clone();
+            update(&entry.id(), &mut changes);
+
+            if changes != entry.upstream && !entry.files(&self.catalog.id).is_empty() {
+                changed.push(entry.id());
+            }
+        }
+        if changed.is_empty() {
+            return;
+        }
+
+        let apply = |catalog: &mut Catalog| {
+            for id in &changed {
+                if let Some(entry) = catalog.get_mut(id) {
+                    update(id, &mut entry.upstream);
+                }
+            }
+            Ok(())
+        };
+        let write = async {
+            let mut snapshot = self.state.mirror.read(&self.catalog.id).await?;
+            self.state.mirror.update(&mut snapshot, apply).await
+        };
+
+        if let Err(error) = Box::pin(write).await {
+            let name = self.catalog.name();
+            tracing::warn!(
+                "cannot record that the origin of {name} has changed: {}",
+                with_causes(&error)
+            );
+        }
+
+        // Reading the new revision logs the changes.
+        let _logged = self.state.catalogs.get(&self.catalog.id).await;
+    }
+}
+
+/// Whether the upstream responds, and is not known to have changed or withdrawn `entry`.
+pub(in crate::server) async fn confirm_offered(
+    state: &Arc<ServerState>,
+    catalog: &Catalog,
+    entry: &EntryId,
+) -> bool {
+    let catalog = Arc::new(catalog.clone());
+
+    // A cached list may be older than an outage or a withdrawal.
+    if let Some(pull) = &state.pull_through {
+        pull.providers.versions.expire(&catalog.id);
+        pull.modules.lists.expire(&catalog.id);
+    }
+    if !check_upstream(state, &catalog).await {
+        return false;
+    }
+
+    let Ok(current) = state.catalog_or_empty(&catalog.id).await else { return false };
+    current.get(entry).is_some_and(|entry| entry.upstream.is_empty())
+}
+
+/// Compares a catalog with its upstream, and records the differences. Returns whether the upstream
+/// has responded. A list within its time to live counts as a response.
+async fn check_upstream(state: &Arc<ServerState>, catalog: &Arc<Catalog>) -> bool {
+    match &catalog.id {
+        CatalogId::Provider(addr) => match Provider::new(state, addr, catalog) {
+            Some(provider) => provider.versions(None).await.is_ok(),
+            None => false,
+        },
+        CatalogId::Module(addr) => match UpstreamModule::new(state, addr, catalog) {
+            Some(module) => module.versions(None).await.is_ok(),
+            None => false,
+        },
+        CatalogId::Repository(_) => git::check_origin(state, catalog).await,
+        CatalogId::Archive(_) => false,
+    }
+}
+
+/// Whether the upstream gave no usable response. "Not found" and a wrong package are responses.
+fn is_unavailable(error: &Diagnostic) -> bool {
+    matches!(error.exit_code(), ExitCode::Remote | ExitCode::Authentication)
+}
+
+/// Awaits `request`, and calls `notify` meanwhile if that takes too long.
+async fn on_delay<T>(request: impl Future<Output = T>, notify: impl FnOnce()) -> T {
+    let mut request = pin!(request);
+    if let Ok(result) = tokio::time::timeout(SLOW_RESPONSE, &mut request).await {
+        return result;
+    }
+
+    notify();
+    request.await
+}

@@ -1,0 +1,26 @@
+//! Asks an upstream which services it offers.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use crate::address::Hostname;
+use crate::diagnostic::with_causes;
+use crate::registry::Services;
+use crate::server::pull_through::PullThrough;
+
+/// The tools give service discovery as long.
+const TIMEOUT: Duration = Duration::from_secs(10);
+/// For a host whose last request has failed.
+const OUTAGE_TIMEOUT: Duration = Duration::from_secs(1);
+
+impl PullThrough {
+    /// `None` if the upstream `host` is down, or its response is invalid.
+    pub(in crate::server) async fn services(&self, host: &Hostname) -> Option<Arc<Services>> {
+        let timeout = if self.health.is_down(host) { OUTAGE_TIMEOUT } else { TIMEOUT };
+
+        let registry = self.origins().modules.registry?;
+        let response = tokio::time::timeout(timeout, registry.discovery().services(host)).await;
+
+        response.ok()?.inspect_err(|error| tracing::info!("{}", with_causes(error))).ok()
+    }
+}

@@ -1,0 +1,174 @@
+//! [`VersionLists`]: the versions that registries offer, for providers and modules alike.
+//!
+//! An old list is never used in place of a failed one: clients would select a version that the
+//! server cannot download.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::http::StatusCode;
+use futures_util::future::BoxFuture;
+
+use crate::address::PackageId;
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::mirror::catalog::ModuleRelease;
+use crate::mirror::modules::release_identity;
+use crate::mirror::{Catalog, CatalogId, Contents, Entry, EntryId};
+use crate::registry::AvailableVersions;
+use crate::server::pull_through::cache::ResponseCache;
+use crate::server::pull_through::health::RequestKind;
+use crate::server::pull_through::monitor::Monitor;
+use crate::server::pull_through::tasks::Wait;
+use crate::server::pull_through::upstream_refusal;
+use crate::server::refusal::Refusal;
+use crate::version::ModuleVersion;
+
+/// The longest time for which a list that has failed is not requested again.
+const RETRY_DELAY: Duration = Duration::from_secs(2);
+
+type Request<V> = BoxFuture<'static, Result<V, Diagnostic>>;
+
+/// A registry's list. The default is empty.
+pub(super) trait VersionList: Default + Send + Sync + 'static {
+    fn offers(&self, entry: &EntryId) -> bool;
+}
+
+impl VersionList for AvailableVersions {
+    fn offers(&self, entry: &EntryId) -> bool {
+        matches!(entry, EntryId::Provider(version) if self.get(version).is_some())
+    }
+}
+
+impl VersionList for BTreeSet<ModuleVersion> {
+    fn offers(&self, entry: &EntryId) -> bool {
+        matches!(entry, EntryId::Module(version) if self.contains(version))
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct VersionLists<V> {
+    cache: ResponseCache<CatalogId, V>,
+    retry_delay: Duration,
+}
+
+impl<V: VersionList> VersionLists<V> {
+    pub(super) fn new(ttl: Duration) -> Self {
+        Self { cache: ResponseCache::new(ttl), retry_delay: ttl.min(RETRY_DELAY) }
+    }
+
+    /// Makes the next request for a list ask the registry.
+    pub(super) fn expire(&self, id: &CatalogId) {
+        self.cache.remove(id);
+    }
+
+    /// The list of a package. It is requested again if it lacks a `required` version.
+    ///
+    /// Without one, the caller can list what is stored instead, so this fails quickly while the
+    /// upstream is down.
+    pub(super) async fn get(
+        &self,
+        monitor: Monitor,
+        required: Option<EntryId>,
+        request: impl FnOnce() -> Request<V>,
+    ) -> Result<Arc<V>, Refusal> {
+        let id = &monitor.catalog.id;
+        let is_usable = |list: &Arc<V>| match &required {
+            Some(entry) => list.offers(entry),
+            None => !monitor.pull().is_upstream_down(&monitor.catalog),
+        };
+        if let Some(list) = self.cache.fresh(id).filter(is_usable) {
+            return Ok(list);
+        }
+
+        let health = monitor.health();
+        let can_fall_back = required.is_none() && has_packages(&monitor.catalog);
+        let failure_age = health.failure_age(id, RequestKind::List);
+        if can_fall_back && failure_age.is_some_and(|age| age < self.retry_delay) {
+            return Err(Refusal::new(StatusCode::BAD_GATEWAY, "the upstream is down"));
+        }
+
+        let is_brief = can_fall_back && health.expects_failure(&monitor.host, id);
+        let wait = if is_brief { Wait::Brief } else { Wait::Full };
+        self.cache.refresh(id.clone(), wait, Box::pin(fetch(monitor.clone(), request()))).await
+    }
+}
+
+/// Whether the mirror can offer any version without its upstream.
+pub(super) fn has_packages(catalog: &Catalog) -> bool {
+    catalog.entries().any(|entry| is_stored(catalog, entry))
+}
+
+fn is_stored(catalog: &Catalog, entry: &Entry) -> bool {
+    entry.status.is_listed() && !entry.files(&catalog.id).is_empty()
+}
+
+async fn fetch<V: VersionList>(monitor: Monitor, request: Request<V>) -> Result<V, Refusal> {
+    let catalog = &monitor.catalog;
+    let checked = async {
+        let list = match monitor.watch_host(request).await {
+            Err(error) if error.exit_code() == ExitCode::NotFound && has_packages(catalog) => {
+                V::default()
+            }
+            result => result?,
+        };
+
+        if monitor.health().has_failed(&catalog.id, RequestKind::Download) {
+            check_downloads(&monitor, &list).await?;
+        }
+        Ok(list)
+    };
+
+    let list = monitor.watch_package(RequestKind::List, Box::pin(checked)).await;
+    let list = list.map_err(|error| upstream_refusal(&monitor.state.metrics, &error))?;
+
+    monitor.record_withdrawn(|entry| list.offers(entry) || is_unpublished(catalog, entry)).await;
+    Ok(list)
+}
+
+/// Whether a provider came without a registry's SHA256SUMS, as a private build does.
+fn is_unpublished(catalog: &Catalog, entry: &EntryId) -> bool {
+    let contents = catalog.get(entry).map(|entry| &entry.contents);
+    matches!(contents, Some(Contents::Provider(release)) if release.checksums.is_none())
+}
+
+/// Fails if the host with the files is down, which is seldom the registry. A failed download does
+/// not show that, since its version may be broken. So this requests a version that has worked.
+async fn check_downloads<V: VersionList>(monitor: &Monitor, list: &V) -> Result<(), Diagnostic> {
+    let catalog = &monitor.catalog;
+    let sample =
+        catalog.entries().rfind(|entry| is_stored(catalog, entry) && list.offers(&entry.id()));
+
+    if let Some(entry) = sample
+        && let Err(error) = Box::pin(request_files(monitor, entry)).await
+        && error.exit_code() == ExitCode::Remote
+    {
+        return Err(error);
+    }
+
+    monitor.health().record_success(&catalog.id, RequestKind::Download);
+    Ok(())
+}
+
+/// Requests the SHA256SUMS of a stored provider, or the package of a stored module.
+async fn request_files(monitor: &Monitor, entry: &Entry) -> Result<(), Diagnostic> {
+    let source = (&monitor.catalog.id, &entry.contents);
+
+    if let (CatalogId::Provider(addr), Contents::Provider(release)) = source
+        && let Some(platform) = release.packages.keys().next().cloned()
+    {
+        let id = PackageId { addr: addr.clone(), version: release.version.clone(), platform };
+        monitor.pull().origins().source.package_meta(&id).await?;
+    }
+
+    if let (CatalogId::Module(addr), Contents::Module(release)) = source
+        && let ModuleRelease { version, package: Some(package) } = release
+    {
+        let origins = monitor.pull().module_origins(addr);
+        if release_identity(&origins, addr, version).await? != package.identity() {
+            monitor.record_replaced(&entry.id()).await;
+        }
+    }
+
+    Ok(())
+}

@@ -1,0 +1,61 @@
+//! `/readyz`: whether the storage can be read.
+//!
+//! A full disk or a failing upstream does not count, since stored packages are still served.
+
+use std::time::{Duration, Instant};
+
+use tokio::sync::Mutex;
+use tokio::time::timeout;
+
+use crate::diagnostic::with_causes;
+use crate::mirror::Mirror;
+
+/// Storage that takes longer counts as down.
+const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// How long the result for a remote mirror is reused. Anybody may ask, and buckets bill requests.
+const REMOTE_MAX_AGE: Duration = Duration::from_secs(1);
+
+/// Tests the storage. Concurrent requests share one probe.
+#[derive(Debug, Default)]
+pub(super) struct Readiness {
+    last: Mutex<Option<Probe>>,
+}
+
+#[derive(Debug, Clone, Copy)]
+struct Probe {
+    is_ready: bool,
+    /// Requests that arrive before this time get this result.
+    expires: Instant,
+}
+
+impl Readiness {
+    /// Logs each change, with the cause of a failure.
+    pub(super) async fn is_ready(&self, mirror: &Mirror) -> bool {
+        let arrived = Instant::now();
+        let mut last = self.last.lock().await;
+        if let Some(probe) = *last
+            && arrived < probe.expires
+        {
+            return probe.is_ready;
+        }
+
+        let failure = match timeout(PROBE_TIMEOUT, mirror.check_readable()).await {
+            Ok(result) => result.err().map(|error| with_causes(&error)),
+            Err(_) => Some(format!("`{}` does not respond", mirror.backend().location())),
+        };
+
+        let was_ready = last.is_none_or(|probe| probe.is_ready);
+        match &failure {
+            Some(cause) if was_ready => tracing::warn!("the server is not ready: {cause}"),
+            None if !was_ready => tracing::info!("the server is ready again"),
+            Some(_) | None => {}
+        }
+
+        let is_ready = failure.is_none();
+        let is_local = mirror.backend().local_dir().is_some();
+        let max_age = if is_local { Duration::ZERO } else { REMOTE_MAX_AGE };
+        *last = Some(Probe { is_ready, expires: Instant::now() + max_age });
+        is_ready
+    }
+}

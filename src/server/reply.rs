@@ -1,0 +1,57 @@
+//! [`Reply`]: the successful responses of the registry and network mirror protocols.
+
+use axum::http::HeaderValue;
+use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
+use axum::response::{IntoResponse, Response};
+use bytes::Bytes;
+use serde::Serialize;
+use serde_json::json;
+
+/// The header with the source address of a module.
+pub(super) const MODULE_LOCATION: &str = "x-terraform-get";
+
+const JSON: &str = "application/json";
+
+/// The kind of a response decides its headers.
+pub(super) enum Reply {
+    /// JSON that is equal for all clients: a version list or a catalog.
+    List(Bytes),
+    /// JSON with URLs, which depend on the client's token and on its address for the server.
+    Metadata(Bytes),
+    /// SHA256SUMS or its signature.
+    Checksums(Bytes),
+    /// The source address of a module's package.
+    ModuleLocation(String),
+    /// A download, which has its own status and headers.
+    Package(Response),
+}
+
+impl IntoResponse for Reply {
+    fn into_response(self) -> Response {
+        match self {
+            Self::List(body) => document(JSON, "no-cache", body),
+            Self::Metadata(body) => document(JSON, "no-store", body),
+            Self::Checksums(body) => document("application/octet-stream", "no-cache", body),
+            Self::ModuleLocation(location) => {
+                let body = Self::Metadata(to_json(&json!({ "location": location })));
+
+                // Terraform reads only the header (facts/modules 2.3).
+                ([(MODULE_LOCATION, location)], body).into_response()
+            }
+            Self::Package(response) => response,
+        }
+    }
+}
+
+pub(super) fn to_json(document: &impl Serialize) -> Bytes {
+    serde_json::to_vec(document).expect("texts make JSON").into()
+}
+
+fn document(content_type: &'static str, cache_control: &'static str, body: Bytes) -> Response {
+    let headers = [
+        (CONTENT_TYPE, HeaderValue::from_static(content_type)),
+        (CACHE_CONTROL, HeaderValue::from_static(cache_control)),
+    ];
+
+    (headers, body).into_response()
+}

@@ -1,0 +1,81 @@
+//! [`ServerState`]: what all requests share.
+
+use std::sync::Arc;
+
+use rustls::ServerConfig;
+
+use crate::mirror::{Catalog, CatalogId, Mirror};
+use crate::server::access::Access;
+use crate::server::access_log::LogFormat;
+use crate::server::activity::Activity;
+use crate::server::attention::Attention;
+use crate::server::capacity::Capacity;
+use crate::server::catalogs::CatalogCache;
+use crate::server::discovery::Namespaces;
+use crate::server::git::Repositories;
+use crate::server::host_check::HostCheck;
+use crate::server::listener::ServerOptions;
+use crate::server::metrics::Metrics;
+use crate::server::page::Directory;
+use crate::server::policy::LivePolicy;
+use crate::server::pull_through::PullThrough;
+use crate::server::readiness::Readiness;
+use crate::server::refusal::Refusal;
+use crate::server::reload::Reloadable;
+use crate::server::settings::BaseUrl;
+
+/// What all requests share.
+#[derive(Debug)]
+pub(super) struct ServerState {
+    pub(super) access: Reloadable<Access>,
+    pub(super) tls: Option<Reloadable<ServerConfig>>,
+    pub(super) host_check: HostCheck,
+    pub(super) readiness: Readiness,
+    pub(super) namespaces: Namespaces,
+    pub(super) directory: Directory,
+    pub(super) activity: Activity,
+    pub(super) attention: Attention,
+    pub(super) policy: LivePolicy,
+    pub(super) access_log: Option<LogFormat>,
+    pub(super) public_url: Option<BaseUrl>,
+    pub(super) metrics: Metrics,
+    pub(super) pull_through: Option<PullThrough>,
+    pub(super) capacity: Capacity,
+    pub(super) mirror: Mirror,
+    pub(super) catalogs: CatalogCache,
+    pub(super) repositories: Repositories,
+}
+
+impl ServerState {
+    pub(super) fn new(mirror: Mirror, options: ServerOptions) -> Self {
+        let metrics = Metrics::default();
+        let capacity = Capacity::new(options.pull_through.as_ref().and_then(|pull| pull.max_size));
+        let attention = Attention::default();
+        let catalogs = CatalogCache::new(mirror.clone(), options.policy.clone(), attention.clone());
+
+        Self {
+            access: options.access,
+            tls: options.tls,
+            host_check: options.host_check,
+            readiness: Readiness::default(),
+            namespaces: Namespaces::default(),
+            directory: Directory::default(),
+            pull_through: options.pull_through.map(PullThrough::new),
+            activity: options.activity,
+            policy: options.policy,
+            access_log: options.access_log,
+            public_url: options.public_url,
+            attention,
+            capacity,
+            catalogs,
+            repositories: Repositories::new(options.git),
+            metrics,
+            mirror,
+        }
+    }
+
+    /// The catalog with its current statuses, which is empty if the mirror lacks it.
+    pub(super) async fn catalog_or_empty(&self, id: &CatalogId) -> Result<Arc<Catalog>, Refusal> {
+        Ok(Arc::clone(&self.catalogs.get_or_empty(id).await?.catalog))
+    }
+}

@@ -1,0 +1,43 @@
+//! The server's certificate.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use rustls::ServerConfig;
+
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::http::{crypto_provider, read_certificates, read_private_key};
+use crate::server::reload::Reloadable;
+
+/// PEM files with a certificate chain and its private key.
+#[derive(Debug)]
+pub(crate) struct TlsFiles {
+    pub(crate) certificate: PathBuf,
+    pub(crate) key: PathBuf,
+}
+
+impl TlsFiles {
+    /// Fails if a file is invalid, or the key is not that of the certificate.
+    pub(crate) fn load(self) -> Result<Reloadable<ServerConfig>, Diagnostic> {
+        let paths = vec![self.certificate.clone(), self.key.clone()];
+        Reloadable::load("certificate", paths, move || self.read())
+    }
+
+    fn read(&self) -> Result<ServerConfig, Diagnostic> {
+        let chain = read_certificates(&self.certificate)?;
+        let key = read_private_key(&self.key)?;
+
+        let config = ServerConfig::builder_with_provider(Arc::new(crypto_provider()))
+            .with_safe_default_protocol_versions()
+            .and_then(|builder| builder.with_no_client_auth().with_single_cert(chain, key));
+
+        config.map_err(|cause| {
+            let certificate = self.certificate.display();
+            let key = self.key.display();
+            ExitCode::Usage
+                .error(format!("cannot use the certificate `{certificate}` with the key `{key}`"))
+                .caused_by(&cause)
+                .hint("put the server's certificate first in its file, and give its own key")
+        })
+    }
+}

@@ -1,0 +1,103 @@
+//! [`Urls`]: makes every URL in the responses of the registry and network mirror protocols.
+//!
+//! The URLs are absolute, since Terragrunt's provider cache and Renovate misread relative ones.
+
+use jiff::Timestamp;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+
+use crate::address::Platform;
+use crate::hash::Sha256Digest;
+use crate::mirror::MirrorPath;
+use crate::mirror::index::FileUrls;
+use crate::server::access::{Signer, Token};
+use crate::server::routes::{DIGEST_PARAMETER, PLATFORM_PARAMETER, Service};
+use crate::server::settings::BaseUrl;
+
+const ESCAPED: &AsciiSet =
+    &NON_ALPHANUMERIC.remove(b'/').remove(b'.').remove(b'-').remove(b'_').remove(b'+').remove(b':');
+
+/// The URLs for one client. Those of downloads are signed if the client has sent a token.
+pub(super) struct Urls<'a> {
+    base: BaseUrl,
+    signer: Option<Signer<'a>>,
+}
+
+/// The URLs of a provider package whose checksums can change at its upstream.
+struct UpstreamUrls<'a> {
+    urls: &'a Urls<'a>,
+    platform: &'a Platform,
+    digest: Sha256Digest,
+}
+
+impl<'a> Urls<'a> {
+    pub(super) fn new(base: BaseUrl, token: Option<&'a Token>) -> Self {
+        let signer = token.map(|token| Signer::new(token, Timestamp::now().as_second()));
+        Self { base, signer }
+    }
+
+    /// The address of the server, if the URLs depend on nothing else and so can be used again.
+    pub(super) fn reusable_base(&self) -> Option<BaseUrl> {
+        self.signer.is_none().then(|| self.base.clone())
+    }
+
+    /// The base URL of a service for the registry `host`.
+    pub(super) fn service(&self, service: Service, host: &str) -> String {
+        format!("{}{}", self.base, service.path(host))
+    }
+
+    /// The source address of a module in the directory `subdir` of an archive (facts/modules 1.6).
+    pub(super) fn module(&self, archive: &MirrorPath, subdir: Option<&str>) -> String {
+        self.download(archive, subdir, None)
+    }
+
+    /// The source address of a zip file whose name does not end with `.zip`.
+    pub(super) fn zip(&self, archive: &MirrorPath) -> String {
+        self.download(archive, None, Some("archive=zip"))
+    }
+
+    /// URLs that lead to those checksums for `platform` that have this `digest`.
+    pub(super) fn for_checksums(
+        &'a self,
+        platform: &'a Platform,
+        digest: Sha256Digest,
+    ) -> impl FileUrls {
+        UpstreamUrls { urls: self, platform, digest }
+    }
+
+    fn download(&self, path: &MirrorPath, subdir: Option<&str>, query: Option<&str>) -> String {
+        let mut url = format!("{}{}", self.base, utf8_percent_encode(path.as_str(), ESCAPED));
+
+        // Clients remove the directory before their request, so it is neither escaped nor signed.
+        if let Some(subdir) = subdir {
+            url.push_str("//");
+            url.push_str(subdir);
+        }
+
+        let signature = self.signer.as_ref().map(|signer| signer.query(path));
+        for (index, parameters) in [query, signature.as_deref()].into_iter().flatten().enumerate() {
+            url.push(if index == 0 { '?' } else { '&' });
+            url.push_str(parameters);
+        }
+
+        url
+    }
+}
+
+impl FileUrls for Urls<'_> {
+    fn file(&self, path: &MirrorPath) -> String {
+        self.download(path, None, None)
+    }
+}
+
+impl FileUrls for UpstreamUrls<'_> {
+    fn file(&self, path: &MirrorPath) -> String {
+        self.urls.file(path)
+    }
+
+    fn checksums(&self, path: &MirrorPath) -> String {
+        let Self { urls, platform, digest } = self;
+        let query = format!("{PLATFORM_PARAMETER}={platform}&{DIGEST_PARAMETER}={digest}");
+
+        urls.download(path, None, Some(&query))
+    }
+}

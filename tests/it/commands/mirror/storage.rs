@@ -1,0 +1,127 @@
+//! The disk of a directory mirror: temporary files, owners, free space and readiness.
+
+use std::fs::{self, Permissions};
+use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
+use std::path::Path;
+
+use super::modules::scene;
+use super::policy::{NET, assert_verifies, mirrored};
+use super::prune::prune;
+use crate::commands::fixture::{Fixture, HOST};
+use crate::support::serve::MirrorServer;
+use crate::support::{ProviderSpec, tree};
+
+/// Has modules in its registry, and a file in place of the system's temporary directory.
+fn without_system_temp_dir() -> Fixture {
+    let mut fixture = scene();
+    let file = fixture.cx.write("not-a-directory", "");
+    fixture.cx.env("TMPDIR", file);
+    fixture
+}
+
+#[test]
+fn temporary_files_lie_beside_the_mirror_and_are_removed() {
+    let fixture = without_system_temp_dir();
+    fixture.cx.write(".provender-killed.tmp/clone", "");
+
+    fixture.mirror([&format!("{HOST}/acme/base/any")]).expect_code(0);
+
+    let names = tree::names(&fixture.cx.work_dir());
+    assert!(names.iter().all(|name| !name.contains(".provender-")), "{names:?}");
+}
+
+#[test]
+fn mirror_in_a_working_tree_needs_the_system_directory() {
+    let fixture = without_system_temp_dir();
+    fixture.cx.write(".git/HEAD", "ref: refs/heads/main\n");
+
+    let outcome = fixture.mirror([&format!("{HOST}/acme/base/any")]).expect_code(1);
+    assert!(outcome.stderr.contains("not-a-directory"), "{outcome}");
+
+    let command = fixture.cx.command(["serve", "mirror", "--pull-through"]);
+    let mut server = MirrorServer::from_command(command);
+    server.wait_for_stderr("cannot write temporary files");
+}
+
+#[test]
+fn server_is_ready_only_while_its_directory_exists() {
+    let fixture = Fixture::standard();
+    let server = MirrorServer::start_with_token(&fixture.cx, &["mirror", "--pull-through"]);
+    let mirror = fixture.cx.work_dir().join("mirror");
+    let moved = fixture.cx.path("moved");
+    assert_eq!(server.get("readyz").status(), 200);
+
+    fs::rename(&mirror, &moved).unwrap();
+    assert_eq!(server.get("readyz").status(), 503);
+    assert_eq!(server.get("healthz").status(), 200);
+
+    fs::rename(&moved, &mirror).unwrap();
+    assert_eq!(server.get("readyz").status(), 200);
+}
+
+#[test]
+fn files_that_root_adds_are_as_accessible_as_the_mirror() {
+    // A version with upper-case letters is also stored unpacked.
+    let fixture = Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0-RC1")]);
+    let mirror = fixture.cx.work_dir().join("mirror");
+    fs::create_dir(&mirror).unwrap();
+    fs::set_permissions(&mirror, Permissions::from_mode(0o770)).unwrap();
+    if chown(&mirror, Some(1234), Some(5678)).is_err() {
+        // The tests do not run as root.
+        return;
+    }
+
+    fixture.mirror([&format!("{NET}@1.0.0-RC1")]).expect_code(0);
+    assert_verifies(&fixture);
+    assert_shared_with_service(&mirror);
+
+    prune(&fixture, ["--wanted-within", "0d", "--apply", "--all"]).expect_code(0);
+    assert_shared_with_service(&mirror);
+}
+
+fn assert_shared_with_service(dir: &Path) {
+    for entry in fs::read_dir(dir).unwrap() {
+        let path = entry.unwrap().path();
+        let metadata = path.metadata().unwrap();
+        let access = (metadata.uid(), metadata.gid(), metadata.mode() & 0o662);
+        assert_eq!(access, (1234, 5678, 0o660), "{}", path.display());
+
+        if metadata.is_dir() {
+            assert_shared_with_service(&path);
+        }
+    }
+}
+
+#[test]
+fn prune_frees_a_disk_without_inodes_but_obeys_the_grace_period() {
+    const MOUNT: &str = "mount -t tmpfs -o nr_inodes=100 none disk";
+    const SCRIPT: &str = r#"
+        cp -R mirror disk
+        n=0; while true >disk/$n; do n=$((n + 1)); done
+        prune="prune --mirror disk/mirror --wanted-within 0d --lock lock.hcl --apply"
+        "$0" $prune
+        cp -R disk/mirror with-grace
+        "$0" $prune --grace 0d && rm -r mirror && cp -R disk/mirror .
+    "#;
+
+    let fixture = mirrored();
+    fixture.cx.write("lock.hcl", format!("provider \"{NET}\" {{ version = \"1.0.0\" }}\n"));
+    fixture.cx.write("disk/empty", "");
+    let run_on_small_disk = |script: &str| {
+        let script = format!("{MOUNT} || exit; {script}");
+        let arguments = ["unshare", "-rm", "sh", "-c", &script, env!("CARGO_BIN_EXE_provender")];
+        fixture.cx.run_program(Path::new("env"), arguments)
+    };
+    if !run_on_small_disk("echo mounted").stdout.contains("mounted") {
+        // This system has no user namespaces.
+        return;
+    }
+
+    let outcome = run_on_small_disk(SCRIPT).expect_code(0);
+
+    let archives = |dir| fixture.names(dir).iter().filter(|name| name.contains(".zip")).count();
+    assert!(outcome.stderr.contains("`--grace 0d`"), "{outcome}");
+    assert_eq!(archives("with-grace"), 3);
+    assert_eq!(archives("mirror"), 1);
+    assert_verifies(&fixture);
+}

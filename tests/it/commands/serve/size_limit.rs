@@ -1,0 +1,249 @@
+//! `--max-size`, and how a pull-through server repairs its mirror.
+
+use std::fs;
+use std::path::PathBuf;
+
+use serde_json::{Value, json};
+
+use super::modules::{SERVED, list_refs, origins, publish, start as start_with_git};
+use super::{LARGE, NET, archive_path, mirror_to};
+use crate::commands::fixture::{Fixture, HOST, LINUX};
+use crate::support::registry::paths;
+use crate::support::serve::{MirrorServer, RawResponse};
+use crate::support::{Fault, ProviderSpec, tree};
+
+const VERSIONS: [&str; 3] = ["1.0.0", "2.0.0", "3.0.0"];
+const SMALL: usize = 8 << 10;
+
+fn net(payload_size: usize, versions: &[&str]) -> ProviderSpec {
+    let spec = ProviderSpec::new("acme/net").platforms([LINUX]).payload_size(payload_size);
+    versions.iter().fold(spec, |spec, version| spec.version(version))
+}
+
+fn fixture() -> Fixture {
+    Fixture::with_providers([net(SMALL, &VERSIONS)])
+}
+
+/// Starts a server with room for `count` packages.
+fn start(fixture: &Fixture, count: usize) -> MirrorServer {
+    let size = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX).len();
+    let limit = (count * size + 100).to_string();
+
+    let arguments = ["serve", "mirror", "--upstream", HOST, "--max-size", &limit];
+    MirrorServer::from_command(fixture.cx.command(arguments))
+}
+
+fn stop_and_verify(fixture: &Fixture, mut server: MirrorServer) {
+    server.terminate();
+    server.wait();
+    fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
+}
+
+#[track_caller]
+fn download(server: &MirrorServer, versions: &[&str]) {
+    for version in versions {
+        let response = server.get(&archive_path(version));
+        assert_eq!(response.status(), 200, "{version}: {}", response.head);
+    }
+}
+
+fn in_mirror(fixture: &Fixture, path: &str) -> PathBuf {
+    fixture.cx.work_dir().join("mirror").join(path)
+}
+
+fn stored(fixture: &Fixture) -> Vec<&'static str> {
+    let exists = |version: &&str| in_mirror(fixture, &archive_path(version)).exists();
+    VERSIONS.into_iter().filter(exists).collect()
+}
+
+fn bundles(fixture: &Fixture) -> Vec<PathBuf> {
+    let dir = in_mirror(fixture, "git");
+    let paths = tree::names(&dir).into_iter().map(|name| dir.join(name));
+    paths.filter(|path| path.extension().is_some_and(|suffix| suffix == "bundle")).collect()
+}
+
+#[test]
+fn least_recently_used_package_is_evicted_and_pulled_again() {
+    let fixture = fixture();
+    let server = start(&fixture, 2);
+
+    download(&server, &["1.0.0", "2.0.0", "1.0.0", "3.0.0"]);
+    assert_eq!(stored(&fixture), ["1.0.0", "3.0.0"]);
+    assert!(server.get("metrics").text().contains("provender_evictions_total 1\n"));
+
+    download(&server, &["2.0.0", "3.0.0"]);
+    assert_eq!(stored(&fixture), ["2.0.0", "3.0.0"]);
+    stop_and_verify(&fixture, server);
+
+    // The order of use survives a restart, and a lower limit applies without a pull.
+    start(&fixture, 1).wait_for_stderr("evicted");
+    assert_eq!(stored(&fixture), ["3.0.0"]);
+}
+
+#[test]
+fn servers_share_the_limit_and_refuse_a_release_replaced_after_its_eviction() {
+    let fixture = fixture();
+    let first = start(&fixture, 1);
+    let second = start(&fixture, 1);
+
+    download(&first, &["1.0.0"]);
+    stop_and_verify(&fixture, first);
+    download(&second, &["2.0.0"]);
+    assert_eq!(stored(&fixture), ["2.0.0"]);
+
+    fixture.registry.publish(&net(SMALL / 2, &VERSIONS));
+    assert_eq!(second.get(&archive_path("1.0.0")).status(), 502);
+
+    let address = format!("{NET}@1.0.0");
+    fixture.mirror([address.as_str()]).expect_code(10);
+    fixture.mirror([address.as_str(), "--replace"]).expect_code(0);
+    download(&second, &["1.0.0"]);
+}
+
+#[test]
+fn pull_fails_if_all_packages_were_also_added_or_imported() {
+    let fixture = fixture();
+    let server = start(&fixture, 2);
+    download(&server, &["1.0.0", "2.0.0"]);
+
+    mirror_to(&fixture, "mirror", &format!("{NET}@1.0.0"));
+    mirror_to(&fixture, "other", &format!("{NET}@2.0.0"));
+    fixture.run(["mirror", "--from", "other", "--to", "mirror"]).expect_code(0);
+
+    for _ in 0..2 {
+        assert_eq!(server.get(&archive_path("3.0.0")).status(), 507);
+    }
+    let downloads = fixture.registry.requests_for(&paths::archive("acme/net", "3.0.0", LINUX));
+    assert_eq!(downloads.len(), 1);
+    assert!(server.home_page().contains("added or imported"));
+    stop_and_verify(&fixture, server);
+}
+
+#[test]
+fn package_stays_if_it_is_withdrawn_or_its_upstream_fails() {
+    let dns = ProviderSpec::new("acme/dns").payload_size(SMALL).version("1.0.0");
+    let fixture = Fixture::with_providers([net(SMALL, &VERSIONS), dns]);
+    let server = start(&fixture, 2);
+    download(&server, &["1.0.0", "2.0.0"]);
+
+    fixture.registry.publish(&net(SMALL, &VERSIONS[1..]));
+    download(&server, &["3.0.0"]);
+    assert_eq!(stored(&fixture), ["1.0.0", "3.0.0"]);
+
+    fixture.registry.fault(&paths::versions("acme/net"), Fault::status(400));
+    let response = server.get(&archive_path("1.0.0").replace("net", "dns"));
+    assert_eq!(response.status(), 507);
+    assert_eq!(stored(&fixture), ["1.0.0", "3.0.0"]);
+}
+
+#[test]
+fn package_stays_while_it_is_being_sent() {
+    let dns = ProviderSpec::new("acme/dns").payload_size(SMALL).version("1.0.0");
+    let fixture = Fixture::with_providers([net(LARGE, &["1.0.0"]), dns]);
+    let server = start(&fixture, 1);
+    let other = archive_path("1.0.0").replace("net", "dns");
+    download(&server, &["1.0.0"]);
+
+    let slow_client = server.begin(&format!("GET /{}", archive_path("1.0.0")), &[], b"");
+    slow_client.peek(&mut [0]).unwrap();
+    let refused = server.get(&other);
+    assert!(refused.text().contains("in use"), "{}", refused.head);
+
+    assert_eq!(RawResponse::read(slow_client).status(), 200);
+    assert_eq!(server.get(&other).status(), 200);
+    assert_eq!(stored(&fixture), [""; 0]);
+}
+
+#[test]
+fn version_list_counts_as_use_of_the_last_download() {
+    let fixture = fixture();
+    let server = start(&fixture, 3);
+    download(&server, &["1.0.0", "2.0.0", "3.0.0", "2.0.0"]);
+    stop_and_verify(&fixture, server);
+
+    let path = format!("mirror/catalogs/providers/{NET}.json");
+    let read = || serde_json::from_str::<Value>(&fixture.cx.read(&path)).unwrap();
+    let mut catalog = read();
+    for entry in catalog["entries"].as_array_mut().unwrap() {
+        entry["requested"] = json!("2020-01-01");
+    }
+    fixture.cx.write(&path, catalog.to_string());
+
+    let server = MirrorServer::start(&fixture.cx, "mirror");
+    assert_eq!(server.get(&format!("{NET}/index.json")).status(), 200);
+    stop_and_verify(&fixture, server);
+
+    let is_old = [0, 1, 2].map(|index| read()["entries"][index]["requested"] == "2020-01-01");
+    assert_eq!(is_old, [true, false, true]);
+}
+
+#[test]
+fn start_finishes_an_interrupted_pull_and_eviction() {
+    let fixture = fixture();
+    let server = start(&fixture, 1);
+    download(&server, &["1.0.0", "2.0.0"]);
+    stop_and_verify(&fixture, server);
+
+    let evicted = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX);
+    fs::write(in_mirror(&fixture, &archive_path("1.0.0")), evicted).unwrap();
+    fs::remove_file(in_mirror(&fixture, &format!("{NET}/2.0.0.json"))).unwrap();
+
+    stop_and_verify(&fixture, start(&fixture, 1));
+    assert_eq!(stored(&fixture), ["2.0.0"]);
+}
+
+#[test]
+fn lost_provider_module_and_repository_are_pulled_again() {
+    let origins = origins();
+    let fixture = &origins.fixture;
+    let repository = origins.repository("vpc");
+    repository.commit([("main.tf", "# 1")], "v1");
+    publish(&origins, &[("1.0.0", &repository.source("?ref=v1"))]);
+    fixture.registry.publish(&net(SMALL, &["1.0.0"]));
+    let server = start_with_git(&origins, &[]);
+
+    for path in [archive_path("1.0.0"), format!("{SERVED}/1.0.0/module.zip")] {
+        let package = server.get(&path).body;
+        fs::remove_file(in_mirror(fixture, &path)).unwrap();
+        assert_eq!(server.get(&path).body, package, "{path}");
+    }
+
+    let address = format!("{}/vpc.git", origins.server.host());
+    assert_eq!(list_refs(&server, &address), 200);
+    fs::remove_file(&bundles(fixture)[0]).unwrap();
+    drop(server);
+
+    let server = start_with_git(&origins, &[]);
+    assert_eq!(list_refs(&server, &address), 200);
+    stop_and_verify(fixture, server);
+}
+
+#[test]
+fn repository_is_evicted_unless_a_tag_has_moved() {
+    let origins = origins();
+    let repository = origins.repository("vpc");
+    repository.commit([("main.tf", "# 1")], "v1");
+    let address = format!("{}/vpc.git", origins.server.host());
+    let pull = || {
+        let server = start_with_git(&origins, &[]);
+        let refs = server.get(&format!("git/{address}/info/refs?service=git-upload-pack")).text();
+        stop_and_verify(&origins.fixture, server);
+        refs
+    };
+    let evict =
+        || stop_and_verify(&origins.fixture, start_with_git(&origins, &["--max-size", "1"]));
+
+    assert!(pull().contains("refs/tags/v1"));
+    evict();
+    assert!(!in_mirror(&origins.fixture, "git").exists());
+
+    // A tag that has moved since the eviction is refused, but not its repository.
+    repository.commit([("main.tf", "# 2")], "v1");
+    repository.commit([("main.tf", "# 3")], "v3");
+    let refs = pull();
+    assert!(refs.contains("refs/tags/v3") && !refs.contains("refs/tags/v1"), "{refs}");
+
+    repository.commit([("main.tf", "# 4")], "v3");
+    evict();
+    assert_eq!(bundles(&origins.fixture).len(), 1);
+}

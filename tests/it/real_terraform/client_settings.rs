@@ -1,0 +1,111 @@
+//! The tools and Terragrunt, set up by the commands that a pull-through server shows.
+
+use crate::support::serve::{MirrorServer, TOKEN};
+use crate::support::terraform::{self, RealTool};
+use crate::support::tls::Authority;
+use crate::support::{TestContext, TestRegistry, TestServer, programs};
+
+use super::fixture::{HOST, configuration, provider};
+use super::modules::{call, file, publish, repository, services};
+
+/// A server with TLS, and its origins.
+struct ServerFixture {
+    server: MirrorServer,
+    git: TestServer,
+    _registry: TestRegistry,
+    _host: TestContext,
+}
+
+impl ServerFixture {
+    /// The repository `net` calls the module `acme/app/any`, which requires `acme/net`.
+    fn start(options: &[&str]) -> Self {
+        let mut host = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+
+        let registry = TestRegistry::new([provider("acme/net").version("1.0.0")]);
+        let requirement = configuration(&[("acme/net", "1.0.0")]);
+        publish(&registry, "acme/app/any", "1.0.0", &[file("main.tf", &requirement)]);
+        let names = ["registry.terraform.io", "registry.opentofu.org"];
+        host.config(&names.map(|name| services(&registry).replace(HOST, name)).concat());
+
+        repository(&host.path("net"), &[("main.tf", &call("app", "acme/app/any", "1.0.0"))]);
+        host.run_program("git".as_ref(), ["-C", "../net", "update-server-info"]).expect_code(0);
+        let git = TestServer::serve_directory(&host.path(""));
+        host.env("GIT_SSL_CAINFO", git.ca_file());
+
+        let (certificate, key) = Authority::shared().server_pem(&[]);
+        host.write("server.pem", certificate);
+        host.write("server.key", key);
+        host.write("tokens", TOKEN);
+
+        let mut command = host.command(["serve", "mirror", "--upstream", &git.host()]);
+        command.args(["--tls-cert", "server.pem", "--tls-key", "server.key"]).args(options);
+        Self { server: MirrorServer::from_command(command), git, _registry: registry, _host: host }
+    }
+
+    /// The origin does not speak ssh, so this works only through the server.
+    fn git_source(&self) -> String {
+        format!("git::ssh://git@{}/net/.git?ref=v1", self.git.host())
+    }
+
+    fn client(&self, tool: &RealTool) -> TestContext {
+        let mut client = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+        client.env("GIT_SSL_CAINFO", self.git.ca_file());
+        client.env("CURL_CA_BUNDLE", self.git.ca_file());
+        client.env("GIT_SSH_COMMAND", "false");
+
+        // No request reaches the real registries: this is not a proxy.
+        client.env("HTTPS_PROXY", self.git.base_url());
+        client.env("NO_PROXY", "127.0.0.1");
+
+        client.env("TG_TF_PATH", &tool.program);
+        client.env("TG_TF_DEFAULT_REGISTRY_HOST", self.server.address());
+        self.server.run_setup(&mut client);
+        client
+    }
+
+    fn assert_installs(&self, tool: &RealTool) {
+        let client = self.client(tool);
+        client.write("root/main.tf", call("net", &self.git_source(), ""));
+        let init = client.run_program(&tool.program, ["-chdir=root", "init", "-no-color"]);
+        assert!(init.code == 0 && init.stdout.contains("signed, key ID"), "{init}");
+
+        let Some(terragrunt) = programs::find("terragrunt") else { return };
+
+        // As the settings advise for a port other than 443.
+        let credentials = format!("credentials \"127.0.0.1\" {{ token = \"{TOKEN}\" }}\n");
+        std::fs::write(client.home().join(".terraform.d/terragrunt.tfrc"), credentials)
+            .expect("the home can be written");
+
+        for (unit, source, options) in [
+            ("git", &*self.git_source(), &["--provider-cache"][..]),
+            ("tfr", "tfr:///acme/app/any?version=1.0.0", &[]),
+        ] {
+            let text = format!("terraform {{\n  source = \"{source}\"\n}}\n");
+            client.write(&format!("{unit}/terragrunt.hcl"), text);
+
+            let arguments = [&["run", "--working-dir", unit], options, &["--", "init"]].concat();
+            client.run_program(&terragrunt, arguments).expect_code(0);
+            assert!(client.read(&format!("{unit}/.terraform.lock.hcl")).contains("/acme/net"));
+        }
+    }
+}
+
+fn assert_clients_install(options: &[&str]) {
+    let fixture = ServerFixture::start(options);
+    let mut tools = terraform::all();
+    tools.dedup_by_key(|tool| tool.name);
+
+    for tool in &tools {
+        fixture.assert_installs(tool);
+    }
+}
+
+#[test]
+fn clients_install_without_a_token() {
+    assert_clients_install(&[]);
+}
+
+#[test]
+fn clients_install_with_a_token() {
+    assert_clients_install(&["--token-file", "tokens"]);
+}
