@@ -67,7 +67,7 @@ crowd() {
   if [ $# -ge 2 ]; then sleep 2; "$here/garage.sh" stop "$run/garage" "$2"; fi
   for number in "${pids[@]}"; do wait "$number" || failed=$((failed + 1)); done
   echo "$1: $failed of 10 runs failed, $(($(downloads) - before)) downloads"
-  "$bin" verify --mirror "s3://mirrors/$1" 2>&1 | tail -n 1
+  "$bin" mirror verify --mirror "s3://mirrors/$1" 2>&1 | tail -n 1
   rm -rf cache*
 }
 crowd crowd

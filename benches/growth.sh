@@ -81,10 +81,10 @@ mirrors() {
   sync # Or else the first job waits for that deletion.
   measure "mirror, $shape" "$size" 0 "${fill[@]}"
   measure "mirror again, $shape" "$size" 0 "${fill[@]}"
-  measure "verify, $shape" "$size" 0 verify --mirror mirror --quick
-  measure "list, $shape" "$size" 0 list --mirror mirror
-  measure "prune nothing, $shape" "$size" 0 prune --mirror mirror --apply
-  ! "$bin" mirror --help | grep -q '^ *export ' || transfer "$shape" "$size"
+  measure "verify, $shape" "$size" 0 mirror verify --mirror mirror
+  measure "list, $shape" "$size" 0 mirror list --mirror mirror
+  measure "prune nothing, $shape" "$size" 0 mirror prune --mirror mirror --yes
+  transfer "$shape" "$size"
 }
 
 # transfer SHAPE SIZE
@@ -92,7 +92,7 @@ transfer() {
   local shape=$1 size=$2 digest
   measure "export, $shape" "$size" 0 mirror export all.tar --mirror mirror
   digest=$(openssl dgst -sha256 -r all.tar)
-  measure "import, $shape" "$size" 0 mirror import all.tar --to copy --digest "sha256:${digest%% *}"
+  measure "import, $shape" "$size" 0 mirror import all.tar --mirror copy --digest "sha256:${digest%% *}"
   measure "receipt, $shape" "$size" 0 mirror receipt receipt.json --mirror copy
   measure "export nothing, $shape" "$size" 0 mirror export none.tar --mirror mirror --since receipt.json
   rm -rf all.tar copy
@@ -119,8 +119,8 @@ mirror_jobs() {
   mirrors "many versions" "$size" "$host/acme/deep$size@!=1.0.0"
   measure "mirror, one more version" "$size" 0 mirror --to mirror --platform all "$host/acme/deep$size@1.0.0"
   damage mirror
-  measure "verify, all damaged" "$size" 10 verify --mirror mirror --quick
-  measure "prune everything" "$size" 0 prune --mirror mirror --apply --all --wanted-within 0d --grace 0d
+  measure "verify, all damaged" "$size" 10 mirror verify --mirror mirror
+  measure "prune everything" "$size" 0 mirror prune --mirror mirror --yes --allow-empty --unused-for 0d --grace 0d
   damaged=$reg/www/files/acme/deep$size
   damage "$damaged"
   rm -rf mirror

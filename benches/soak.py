@@ -312,7 +312,7 @@ class Soak:
         self.token = secrets.token_hex(16)
         self.write_tokens(self.token)
         arguments = [options.provender, "serve", self.storage.location, "--listen", "127.0.0.1:0",
-                     "--upstream", self.upstream.host, "--max-size", str(self.limit), "--list-ttl", "1m",
+                     "--upstream", self.upstream.host, "--max-size", f"{self.limit}B", "--list-ttl", "1m",
                      "--tls-cert", self.registry / "server.pem", "--tls-key", self.registry / "server.key",
                      "--token-file", work / "tokens"]
         self.servers = [Server(cleanup, arguments, work / f"server-{number}.log", self.env)
@@ -488,7 +488,7 @@ class Soak:
         for server in self.servers:
             server.process.terminate()
             self.expect("verify", server.process.wait(120) == 0, "a server did not stop cleanly")
-        verified = self.provender("verify", "--mirror", self.storage.location)
+        verified = self.provender("mirror", "verify", "--mirror", self.storage.location)
         self.expect("verify", verified.returncode == 0, verified.stdout + verified.stderr)
 
     def check_level(self, check, series, slack):

@@ -1,6 +1,6 @@
 # Print an optspec for argparse to handle cmd's options that are independent of any subcommand.
 function __fish_provender_global_optspecs
-    string join \n C/chdir= config= min-age= tool= j/jobs= offline cache-dir= no-cache link-mode= ca-file= client-cert= client-key= allow-host= trust-filenames q/quiet v/verbose json color= no-progress h/help V/version
+    string join \n C/chdir= config= tool= offline q/quiet v/verbose format= json color= no-progress h/help V/version
 end
 
 function __fish_provender_needs_command
@@ -26,323 +26,408 @@ end
 
 complete -c provender -n "__fish_provender_needs_command" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_needs_command" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_needs_command" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_needs_command" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
+complete -c provender -n "__fish_provender_needs_command" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
 tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_needs_command" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_needs_command" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_needs_command" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
-complete -c provender -n "__fish_provender_needs_command" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
-complete -c provender -n "__fish_provender_needs_command" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
-complete -c provender -n "__fish_provender_needs_command" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_needs_command" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_needs_command" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_needs_command" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_needs_command" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_needs_command" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_needs_command" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
 complete -c provender -n "__fish_provender_needs_command" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_needs_command" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_needs_command" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_needs_command" -l json -d 'Short for `--format json`'
 complete -c provender -n "__fish_provender_needs_command" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_needs_command" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_needs_command" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_needs_command" -f -a "install" -d 'Install the modules and providers of a root module, or single providers or modules'
+complete -c provender -n "__fish_provender_needs_command" -f -a "install" -d 'Install providers and modules as `terraform init` does, or single ones'
 complete -c provender -n "__fish_provender_needs_command" -f -a "exec" -d 'Run a command in which `terraform init` and `tofu init` use `provender`'
-complete -c provender -n "__fish_provender_needs_command" -f -a "mirror" -d 'Create or update a mirror of providers and modules'
-complete -c provender -n "__fish_provender_needs_command" -f -a "prune" -d 'Remove unneeded provider versions from a mirror'
+complete -c provender -n "__fish_provender_needs_command" -f -a "mirror" -d 'Add providers and modules to a mirror, by address or for root modules'
 complete -c provender -n "__fish_provender_needs_command" -f -a "serve" -d 'Serve a mirror to unmodified `terraform`, `tofu` and `git`'
 complete -c provender -n "__fish_provender_needs_command" -f -a "lock" -d 'Lock providers, for several platforms at once, and modules'
 complete -c provender -n "__fish_provender_needs_command" -f -a "outdated" -d 'Show which providers and modules have newer versions'
 complete -c provender -n "__fish_provender_needs_command" -f -a "upgrade" -d 'Upgrade the versions in the configuration, and lock them'
 complete -c provender -n "__fish_provender_needs_command" -f -a "tree" -d 'Show the modules and providers of a root module as a tree'
-complete -c provender -n "__fish_provender_needs_command" -f -a "list" -d 'List what a root module has locked and installed, or what a mirror holds'
-complete -c provender -n "__fish_provender_needs_command" -f -a "verify" -d 'Verify lock files, installed packages and mirrors'
+complete -c provender -n "__fish_provender_needs_command" -f -a "list" -d 'List what a root module has locked and installed, or print an SBOM'
+complete -c provender -n "__fish_provender_needs_command" -f -a "verify" -d 'Verify lock files and installed packages'
 complete -c provender -n "__fish_provender_needs_command" -f -a "versions" -d 'List the available versions of a provider or module'
 complete -c provender -n "__fish_provender_needs_command" -f -a "explain" -d 'Show where a provider would be downloaded from, and why'
-complete -c provender -n "__fish_provender_needs_command" -f -a "cache" -d 'Inspect, verify and clean up the package cache'
+complete -c provender -n "__fish_provender_needs_command" -f -a "cache" -d 'Manage the package cache: `info`, `verify`, `gc`'
 complete -c provender -n "__fish_provender_needs_command" -f -a "login" -d 'Log in to a host and store the token where `terraform` and `tofu` find it'
 complete -c provender -n "__fish_provender_needs_command" -f -a "logout" -d 'Remove the stored token of a host'
-complete -c provender -n "__fish_provender_needs_command" -f -a "auth" -d 'Show credentials, print a token for scripts, install the credentials helper'
+complete -c provender -n "__fish_provender_needs_command" -f -a "auth" -d 'Manage credentials: `status`, `token`, `install-helper`'
 complete -c provender -n "__fish_provender_needs_command" -f -a "completions" -d 'Print the completion script for a shell'
 complete -c provender -n "__fish_provender_needs_command" -f -a "man" -d 'Print the manual page, or write all pages into a directory'
 complete -c provender -n "__fish_provender_needs_command" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c provender -n "__fish_provender_using_subcommand install" -l dir -d 'Target directory; required with addresses' -r -F
 complete -c provender -n "__fish_provender_using_subcommand install" -l platform -d 'Platform, e.g. `linux_amd64`; with addresses also several, separated by commas [default: the current one]' -r
+complete -c provender -n "__fish_provender_using_subcommand install" -l root -d 'Use the root module in DIR; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand install" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand install" -l from -d 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand install" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand install" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
 warn\t'Accept them with a warning'
 reject\t'Reject them'"
 complete -c provender -n "__fish_provender_using_subcommand install" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand install" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand install" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
-complete -c provender -n "__fish_provender_using_subcommand install" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
-complete -c provender -n "__fish_provender_using_subcommand install" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand install" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand install" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
-tofu\t'OpenTofu'
-both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand install" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
+complete -c provender -n "__fish_provender_using_subcommand install" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand install" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand install" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand install" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand install" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand install" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
 complete -c provender -n "__fish_provender_using_subcommand install" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand install" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand install" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand install" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand install" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand install" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand install" -l upgrade -d 'Select the newest versions that the constraints allow, instead of the locked ones'
 complete -c provender -n "__fish_provender_using_subcommand install" -l locked -d 'Fail if the lock file would change (exit code 11)'
-complete -c provender -n "__fish_provender_using_subcommand install" -l recursive -d 'Install every root module in `--chdir` and below, downloading each package once'
+complete -c provender -n "__fish_provender_using_subcommand install" -s r -l recursive -d 'Use all root modules in this directory and below'
 complete -c provender -n "__fish_provender_using_subcommand install" -l no-recursive -d 'Use only the root module in `--chdir`, even if the project file has `recursive = true`'
 complete -c provender -n "__fish_provender_using_subcommand install" -l providers-only -d 'Install only providers, using the modules that are already installed'
 complete -c provender -n "__fish_provender_using_subcommand install" -l modules-only -d 'Install only modules, leaving providers and their lock file alone'
-complete -c provender -n "__fish_provender_using_subcommand install" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand install" -l no-mirror -d 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
 complete -c provender -n "__fish_provender_using_subcommand install" -l no-cache -d 'Do not read or write the package cache'
 complete -c provender -n "__fish_provender_using_subcommand install" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
+complete -c provender -n "__fish_provender_using_subcommand install" -l offline -d 'Do not use the network'
 complete -c provender -n "__fish_provender_using_subcommand install" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand install" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand install" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand install" -l json -d 'Short for `--format json`'
 complete -c provender -n "__fish_provender_using_subcommand install" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand install" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand install" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_using_subcommand exec" -l stand-ins -d 'Write the shims into DIR instead, for programs that take a path, e.g. `TG_TF_PATH`' -r -F
-complete -c provender -n "__fish_provender_using_subcommand exec" -l from -d 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand exec" -l shims -d 'Write the shims into DIR instead, for programs that take a path, e.g. `TG_TF_PATH`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand exec" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand exec" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
 warn\t'Accept them with a warning'
 reject\t'Reject them'"
-complete -c provender -n "__fish_provender_using_subcommand exec" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
-complete -c provender -n "__fish_provender_using_subcommand exec" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand exec" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand exec" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand exec" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
-tofu\t'OpenTofu'
-both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand exec" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
+complete -c provender -n "__fish_provender_using_subcommand exec" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand exec" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand exec" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand exec" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand exec" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand exec" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
 complete -c provender -n "__fish_provender_using_subcommand exec" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand exec" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand exec" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand exec" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand exec" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
-complete -c provender -n "__fish_provender_using_subcommand exec" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand exec" -l no-mirror -d 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
+complete -c provender -n "__fish_provender_using_subcommand exec" -l json
 complete -c provender -n "__fish_provender_using_subcommand exec" -l no-cache -d 'Do not read or write the package cache'
 complete -c provender -n "__fish_provender_using_subcommand exec" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
+complete -c provender -n "__fish_provender_using_subcommand exec" -l offline -d 'Do not use the network'
 complete -c provender -n "__fish_provender_using_subcommand exec" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand exec" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand exec" -l json -d 'Print the result as one JSON document on stdout'
 complete -c provender -n "__fish_provender_using_subcommand exec" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand exec" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand exec" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l to -d 'Mirror to add to: a directory, created if it does not exist, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX` [default: `PROVENDER_MIRROR`, or `mirror` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l root -d 'Mirror what the root modules in these directories require, at the versions in their lock files' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l lock -d 'Mirror exactly the providers and versions in these lock files, but no modules' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l latest -d 'Mirror the N newest matching versions of each address [default: 1]' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`, or `all` for every published one; repeatable [default: those of the project file, or else those that the mirror already has, or else the current one]' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l from -d 'Take provider packages from this mirror instead of their registries: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or the URL of a network mirror' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l missing-platform -d 'What to do if a version is not published for a platform [default: `skip` for the platforms that the mirror already has, otherwise `error`]' -r -f -a "error\t'Continue with the other platforms and exit with 12'
-skip\t'Continue with the other platforms and print a note'"
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l keys -d 'File that lists the signing keys of providers; those of further providers are added' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l to -l mirror -d 'Mirror to add to: a directory, created if it does not exist, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX` [default: `PROVENDER_MIRROR`, or `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l keys -d 'File that lists the signing keys of providers; those of further providers are added' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
 warn\t'Accept them with a warning'
 reject\t'Reject them'"
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l var -d 'Set a variable that is used in module sources; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l root -d 'Mirror what the root modules in these directories require, at their locked versions' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l lock -d 'Mirror exactly the providers in these lock files, but no modules' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l var -d 'Set a variable that is used in module sources; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l latest -d 'Mirror the N newest matching versions of each address [default: 1]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`, or `all` for every published one; repeatable [default: those of the project file, or else those that the mirror already has, or else the current one]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l from -d 'Take provider packages from this mirror instead of their registries: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or the URL of a network mirror' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l missing-platform -d 'What to do if a version is not published for a platform [default: `skip` for the platforms that the mirror already has, otherwise `error`]' -r -f -a "error\t'Continue with the other platforms and exit with 12'
+skip\t'Continue with the other platforms and print a note'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
 tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l recursive -d 'Mirror what all root modules in `--chdir` and below require'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l all-versions -d 'Mirror every matching version'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l include-prereleases -d 'Let version constraints match prereleases'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l require-signature -d 'Refuse packages that have only checksums and no signature'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l accept-new-keys -d 'Accept packages signed by a key that has not signed the provider before'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l replace -d 'Accept releases and tags that differ from those in the mirror'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l check -d 'Verify the packages that are already in the mirror, and compare their keys with the registry'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l no-dependencies -d 'Do not mirror the modules and providers that mirrored modules require'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l providers-only -d 'Do not mirror the modules of root modules or of `--from`; providers are found in the modules that are already installed'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l dry-run -d 'Print the plan, with sizes where servers announce them, without changing anything'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l json -d 'Print the result as one JSON document on stdout'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -l no-progress -d 'Do not show progress bars'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -a "receipt" -d 'Write a list of what a mirror has, for `export --since`'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -a "export" -d 'Write the contents of a mirror into one file, to carry it across an air gap'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -a "import" -d 'Verify an exported file, and add its contents to a mirror'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from receipt export import settings" -a "settings" -d 'Print the settings for clients of a mirror on a web server'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l mirror -d 'Mirror to describe, which need not exist yet [default: `PROVENDER_MIRROR`, or `mirror` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l require-signature -d 'Refuse packages that have only checksums and no signature'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l accept-new-keys -d 'Accept packages signed by a key that has not signed the provider before'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l replace -d 'Accept releases and tags that differ from those in the mirror'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l dry-run -d 'Show what would change, and change nothing'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l check -d 'Like `--dry-run`, but exit with 11 if anything would change'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -s r -l recursive -d 'Mirror what all root modules in this directory and below require'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l all-versions -d 'Mirror every matching version'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l include-prereleases -d 'Let version constraints match prereleases'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l providers-only -d 'Do not mirror the modules of root modules; providers are found in the modules that are already installed'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l no-cache -d 'Do not read or write the package cache'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l json -d 'Short for `--format json`'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -l no-progress -d 'Do not show progress bars'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -s V -l version -d 'Print version'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -a "list" -d 'List the providers and modules in a mirror'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -a "verify" -d 'Verify a mirror, or check that it has what lock files need'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -a "prune" -d 'Remove unused versions from a mirror'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -a "copy" -d 'Copy everything from one mirror to another'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -a "export" -d 'Write the contents of a mirror into one file, to carry it across an air gap'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -a "import" -d 'Verify an exported file, and add its contents to a mirror'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -a "receipt" -d 'Write a list of what a mirror has, for `export --since`'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and not __fish_seen_subcommand_from list verify prune copy export import receipt settings" -a "settings" -d 'Print the settings for clients of a mirror on a web server'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from list" -l mirror -d 'The mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from list" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from list" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from list" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from list" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from list" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from list" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
 tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from list" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from list" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l json -d 'Print the result as one JSON document on stdout'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l no-progress -d 'Do not show progress bars'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -s V -l version -d 'Print version'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from list" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from list" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from list" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from list" -l json -d 'Short for `--format json`'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from list" -l no-progress -d 'Do not show progress bars'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from list" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from list" -s V -l version -d 'Print version'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l mirror -d 'The mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l var -d 'Set a variable that is used in module sources; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l platform -d 'Platforms that the lock files need, e.g. `linux_amd64,darwin_arm64`; repeatable [default: those of the project file, or else the current one]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l keys -d 'File that lists the signing keys of providers, written by `provender mirror --keys FILE`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
+warn\t'Accept them with a warning'
+reject\t'Reject them'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l root -d 'Compare the mirror with the lock files in these directories' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l lock -d 'Compare the mirror with these lock files' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
+always\t'Always'
+never\t'Never'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l require-signature -d 'Report packages that have no verified signature'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l fix -d 'Repair what can be repaired, then verify again'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -s r -l recursive -d 'Compare the mirror with the lock files of all root modules in this directory and below'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l no-cache -d 'Do not read or write the package cache'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l json -d 'Short for `--format json`'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -l no-progress -d 'Do not show progress bars'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from verify" -s V -l version -d 'Print version'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l mirror -d 'The mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l var -d 'Set a variable that is used in module sources; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l unused-for -d 'Remove only versions that nothing has requested for this long' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l grace -d 'How long to keep the files of a version that is no longer listed' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l root -d 'Keep what the root modules in these directories require' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l lock -d 'Keep the providers in these lock files' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
+always\t'Always'
+never\t'Never'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -s y -l yes -d 'Remove without asking; required without a terminal'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l allow-empty -d 'Continue even if nothing would remain in the mirror'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l dry-run -d 'Show what would change, and change nothing'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l check -d 'Like `--dry-run`, but exit with 11 if anything would change'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -s r -l recursive -d 'Keep what all root modules in this directory and below require [default: if there is a project file]'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l json -d 'Short for `--format json`'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -l no-progress -d 'Do not show progress bars'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from prune" -s V -l version -d 'Print version'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l from -d 'Mirror to copy: a directory, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX`' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l to -l mirror -d 'Mirror to add to: a directory, created if it does not exist, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX` [default: `PROVENDER_MIRROR`, or `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l keys -d 'File that lists the signing keys of providers; those of further providers are added' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
+warn\t'Accept them with a warning'
+reject\t'Reject them'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l platform -d 'Copy only these platforms, e.g. `linux_amd64,darwin_arm64`; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
+always\t'Always'
+never\t'Never'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l require-signature -d 'Refuse packages that have only checksums and no signature'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l accept-new-keys -d 'Accept packages signed by a key that has not signed the provider before'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l replace -d 'Accept releases and tags that differ from those in the mirror'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l dry-run -d 'Show what would change, and change nothing'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l check -d 'Like `--dry-run`, but exit with 11 if anything would change'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l providers-only -d 'Do not copy modules'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l no-cache -d 'Do not read or write the package cache'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l json -d 'Short for `--format json`'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -l no-progress -d 'Do not show progress bars'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from copy" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l since -d 'Leave out what the other mirror has, according to `provender mirror receipt`' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l mirror -d 'Mirror to export [default: `PROVENDER_MIRROR`, or `mirror` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
-tofu\t'OpenTofu'
-both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l mirror -d 'The mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l json -d 'Short for `--format json`'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from export" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l digest -d 'Digest that `provender mirror export` has printed [default: show it and ask, on a terminal]' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l to -d 'Mirror to add to, created if it does not exist [default: `PROVENDER_MIRROR`, or `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l digest -d 'Digest that `mirror export` has printed [default: show it and ask, on a terminal]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l mirror -d 'The mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
 warn\t'Accept them with a warning'
 reject\t'Reject them'"
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
-tofu\t'OpenTofu'
-both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l replace -d 'Accept releases and tags that differ from those in the mirror'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l no-cache -d 'Do not read or write the package cache'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l dry-run -d 'Show what would change, and change nothing'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l check -d 'Like `--dry-run`, but exit with 11 if anything would change'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l offline -d 'Do not use the network'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l json -d 'Short for `--format json`'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from import" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l mirror -d 'Mirror that is served [default: `PROVENDER_MIRROR`, or `mirror` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l include -d 'Redirect this registry although that hides its other services; can be repeated' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l mirror -d 'The mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
 tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
+always\t'Always'
+never\t'Never'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l json -d 'Short for `--format json`'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -l no-progress -d 'Do not show progress bars'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from receipt" -s V -l version -d 'Print version'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l mirror -d 'The mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l include -d 'Redirect this registry although that hides its other services; can be repeated' -r
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l nginx -d 'Print a `server` block for nginx instead'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l json -d 'Short for `--format json`'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand mirror; and __fish_seen_subcommand_from settings" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_using_subcommand prune" -l mirror -d 'Mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX` [default: `PROVENDER_MIRROR`, or `mirror` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand prune" -l lock -d 'Keep what these lock files name as well' -r -F
-complete -c provender -n "__fish_provender_using_subcommand prune" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand prune" -l var -d 'Set a variable that is used in module sources; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand prune" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand prune" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
-complete -c provender -n "__fish_provender_using_subcommand prune" -l wanted-within -d 'How long a version stays needed after a run of `provender mirror` wanted it' -r
-complete -c provender -n "__fish_provender_using_subcommand prune" -l grace -d 'How long to keep the files of a version that is no longer listed' -r
-complete -c provender -n "__fish_provender_using_subcommand prune" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
-complete -c provender -n "__fish_provender_using_subcommand prune" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand prune" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand prune" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
-tofu\t'OpenTofu'
-both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand prune" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_using_subcommand prune" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand prune" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
-complete -c provender -n "__fish_provender_using_subcommand prune" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand prune" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
-complete -c provender -n "__fish_provender_using_subcommand prune" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand prune" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand prune" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
-always\t'Always'
-never\t'Never'"
-complete -c provender -n "__fish_provender_using_subcommand prune" -l recursive -d 'Keep what the root modules in `--chdir` and below require as well [default: if there is a project file]'
-complete -c provender -n "__fish_provender_using_subcommand prune" -l apply -d 'Remove what nothing needs; without this option, it is only printed'
-complete -c provender -n "__fish_provender_using_subcommand prune" -l all -d 'Allow the removal of everything'
-complete -c provender -n "__fish_provender_using_subcommand prune" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand prune" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_using_subcommand prune" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
-complete -c provender -n "__fish_provender_using_subcommand prune" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
-complete -c provender -n "__fish_provender_using_subcommand prune" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand prune" -l json -d 'Print the result as one JSON document on stdout'
-complete -c provender -n "__fish_provender_using_subcommand prune" -l no-progress -d 'Do not show progress bars'
-complete -c provender -n "__fish_provender_using_subcommand prune" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c provender -n "__fish_provender_using_subcommand prune" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand serve" -l listen -d 'Address and port to listen on; `0.0.0.0:8080` accepts other machines, and port 0 picks a free one' -r
 complete -c provender -n "__fish_provender_using_subcommand serve" -l tls-cert -d 'PEM file with the server\'s certificate chain, to serve https' -r -F
 complete -c provender -n "__fish_provender_using_subcommand serve" -l tls-key -d 'PEM file with the private key of `--tls-cert`' -r -F
@@ -355,343 +440,338 @@ complete -c provender -n "__fish_provender_using_subcommand serve" -l public-url
 complete -c provender -n "__fish_provender_using_subcommand serve" -l access-log -d 'Print a line for each request on standard output' -r -f -a "text\t''
 json\t''"
 complete -c provender -n "__fish_provender_using_subcommand serve" -l keys -d 'File that lists the signing keys of providers, as `mirror --keys` writes it' -r -F
-complete -c provender -n "__fish_provender_using_subcommand serve" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
-complete -c provender -n "__fish_provender_using_subcommand serve" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand serve" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand serve" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand serve" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
-tofu\t'OpenTofu'
-both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand serve" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_using_subcommand serve" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand serve" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand serve" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand serve" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand serve" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
 complete -c provender -n "__fish_provender_using_subcommand serve" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand serve" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand serve" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand serve" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand serve" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand serve" -l pull-through -d 'Add what clients request to the mirror, from the two public registries and `github.com`'
 complete -c provender -n "__fish_provender_using_subcommand serve" -l no-default-upstreams -d 'Pull only from the hosts of `--upstream`'
-complete -c provender -n "__fish_provender_using_subcommand serve" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand serve" -l no-cache -d 'Do not read or write the package cache'
+complete -c provender -n "__fish_provender_using_subcommand serve" -l json
 complete -c provender -n "__fish_provender_using_subcommand serve" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
+complete -c provender -n "__fish_provender_using_subcommand serve" -l offline -d 'Do not use the network'
 complete -c provender -n "__fish_provender_using_subcommand serve" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand serve" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand serve" -l json -d 'Print the result as one JSON document on stdout'
 complete -c provender -n "__fish_provender_using_subcommand serve" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand serve" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand serve" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand lock" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: those of the project file, or else the current one]' -r
+complete -c provender -n "__fish_provender_using_subcommand lock" -l root -d 'Use the root module in DIR; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand lock" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -l missing-platform -d 'What to do if a version is not published for a platform' -r -f -a "error\t'Continue with the other platforms and exit with 12'
 skip\t'Continue with the other platforms and print a note'"
-complete -c provender -n "__fish_provender_using_subcommand lock" -l from -d 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand lock" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
 warn\t'Accept them with a warning'
 reject\t'Reject them'"
 complete -c provender -n "__fish_provender_using_subcommand lock" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand lock" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
-complete -c provender -n "__fish_provender_using_subcommand lock" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
-complete -c provender -n "__fish_provender_using_subcommand lock" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand lock" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand lock" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
-tofu\t'OpenTofu'
-both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand lock" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
+complete -c provender -n "__fish_provender_using_subcommand lock" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand lock" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand lock" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand lock" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand lock" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
 complete -c provender -n "__fish_provender_using_subcommand lock" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand lock" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand lock" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand lock" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand lock" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand lock" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand lock" -l upgrade -d 'Select the newest versions that the constraints allow, instead of the locked ones'
 complete -c provender -n "__fish_provender_using_subcommand lock" -l prune -d 'Remove unused providers, even if a backend\'s state or another workspace may need them'
 complete -c provender -n "__fish_provender_using_subcommand lock" -l like-tool -d 'Set for `providers lock`, which follows the rules of the tools\' command'
-complete -c provender -n "__fish_provender_using_subcommand lock" -l check -d 'Write nothing, and exit with 11 if a lock file would change'
-complete -c provender -n "__fish_provender_using_subcommand lock" -l recursive -d 'Lock every root module in `--chdir` and below, downloading each package once'
+complete -c provender -n "__fish_provender_using_subcommand lock" -l dry-run -d 'Show what would change, and change nothing'
+complete -c provender -n "__fish_provender_using_subcommand lock" -s r -l recursive -d 'Use all root modules in this directory and below'
 complete -c provender -n "__fish_provender_using_subcommand lock" -l no-recursive -d 'Use only the root module in `--chdir`, even if the project file has `recursive = true`'
 complete -c provender -n "__fish_provender_using_subcommand lock" -l providers-only -d 'Lock only providers, using the modules that are already installed'
 complete -c provender -n "__fish_provender_using_subcommand lock" -l modules-only -d 'Lock only modules, leaving the providers\' lock file alone'
-complete -c provender -n "__fish_provender_using_subcommand lock" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand lock" -l no-mirror -d 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
+complete -c provender -n "__fish_provender_using_subcommand lock" -l check -d 'Write nothing, and exit with 11 if a lock file would change'
 complete -c provender -n "__fish_provender_using_subcommand lock" -l no-cache -d 'Do not read or write the package cache'
 complete -c provender -n "__fish_provender_using_subcommand lock" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
+complete -c provender -n "__fish_provender_using_subcommand lock" -l offline -d 'Do not use the network'
 complete -c provender -n "__fish_provender_using_subcommand lock" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand lock" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand lock" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand lock" -l json -d 'Short for `--format json`'
 complete -c provender -n "__fish_provender_using_subcommand lock" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand lock" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand lock" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l platform -d 'Platforms that a new version needs, e.g. `linux_amd64,darwin_arm64`; repeatable [default: as for `lock`]' -r
+complete -c provender -n "__fish_provender_using_subcommand outdated" -l root -d 'Use the root module in DIR; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand outdated" -l from -d 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand outdated" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
-complete -c provender -n "__fish_provender_using_subcommand outdated" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
-complete -c provender -n "__fish_provender_using_subcommand outdated" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand outdated" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
-tofu\t'OpenTofu'
-both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand outdated" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
+complete -c provender -n "__fish_provender_using_subcommand outdated" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand outdated" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand outdated" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand outdated" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand outdated" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand outdated" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l check -d 'Exit with 11 if the constraints allow a newer version, or if a locked branch has moved'
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l all -d 'Also list what is up to date or cannot be checked'
-complete -c provender -n "__fish_provender_using_subcommand outdated" -l recursive -d 'Check every root module in `--chdir` and below'
+complete -c provender -n "__fish_provender_using_subcommand outdated" -s r -l recursive -d 'Use all root modules in this directory and below'
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l no-recursive -d 'Use only the root module in `--chdir`, even if the project file has `recursive = true`'
-complete -c provender -n "__fish_provender_using_subcommand outdated" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand outdated" -l no-mirror -d 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l no-cache -d 'Do not read or write the package cache'
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
+complete -c provender -n "__fish_provender_using_subcommand outdated" -l offline -d 'Do not use the network'
 complete -c provender -n "__fish_provender_using_subcommand outdated" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand outdated" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand outdated" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand outdated" -l json -d 'Short for `--format json`'
 complete -c provender -n "__fish_provender_using_subcommand outdated" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand outdated" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand outdated" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l except -d 'Keep the version of this provider, module, repository or call; repeatable' -r
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l format -d 'How to print the changed versions' -r -f -a "text\t''
-markdown\t''"
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l platform -d 'Platforms to lock, e.g. `linux_amd64,darwin_arm64`; repeatable [default: as for `lock`]' -r
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l missing-platform -d 'What to do if a version is not published for a platform; `error` holds a new one back' -r -f -a "error\t'Continue with the other platforms and exit with 12'
 skip\t'Continue with the other platforms and print a note'"
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l root -d 'Use the root module in DIR; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l from -d 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
 warn\t'Accept them with a warning'
 reject\t'Reject them'"
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'
+markdown\t'A description for a pull request'"
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
-tofu\t'OpenTofu'
-both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l major -d 'Also take new major versions, or minor ones below 1.0, and raise upper bounds'
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l dry-run -d 'Write nothing, and print a diff of the configuration'
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l recursive -d 'Upgrade every root module in `--chdir` and below'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -s r -l recursive -d 'Use all root modules in this directory and below'
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l no-recursive -d 'Use only the root module in `--chdir`, even if the project file has `recursive = true`'
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l no-mirror -d 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l dry-run -d 'Write nothing, and print a diff of the configuration'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l check -d 'Like `--dry-run`, but exit with 11 if a version would change'
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l no-cache -d 'Do not read or write the package cache'
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l offline -d 'Do not use the network'
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand upgrade" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand upgrade" -l json -d 'Short for `--format json`'
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand upgrade" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand tree" -s i -l invert -d 'Show who requires this provider or module, and what holds it back' -r
 complete -c provender -n "__fish_provender_using_subcommand tree" -l depth -d 'Show only this many levels below the root module, or with `--invert` above the package' -r
-complete -c provender -n "__fish_provender_using_subcommand tree" -l format -d 'How to draw the graph' -r -f -a "text\t'An indented tree'
-mermaid\t'A Mermaid flowchart, for a pull request or a README'"
+complete -c provender -n "__fish_provender_using_subcommand tree" -l root -d 'Use the root module in DIR; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand tree" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand tree" -l from -d 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand tree" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand tree" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand tree" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand tree" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
-complete -c provender -n "__fish_provender_using_subcommand tree" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
-complete -c provender -n "__fish_provender_using_subcommand tree" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand tree" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'
+mermaid\t'A Mermaid flowchart'"
 complete -c provender -n "__fish_provender_using_subcommand tree" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand tree" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
-tofu\t'OpenTofu'
-both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand tree" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
+complete -c provender -n "__fish_provender_using_subcommand tree" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand tree" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand tree" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand tree" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand tree" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand tree" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
 complete -c provender -n "__fish_provender_using_subcommand tree" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand tree" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand tree" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand tree" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand tree" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
-complete -c provender -n "__fish_provender_using_subcommand tree" -l recursive -d 'Show every root module in `--chdir` and below'
+complete -c provender -n "__fish_provender_using_subcommand tree" -s r -l recursive -d 'Use all root modules in this directory and below'
 complete -c provender -n "__fish_provender_using_subcommand tree" -l no-recursive -d 'Use only the root module in `--chdir`, even if the project file has `recursive = true`'
-complete -c provender -n "__fish_provender_using_subcommand tree" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand tree" -l no-mirror -d 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
 complete -c provender -n "__fish_provender_using_subcommand tree" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_using_subcommand tree" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
+complete -c provender -n "__fish_provender_using_subcommand tree" -l offline -d 'Do not use the network'
 complete -c provender -n "__fish_provender_using_subcommand tree" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand tree" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand tree" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand tree" -l json -d 'Short for `--format json`'
 complete -c provender -n "__fish_provender_using_subcommand tree" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand tree" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand tree" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_using_subcommand list" -l mirror -d 'List the contents of this mirror instead: a directory, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX` [default: `PROVENDER_MIRROR`, or `mirror` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand list" -l format -d 'The form of the output; `cyclonedx` is an SBOM of what the configuration resolves to' -r -f -a "text\t''
-cyclonedx\t''"
+complete -c provender -n "__fish_provender_using_subcommand list" -l root -d 'Use the root module in DIR; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand list" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand list" -l from -d 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand list" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand list" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand list" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand list" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
-complete -c provender -n "__fish_provender_using_subcommand list" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
-complete -c provender -n "__fish_provender_using_subcommand list" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand list" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'
+cyclonedx\t'A software bill of materials (SBOM)'"
 complete -c provender -n "__fish_provender_using_subcommand list" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand list" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
-tofu\t'OpenTofu'
-both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand list" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
+complete -c provender -n "__fish_provender_using_subcommand list" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand list" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand list" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand list" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand list" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand list" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
 complete -c provender -n "__fish_provender_using_subcommand list" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand list" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand list" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand list" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
 complete -c provender -n "__fish_provender_using_subcommand list" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
-complete -c provender -n "__fish_provender_using_subcommand list" -l recursive -d 'List every root module in `--chdir` and below, and what each directory is taken for'
+complete -c provender -n "__fish_provender_using_subcommand list" -s r -l recursive -d 'Use all root modules in this directory and below'
 complete -c provender -n "__fish_provender_using_subcommand list" -l no-recursive -d 'Use only the root module in `--chdir`, even if the project file has `recursive = true`'
-complete -c provender -n "__fish_provender_using_subcommand list" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand list" -l no-mirror -d 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
 complete -c provender -n "__fish_provender_using_subcommand list" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_using_subcommand list" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
+complete -c provender -n "__fish_provender_using_subcommand list" -l offline -d 'Do not use the network'
 complete -c provender -n "__fish_provender_using_subcommand list" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand list" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand list" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand list" -l json -d 'Short for `--format json`'
 complete -c provender -n "__fish_provender_using_subcommand list" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand list" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand list" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_using_subcommand verify" -l lock -d 'Compare this lock file with a mirror (`--mirror`) or with the registries (`--registry`); takes several files' -r -F
-complete -c provender -n "__fish_provender_using_subcommand verify" -l mirror -d 'Mirror to verify: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or the https URL of a network mirror' -r
+complete -c provender -n "__fish_provender_using_subcommand verify" -l lock -d 'With `--registry`, verify this lock file instead of a root module\'s; takes several files' -r -F
+complete -c provender -n "__fish_provender_using_subcommand verify" -l root -d 'Use the root module in DIR; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand verify" -l exclude -d 'With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable [default: `exclude` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand verify" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: the current one, or for `--mirror` and `--registry` those of the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand verify" -l keys -d 'File that lists the signing keys of providers, written by `provender mirror --keys FILE`' -r -F
+complete -c provender -n "__fish_provender_using_subcommand verify" -l platform -d 'Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: the current one, or for `--registry` those of the project file]' -r
+complete -c provender -n "__fish_provender_using_subcommand verify" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand verify" -l expired-keys -d 'How to treat signatures made by expired keys [default: same as the tool]' -r -f -a "accept\t'Accept them'
 warn\t'Accept them with a warning'
 reject\t'Reject them'"
 complete -c provender -n "__fish_provender_using_subcommand verify" -l var -d 'Set a variable that is used in module sources; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand verify" -l var-file -d 'File with values of variables, like `terraform.tfvars`; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand verify" -l allow-env -d 'Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`' -r
-complete -c provender -n "__fish_provender_using_subcommand verify" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
-complete -c provender -n "__fish_provender_using_subcommand verify" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand verify" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand verify" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
-tofu\t'OpenTofu'
-both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand verify" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
+complete -c provender -n "__fish_provender_using_subcommand verify" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
 complete -c provender -n "__fish_provender_using_subcommand verify" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand verify" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand verify" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand verify" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand verify" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
 complete -c provender -n "__fish_provender_using_subcommand verify" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand verify" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand verify" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand verify" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand verify" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand verify" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand verify" -l registry -d 'Check that every locked hash belongs to a published package; use this for pull requests'
-complete -c provender -n "__fish_provender_using_subcommand verify" -l recursive -d 'Verify every root module in `--chdir` and below'
+complete -c provender -n "__fish_provender_using_subcommand verify" -s r -l recursive -d 'Use all root modules in this directory and below'
 complete -c provender -n "__fish_provender_using_subcommand verify" -l no-recursive -d 'Use only the root module in `--chdir`, even if the project file has `recursive = true`'
-complete -c provender -n "__fish_provender_using_subcommand verify" -l quick -d 'Skip the `h1` hashes of packages in a mirror'
-complete -c provender -n "__fish_provender_using_subcommand verify" -l require-signature -d 'Report packages in a mirror that have no verified signature'
 complete -c provender -n "__fish_provender_using_subcommand verify" -l fix -d 'Repair what can be repaired, then verify again; lock files are never changed'
-complete -c provender -n "__fish_provender_using_subcommand verify" -l offline -d 'Do not use the network'
+complete -c provender -n "__fish_provender_using_subcommand verify" -l no-mirror -d 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
 complete -c provender -n "__fish_provender_using_subcommand verify" -l no-cache -d 'Do not read or write the package cache'
 complete -c provender -n "__fish_provender_using_subcommand verify" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
+complete -c provender -n "__fish_provender_using_subcommand verify" -l offline -d 'Do not use the network'
 complete -c provender -n "__fish_provender_using_subcommand verify" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand verify" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand verify" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand verify" -l json -d 'Short for `--format json`'
 complete -c provender -n "__fish_provender_using_subcommand verify" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand verify" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand verify" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_using_subcommand versions" -l from -d 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand versions" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
-complete -c provender -n "__fish_provender_using_subcommand versions" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand versions" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand versions" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
-tofu\t'OpenTofu'
-both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand versions" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_using_subcommand versions" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand versions" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
+complete -c provender -n "__fish_provender_using_subcommand versions" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand versions" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand versions" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand versions" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand versions" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand versions" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand versions" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand versions" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand versions" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand versions" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
+complete -c provender -n "__fish_provender_using_subcommand versions" -l no-mirror -d 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
 complete -c provender -n "__fish_provender_using_subcommand versions" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand versions" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_using_subcommand versions" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
 complete -c provender -n "__fish_provender_using_subcommand versions" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand versions" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand versions" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand versions" -l json -d 'Short for `--format json`'
 complete -c provender -n "__fish_provender_using_subcommand versions" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand versions" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand versions" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand explain" -l platform -d 'Platform, e.g. `linux_amd64` [default: the current one]' -r
-complete -c provender -n "__fish_provender_using_subcommand explain" -l from -d 'Take providers and modules from this mirror: a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or an https URL; `registry` for no mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
-complete -c provender -n "__fish_provender_using_subcommand explain" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
-complete -c provender -n "__fish_provender_using_subcommand explain" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand explain" -l mirror -d 'Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]' -r
 complete -c provender -n "__fish_provender_using_subcommand explain" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand explain" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
-tofu\t'OpenTofu'
-both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand explain" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_using_subcommand explain" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand explain" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
 complete -c provender -n "__fish_provender_using_subcommand explain" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand explain" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand explain" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand explain" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand explain" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand explain" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand explain" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand explain" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand explain" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
+complete -c provender -n "__fish_provender_using_subcommand explain" -l no-mirror -d 'Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)'
 complete -c provender -n "__fish_provender_using_subcommand explain" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand explain" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_using_subcommand explain" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
 complete -c provender -n "__fish_provender_using_subcommand explain" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand explain" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand explain" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand explain" -l json -d 'Short for `--format json`'
 complete -c provender -n "__fish_provender_using_subcommand explain" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand explain" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand explain" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
+complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
 tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
-complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
-complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
 complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l json -d 'Short for `--format json`'
 complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -s V -l version -d 'Print version'
@@ -699,81 +779,62 @@ complete -c provender -n "__fish_provender_using_subcommand cache; and not __fis
 complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -f -a "verify" -d 'Check every file in the package cache for damage'
 complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -f -a "gc" -d 'Delete packages from the cache'
 complete -c provender -n "__fish_provender_using_subcommand cache; and not __fish_seen_subcommand_from info verify gc help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
 tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l json -d 'Short for `--format json`'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from info" -s V -l version -d 'Print version'
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -s j -l jobs -d 'Number of packages to download or check at the same time [default: 24]' -r
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
 tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -l json -d 'Short for `--format json`'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from verify" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l max-size -d 'Delete the least recently used packages until the cache is at most SIZE, e.g. `5GiB`' -r
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l unused-for -d 'Delete packages that were not used for this long, e.g. `30d` or `2h`; a number alone means days' -r
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l unused-for -d 'Delete packages that were not used for this long, e.g. `30d` or `2h`' -r
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
 tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l dry-run -d 'Print what would be deleted, without deleting anything'
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l dry-run -d 'Print what would be deleted, without deleting it'
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l check -d 'Like `--dry-run`, but exit with 11 if a package would be deleted'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l json -d 'Short for `--format json`'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from gc" -s V -l version -d 'Print version'
@@ -781,81 +842,60 @@ complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_se
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from help" -f -a "verify" -d 'Check every file in the package cache for damage'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from help" -f -a "gc" -d 'Delete packages from the cache'
 complete -c provender -n "__fish_provender_using_subcommand cache; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
-complete -c provender -n "__fish_provender_using_subcommand login" -l timeout -d 'How long to wait for the browser, in seconds [default: 300]' -r
-complete -c provender -n "__fish_provender_using_subcommand login" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
-complete -c provender -n "__fish_provender_using_subcommand login" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand login" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand login" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
-tofu\t'OpenTofu'
-both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand login" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_using_subcommand login" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand login" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
+complete -c provender -n "__fish_provender_using_subcommand login" -l timeout -d 'How long to wait for the browser, e.g. `90s`' -r
 complete -c provender -n "__fish_provender_using_subcommand login" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand login" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand login" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand login" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand login" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand login" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand login" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand login" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand login" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand login" -l no-browser -d 'Print the login URL instead of opening a browser'
 complete -c provender -n "__fish_provender_using_subcommand login" -l token-stdin -d 'Read a token from the first line of standard input'
 complete -c provender -n "__fish_provender_using_subcommand login" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand login" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_using_subcommand login" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
 complete -c provender -n "__fish_provender_using_subcommand login" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand login" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand login" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand login" -l json -d 'Short for `--format json`'
 complete -c provender -n "__fish_provender_using_subcommand login" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand login" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand login" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand logout" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand logout" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand logout" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand logout" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
+complete -c provender -n "__fish_provender_using_subcommand logout" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
 tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand logout" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_using_subcommand logout" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand logout" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
-complete -c provender -n "__fish_provender_using_subcommand logout" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand logout" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
-complete -c provender -n "__fish_provender_using_subcommand logout" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand logout" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand logout" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand logout" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand logout" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand logout" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_using_subcommand logout" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
 complete -c provender -n "__fish_provender_using_subcommand logout" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand logout" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand logout" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand logout" -l json -d 'Short for `--format json`'
 complete -c provender -n "__fish_provender_using_subcommand logout" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand logout" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand logout" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
+complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
 tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
-complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
 complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -l json -d 'Short for `--format json`'
 complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -s V -l version -d 'Print version'
@@ -865,131 +905,94 @@ complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish
 complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -f -a "token" -d 'Print the token for a host, for scripts'
 complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -f -a "install-helper" -d 'Install `provender` as a credentials helper for `terraform` and `tofu`'
 complete -c provender -n "__fish_provender_using_subcommand auth; and not __fish_seen_subcommand_from login logout status token install-helper help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l timeout -d 'How long to wait for the browser, in seconds [default: 300]' -r
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
-tofu\t'OpenTofu'
-both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
+complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l timeout -d 'How long to wait for the browser, e.g. `90s`' -r
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
+complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
+complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
+tofu\t'OpenTofu'
+both\t'One mirror for both (only for `mirror`)'"
+complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l no-browser -d 'Print the login URL instead of opening a browser'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l token-stdin -d 'Read a token from the first line of standard input'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l json -d 'Short for `--format json`'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from login" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
+complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
 tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -l json -d 'Short for `--format json`'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from logout" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
+complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
 tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -l json -d 'Short for `--format json`'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from status" -s V -l version -d 'Print version'
+complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
+complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
 tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
+complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -l json
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -l json -d 'Print the result as one JSON document on stdout'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from token" -s V -l version -d 'Print version'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
+complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
 tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
+complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -l json -d 'Print the result as one JSON document on stdout'
+complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -l json -d 'Short for `--format json`'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from install-helper" -s V -l version -d 'Print version'
@@ -999,79 +1002,66 @@ complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_see
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from help" -f -a "token" -d 'Print the token for a host, for scripts'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from help" -f -a "install-helper" -d 'Install `provender` as a credentials helper for `terraform` and `tofu`'
 complete -c provender -n "__fish_provender_using_subcommand auth; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c provender -n "__fish_provender_using_subcommand completions" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand completions" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand completions" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand completions" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand completions" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
+complete -c provender -n "__fish_provender_using_subcommand completions" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
 tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand completions" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_using_subcommand completions" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand completions" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
-complete -c provender -n "__fish_provender_using_subcommand completions" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand completions" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
-complete -c provender -n "__fish_provender_using_subcommand completions" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand completions" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand completions" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
+complete -c provender -n "__fish_provender_using_subcommand completions" -l json
 complete -c provender -n "__fish_provender_using_subcommand completions" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand completions" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_using_subcommand completions" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
 complete -c provender -n "__fish_provender_using_subcommand completions" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand completions" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand completions" -l json -d 'Print the result as one JSON document on stdout'
 complete -c provender -n "__fish_provender_using_subcommand completions" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand completions" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand completions" -s V -l version -d 'Print version'
+complete -c provender -n "__fish_provender_using_subcommand man" -l format -d 'Format of the result on stdout' -r -f -a "text\t'Text for people'
+json\t'One JSON document, even if the command fails'"
 complete -c provender -n "__fish_provender_using_subcommand man" -s C -l chdir -d 'Run as if `provender` was started in DIR (the root module)' -r -F
 complete -c provender -n "__fish_provender_using_subcommand man" -l config -d 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand man" -l min-age -d 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)' -r
-complete -c provender -n "__fish_provender_using_subcommand man" -l tool -d 'Tool to act for, with its registry, settings and lock file (or `PROVENDER_TOOL`)' -r -f -a "terraform\t'Terraform'
+complete -c provender -n "__fish_provender_using_subcommand man" -l tool -d 'Tool to act for' -r -f -a "terraform\t'Terraform'
 tofu\t'OpenTofu'
 both\t'One mirror for both (only for `mirror`)'"
-complete -c provender -n "__fish_provender_using_subcommand man" -s j -l jobs -d 'Number of packages to download at the same time [default: 24]' -r
-complete -c provender -n "__fish_provender_using_subcommand man" -l cache-dir -d 'Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the user\'s cache directory]' -r -F
-complete -c provender -n "__fish_provender_using_subcommand man" -l link-mode -d 'How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]' -r
-complete -c provender -n "__fish_provender_using_subcommand man" -l ca-file -d 'Trust these CA certificates in addition to the system\'s; repeatable' -r -F
-complete -c provender -n "__fish_provender_using_subcommand man" -l client-cert -d 'Client certificate for servers that ask for one; needs `--client-key`' -r -F
-complete -c provender -n "__fish_provender_using_subcommand man" -l client-key -d 'Private key of `--client-cert`, unencrypted' -r -F
-complete -c provender -n "__fish_provender_using_subcommand man" -l allow-host -d 'Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable' -r
 complete -c provender -n "__fish_provender_using_subcommand man" -l color -d 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)' -r -f -a "auto\t'When writing to a terminal'
 always\t'Always'
 never\t'Never'"
+complete -c provender -n "__fish_provender_using_subcommand man" -l json
 complete -c provender -n "__fish_provender_using_subcommand man" -l offline -d 'Do not use the network'
-complete -c provender -n "__fish_provender_using_subcommand man" -l no-cache -d 'Do not read or write the package cache'
-complete -c provender -n "__fish_provender_using_subcommand man" -l trust-filenames -d 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
 complete -c provender -n "__fish_provender_using_subcommand man" -s q -l quiet -d 'Print only errors and requested output, such as the list of `versions`'
 complete -c provender -n "__fish_provender_using_subcommand man" -s v -l verbose -d 'Print decisions and requests; use twice to add headers (never secrets)'
-complete -c provender -n "__fish_provender_using_subcommand man" -l json -d 'Print the result as one JSON document on stdout'
 complete -c provender -n "__fish_provender_using_subcommand man" -l no-progress -d 'Do not show progress bars'
 complete -c provender -n "__fish_provender_using_subcommand man" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c provender -n "__fish_provender_using_subcommand man" -s V -l version -d 'Print version'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "install" -d 'Install the modules and providers of a root module, or single providers or modules'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "exec" -d 'Run a command in which `terraform init` and `tofu init` use `provender`'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "mirror" -d 'Create or update a mirror of providers and modules'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "prune" -d 'Remove unneeded provider versions from a mirror'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "serve" -d 'Serve a mirror to unmodified `terraform`, `tofu` and `git`'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "lock" -d 'Lock providers, for several platforms at once, and modules'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "outdated" -d 'Show which providers and modules have newer versions'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "upgrade" -d 'Upgrade the versions in the configuration, and lock them'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "tree" -d 'Show the modules and providers of a root module as a tree'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "list" -d 'List what a root module has locked and installed, or what a mirror holds'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "verify" -d 'Verify lock files, installed packages and mirrors'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "versions" -d 'List the available versions of a provider or module'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "explain" -d 'Show where a provider would be downloaded from, and why'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "cache" -d 'Inspect, verify and clean up the package cache'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "login" -d 'Log in to a host and store the token where `terraform` and `tofu` find it'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "logout" -d 'Remove the stored token of a host'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "auth" -d 'Show credentials, print a token for scripts, install the credentials helper'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "completions" -d 'Print the completion script for a shell'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "man" -d 'Print the manual page, or write all pages into a directory'
-complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror prune serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
-complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "receipt" -d 'Write a list of what a mirror has, for `export --since`'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "install" -d 'Install providers and modules as `terraform init` does, or single ones'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "exec" -d 'Run a command in which `terraform init` and `tofu init` use `provender`'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "mirror" -d 'Add providers and modules to a mirror, by address or for root modules'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "serve" -d 'Serve a mirror to unmodified `terraform`, `tofu` and `git`'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "lock" -d 'Lock providers, for several platforms at once, and modules'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "outdated" -d 'Show which providers and modules have newer versions'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "upgrade" -d 'Upgrade the versions in the configuration, and lock them'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "tree" -d 'Show the modules and providers of a root module as a tree'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "list" -d 'List what a root module has locked and installed, or print an SBOM'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "verify" -d 'Verify lock files and installed packages'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "versions" -d 'List the available versions of a provider or module'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "explain" -d 'Show where a provider would be downloaded from, and why'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "cache" -d 'Manage the package cache: `info`, `verify`, `gc`'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "login" -d 'Log in to a host and store the token where `terraform` and `tofu` find it'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "logout" -d 'Remove the stored token of a host'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "auth" -d 'Manage credentials: `status`, `token`, `install-helper`'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "completions" -d 'Print the completion script for a shell'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "man" -d 'Print the manual page, or write all pages into a directory'
+complete -c provender -n "__fish_provender_using_subcommand help; and not __fish_seen_subcommand_from install exec mirror serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "list" -d 'List the providers and modules in a mirror'
+complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "verify" -d 'Verify a mirror, or check that it has what lock files need'
+complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "prune" -d 'Remove unused versions from a mirror'
+complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "copy" -d 'Copy everything from one mirror to another'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "export" -d 'Write the contents of a mirror into one file, to carry it across an air gap'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "import" -d 'Verify an exported file, and add its contents to a mirror'
+complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "receipt" -d 'Write a list of what a mirror has, for `export --since`'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from mirror" -f -a "settings" -d 'Print the settings for clients of a mirror on a web server'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from cache" -f -a "info" -d 'Show what the package cache contains, its location and its size'
 complete -c provender -n "__fish_provender_using_subcommand help; and __fish_seen_subcommand_from cache" -f -a "verify" -d 'Check every file in the package cache for damage'

@@ -18,6 +18,7 @@
 //! | use cases | `mirror` | filling, pruning and verifying a mirror; which signing keys it trusts |
 //! | | `project` | `install`, `lock`, `verify`, `outdated`, `tree` and `list` for root modules |
 //! | | `login` | `login`, `logout` and `auth status`: OAuth with PKCE, the callback server |
+//! | | `context` | the settings of a run, and the clients and package sources built from them |
 //! | packages | `module` | module versions, getters (http, buckets, OCI, files, git), `modules.json` |
 //! | | `provider` | provider sources, version selection, download, the plugin cache |
 //! | | `cache` | our own cache of providers and modules, by content |
@@ -64,6 +65,7 @@ mod bucket;
 pub mod cache;
 pub mod cli;
 pub mod configuration;
+mod context;
 pub mod credentials;
 pub mod diagnostic;
 pub mod fs;

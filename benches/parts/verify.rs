@@ -1,4 +1,4 @@
-//! Compares `verify --mirror` with a baseline that hashes the same bytes in memory.
+//! Compares `mirror verify` with a baseline that hashes the same bytes in memory.
 //!
 //! One package is as large as three others, as in real mirrors, so that the division of the work
 //! counts, too.
@@ -17,7 +17,7 @@ use provender::address::{PackageId, ProviderAddr};
 use provender::archive::inspect;
 use provender::hash::{PackageHash, Sha256Digest};
 use provender::mirror::layout::provider_archive;
-use provender::mirror::verify::{VerifyDepth, VerifyMirrorRequest, verify_mirror};
+use provender::mirror::verify::{VerifyMirrorRequest, verify_mirror};
 use provender::mirror::{CatalogId, Mirror};
 use provender::provider::SignaturePolicy;
 use provender::registry::{ArchiveEntry, MirrorIndex, VersionDocument};
@@ -35,22 +35,6 @@ const SIZES: [usize; 8] =
     [96 * MIB, 32 * MIB, 32 * MIB, 32 * MIB, 32 * MIB, 32 * MIB, 32 * MIB, 32 * MIB];
 const PIECE: usize = 64 << 10;
 
-/// The digests of all archives.
-#[divan::bench(sample_count = 20)]
-fn digests_in_memory(bencher: Bencher) {
-    let archives = Archives::make();
-    bencher
-        .counter(BytesCount::new(archives.packed()))
-        .bench(|| archives.on_all_processors(digest));
-}
-
-/// The digests of all archives (`--quick`).
-#[divan::bench(sample_count = 20)]
-fn digests_of_mirror(bencher: Bencher) {
-    let archives = Archives::make();
-    measure(bencher, &archives, VerifyDepth::Digests, archives.packed());
-}
-
 /// The digests of all archives, and of what they contain; bytes are those of the content.
 #[divan::bench(sample_count = 10)]
 fn contents_in_memory(bencher: Bencher) {
@@ -64,15 +48,11 @@ fn contents_in_memory(bencher: Bencher) {
 #[divan::bench(sample_count = 10)]
 fn contents_of_mirror(bencher: Bencher) {
     let archives = Archives::make();
-    measure(bencher, &archives, VerifyDepth::Contents, SIZES.iter().sum());
-}
-
-fn measure(bencher: Bencher, archives: &Archives, depth: VerifyDepth, bytes: usize) {
+    let bytes: usize = SIZES.iter().sum();
     let mirror = archives.mirror();
     let request = VerifyMirrorRequest {
         mirror: Mirror::in_directory(mirror.path()),
         trust: Arc::default(),
-        depth,
         signatures: SignaturePolicy::SourceDefault,
         jobs: processors(),
     };
@@ -100,10 +80,6 @@ impl Archives {
         let makers: Vec<_> = (1..).zip(SIZES).map(make).collect();
         let joined = makers.into_iter().map(JoinHandle::join);
         Self(joined.collect::<Result<_, _>>().expect("none panics"))
-    }
-
-    fn packed(&self) -> usize {
-        self.0.iter().map(Vec::len).sum()
     }
 
     fn on_all_processors<T>(&self, work: impl Fn(&[u8]) -> T + Sync) {

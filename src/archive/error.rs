@@ -3,18 +3,18 @@
 use std::io;
 use std::path::PathBuf;
 
-use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::diagnostic::{Classification, Classify, ExitCode, UserDisplay};
 use crate::fs;
 use crate::fs::UnsafePathReason;
 
 /// Why an archive cannot be hashed, inspected or unpacked. Entry names are escaped and shortened.
 #[derive(Debug, thiserror::Error)]
 pub enum ArchiveError {
-    #[error("cannot read `{}`", path.display())]
+    #[error("cannot read `{}`", path.user_display())]
     Read { path: PathBuf, source: io::Error },
-    #[error("cannot write `{}`", path.display())]
+    #[error("cannot write `{}`", path.user_display())]
     Write { path: PathBuf, source: io::Error },
-    #[error("`{}` is not empty", path.display())]
+    #[error("`{}` is not empty", path.user_display())]
     DestinationNotEmpty { path: PathBuf },
     /// Also an archive that is truncated or contradicts itself.
     #[error("the archive is not a valid zip file")]

@@ -18,7 +18,7 @@ use std::{fs, io};
 
 use sha2::{Digest as _, Sha256};
 
-use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::diagnostic::{Classification, Classify, ExitCode, UserDisplay};
 use crate::fs::{DiskError, ReadBuffer, SafePath, WalkLimits, open_file, real_path, walk};
 use crate::hash::{PackageHash, Sha256Digest};
 
@@ -30,14 +30,14 @@ use crate::archive::zip_reader::{MAX_ENTRIES, MAX_UNPACKED_SIZE, ZipEntry, ZipRe
 #[derive(Debug, thiserror::Error)]
 pub enum DirectoryHashError {
     /// Includes broken links.
-    #[error("cannot read `{}`", path.display())]
+    #[error("cannot read `{}`", path.user_display())]
     Read { path: PathBuf, source: io::Error },
     /// A link to a directory, a pipe or a device.
-    #[error("`{}` is not a regular file", path.display())]
+    #[error("`{}` is not a regular file", path.user_display())]
     NotRegularFile { path: PathBuf },
     #[error(
         "`{}` exceeds {MAX_ENTRIES} files, {} GiB or {} levels of directories",
-        path.display(),
+        path.user_display(),
         MAX_UNPACKED_SIZE >> 30,
         SafePath::MAX_DEPTH
     )]

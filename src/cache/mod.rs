@@ -6,8 +6,9 @@
 //! - Modules: `modules` stores their files, `module_record` is their JSON record, and
 //!   `module_releases` maps registry versions to them.
 //! - `dir_hashes` caches the `h1:` hashes of installed directories.
-//! - `contents`, `gc` and `verify` implement the `cache` commands.
+//! - `commands` has the `cache` commands, which use `contents`, `gc` and `verify`.
 
+mod commands;
 mod contents;
 mod dir_hashes;
 mod entry;
@@ -24,16 +25,17 @@ mod record;
 mod summary;
 mod verify;
 
+pub(crate) use commands::{CacheDir, CacheGcReport, CacheListing, CacheTotals, CacheVerifyReport};
 pub use contents::CacheContents;
 pub(crate) use dir_hashes::fingerprint_new_dir;
 pub use entry::CacheCorruption;
 pub(crate) use entry::{CacheEntry, CachedPackage};
 pub(crate) use error::CacheError;
-pub(crate) use gc::{CacheGcOutcome, CacheGcRequest, collect_cache_garbage, trim_cache};
+pub(crate) use gc::{CacheGcRequest, trim_cache};
 pub use link_mode::LinkMode;
 pub(crate) use module_releases::{CachedRelease, ModuleReleaseIndex};
 pub(crate) use modules::ModuleCache;
 pub use modules::{CachedModule, ModuleCacheKey};
 pub(crate) use packages::{CachedProvider, PackageCache};
 pub use verify::CacheFinding;
-pub(crate) use verify::{CacheVerification, remove_damaged_packages, verify_cache};
+pub(crate) use verify::remove_damaged_packages;

@@ -2,6 +2,8 @@
 //! damaged entries.
 
 use futures_util::{FutureExt, StreamExt, stream};
+use serde::{Serialize, Serializer};
+use serde_json::json;
 
 use crate::address::PackageId;
 use crate::cache::contents::CacheContents;
@@ -30,6 +32,23 @@ impl CacheFinding {
             Some(_) => "mismatch",
             None => "missing",
         }
+    }
+}
+
+impl Serialize for CacheFinding {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let describe = |id: &PackageId| format!("{} {} {}", id.addr, id.version, id.platform);
+        let packages: Vec<String> = self.packages.iter().map(describe).collect();
+
+        let object = json!({
+            "kind": self.kind(),
+            "packages": packages,
+            "module": self.module,
+            "path": self.corruption.path.to_string_lossy(),
+            "got": self.corruption.actual,
+            "expected": self.corruption.expected,
+        });
+        object.serialize(serializer)
     }
 }
 

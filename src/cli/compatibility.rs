@@ -1,17 +1,18 @@
-//! Command lines as written for `terraform` and other programs. Those of `terraform providers lock`
+//! Command lines as written for `terraform`. Those of `terraform providers lock`
 //! and `terraform providers mirror` are translated, so that scripts and hooks only change the
-//! program's name. Others get a hint.
+//! program's name.
 
 use std::ffi::OsString;
 
 use clap::{Args, Command, CommandFactory};
 
 use crate::cli::args::GlobalArgs;
+use crate::cli::commands::mirror_address_hint;
 use crate::cli::definition::Cli;
-use crate::diagnostic::{Hint, hint};
+use crate::diagnostic::Hint;
 
 /// Rewrites `terraform`-style arguments into ours. Other command lines keep their meaning.
-pub(crate) fn translate_args(args: Vec<OsString>) -> Vec<OsString> {
+pub fn translate_args(args: Vec<OsString>) -> Vec<OsString> {
     let args = translate_chdir(args);
     let Some(start) = command_index(&args) else {
         return args;
@@ -24,26 +25,9 @@ pub(crate) fn translate_args(args: Vec<OsString>) -> Vec<OsString> {
         [providers, verb, rest @ ..] if providers == "providers" && verb == "mirror" => {
             translate_mirror(rest)
         }
-        [mirror, ..] if mirror == "mirror" => return move_mirror_subcommand(args, start),
         _ => return args,
     };
     before.iter().cloned().chain(command).collect()
-}
-
-/// Moves the subcommand of the `mirror` at `start` in front of the options. After an option, clap
-/// would take it for an address.
-fn move_mirror_subcommand(mut args: Vec<OsString>, start: usize) -> Vec<OsString> {
-    let allow_options = |mirror: Command| mirror.args_conflicts_with_subcommands(false);
-    let parser = Cli::command().ignore_errors(true).mut_subcommand("mirror", allow_options);
-    let is_subcommand = |index: &usize| {
-        parser.find_subcommand("mirror").and_then(|it| it.find_subcommand(&args[*index])).is_some()
-            && (parser.clone().try_get_matches_from(&args[..=*index]))
-                .is_ok_and(|it| it.subcommand().and_then(|(_, it)| it.subcommand()).is_some())
-    };
-    if let Some(index) = (start + 1..args.len()).find(is_subcommand) {
-        args[start + 1..=index].rotate_right(1);
-    }
-    args
 }
 
 /// Replaces `-chdir=DIR`, which `terraform` accepts before the command.
@@ -95,8 +79,8 @@ fn translate_option(arg: &OsString) -> Option<OsString> {
     let option = option.strip_prefix('-').unwrap_or(option);
     let (name, value) = option.split_once('=').unwrap_or((option, ""));
     let renamed = match (name, value) {
-        ("fs-mirror" | "net-mirror", "") => "--from".to_owned(),
-        ("fs-mirror" | "net-mirror", value) => format!("--from={value}"),
+        ("fs-mirror" | "net-mirror", "") => "--mirror".to_owned(),
+        ("fs-mirror" | "net-mirror", value) => format!("--mirror={value}"),
         ("lock-file", "false") => "--latest=1".to_owned(),
         ("no-color", _) => "--color=never".to_owned(),
         ("lock-file" | "enable-plugin-cache", _) => return None,
@@ -106,101 +90,14 @@ fn translate_option(arg: &OsString) -> Option<OsString> {
     Some(renamed.into())
 }
 
-/// Suggests what to type instead of a command or option that only other tools have.
+/// The hint for a command line of `terraform` that has no translation, or for a wrong word after
+/// `mirror`.
 pub(crate) fn compat_hint(args: &[OsString]) -> Option<Hint> {
-    let words = command_index(args).map(|start| &args[start..]).unwrap_or_default();
-    let words: Vec<String> = words.iter().map(arg_to_string).collect();
-    let words: Vec<&str> = words.iter().map(String::as_str).collect();
-    let hint = match words.as_slice() {
-        ["init", rest @ ..] if rest.contains(&"-backend=false") => {
-            hint!(
-                "run ",
-                ["install"],
-                "; the pre-commit hook `terraform_providers_lock` does not need `init` with `--hook-config=--mode=always-regenerate-lockfile`"
-            )
-        }
-        ["init", ..] => hint!("run ", ["install"]),
-        ["fetch", ..] => hint!("run ", ["install"], ", or ", ["mirror"], " to fill a directory"),
-        ["vendor", ..] => hint!("run ", ["mirror", "--recursive", "--to", "DIR"]),
-        ["check", ..] => {
-            hint!(
-                "run ",
-                ["lock", "--check"],
-                " for the lock files, or ",
-                ["verify"],
-                " for what is installed"
-            )
-        }
-        ["get", ..] => hint!("run ", ["install", "--modules-only"]),
-        ["sync", ..] => hint!("run ", ["install", "--locked"]),
-        ["version", ..] => {
-            hint!(
-                "run ",
-                ["--version"],
-                ", or ",
-                ["versions", "ADDRESS"],
-                " to list the versions of a provider or module"
-            )
-        }
-        ["add", ..] => hint!("add it to the configuration, then run ", retry["install"]),
-        ["remove", ..] => hint!("remove it from the configuration, then run ", retry["install"]),
-        ["ls", ..] => hint!("run ", ["list"]),
-        ["update", ..] => {
-            hint!(
-                "run ",
-                ["upgrade"],
-                ", or ",
-                ["lock", "--upgrade"],
-                " to change only the lock files"
-            )
-        }
-        ["cache", "clean" | "clear" | "prune" | "purge", ..] => {
-            hint!("run ", ["cache", "gc", "--max-size", "0"])
-        }
-        ["plan" | "apply" | "destroy" | "validate", ..] => {
-            hint!("`provender` does not run providers; use `terraform` or `tofu` for that")
-        }
-        ["verify", dir, ..] if !dir.starts_with('-') => {
-            hint!("use `--chdir DIR` for a root module, or `--mirror DIR` for a mirror")
-        }
-        ["providers", ..] => {
-            hint!(
-                "only ",
-                ["providers", "lock"],
-                " and ",
-                ["providers", "mirror"],
-                " are supported"
-            )
-        }
-        _ => {
-            return renamed_option_hint(&words)
-                .or_else(|| single_hyphen_hint(args).map(Hint::from));
-        }
-    };
-    Some(hint)
-}
+    if command_index(args).is_some_and(|start| args[start] == "providers") {
+        return Some("only `providers lock` and `providers mirror` are supported".into());
+    }
 
-/// The hint for an option that other tools have, and that has another name here.
-fn renamed_option_hint(words: &[&str]) -> Option<Hint> {
-    let (command, rest) = words.split_first()?;
-    let mut options = rest.iter().take_while(|word| **word != "--");
-    options.find_map(|option| match (*command, option.split('=').next()?) {
-        ("install", "--frozen") => Some(hint!("use `--locked`")),
-        ("install", "--dry-run") => {
-            Some(hint!("run ", ["lock", "--check"], " to see what would be locked"))
-        }
-        ("install", "--upgrade-package") => {
-            Some(hint!("run ", ["lock", "--upgrade", "ADDRESS"], ", then ", ["install"]))
-        }
-        ("lock", "--upgrade-package") => Some(hint!("run ", ["lock", "--upgrade", "ADDRESS"])),
-        ("lock", "--dry-run" | "--frozen" | "--locked") => Some(hint!("use `--check`")),
-        ("install" | "lock", "-U") => Some(hint!("use `--upgrade`")),
-        (
-            "install" | "list" | "lock" | "mirror" | "outdated" | "tree" | "verify",
-            "-r" | "--workspace",
-        ) => Some(hint!("use `--recursive`")),
-        _ => None,
-    })
+    single_hyphen_hint(args).or_else(|| mirror_address_hint(args)).map(Hint::from)
 }
 
 /// The hint for a long option with one hyphen, e.g. `-upgrade`.
@@ -237,20 +134,6 @@ mod tests {
     }
 
     #[test]
-    fn options_may_precede_a_subcommand_of_mirror() {
-        for (line, expected) in [
-            ("p mirror --json export f", "p mirror export --json f"),
-            ("p -q mirror --to import import f", "p -q mirror import --to import f"),
-            ("p mirror export import", "p mirror export import"),
-            ("p mirror --to export a/b", "p mirror --to export a/b"),
-            ("p mirror --root a settings", "p mirror --root a settings"),
-            ("p mirror --json -- export", "p mirror --json -- export"),
-        ] {
-            assert_eq!(translate_args(split_args(line)), split_args(expected), "{line}");
-        }
-    }
-
-    #[test]
     fn command_lines_of_terraform_are_translated() {
         for (theirs, ours) in [
             (
@@ -259,11 +142,11 @@ mod tests {
             ),
             (
                 "p providers lock -fs-mirror=m -enable-plugin-cache -no-color hashicorp/aws",
-                "p lock --providers-only --like-tool --from=m --color=never hashicorp/aws",
+                "p lock --providers-only --like-tool --mirror=m --color=never hashicorp/aws",
             ),
             (
                 "p --tool tofu providers lock -net-mirror https://m.example/ -- a/b",
-                "p --tool tofu lock --providers-only --like-tool --from https://m.example/ -- a/b",
+                "p --tool tofu lock --providers-only --like-tool --mirror https://m.example/ -- a/b",
             ),
             (
                 "p providers mirror -platform=linux_amd64 -lock-file=false dir",
@@ -280,28 +163,8 @@ mod tests {
     }
 
     #[test]
-    fn commands_of_other_tools_get_a_hint() {
+    fn untranslated_command_lines_get_a_hint() {
         for (line, expected) in [
-            ("p init", "provender install"),
-            ("p -C a init -backend=false", "--mode=always-regenerate-lockfile"),
-            ("p update", "lock --upgrade"),
-            ("p version", "provender --version"),
-            ("p fetch", "provender install"),
-            ("p vendor", "provender mirror"),
-            ("p check", "provender lock --check"),
-            ("p lock -r", "`--recursive`"),
-            ("p install --workspace", "`--recursive`"),
-            ("p verify mirror", "`--mirror DIR`"),
-            ("p add hashicorp/aws", "provender install"),
-            ("p remove hashicorp/aws", "provender install"),
-            ("p ls", "provender list"),
-            ("p install --frozen", "`--locked`"),
-            ("p install --dry-run", "provender lock --check"),
-            ("p -C a lock --dry-run", "`--check`"),
-            ("p lock --locked", "`--check`"),
-            ("p install -U", "`--upgrade`"),
-            ("p lock --upgrade-package=acme/net", "provender lock --upgrade ADDRESS"),
-            ("p cache clean", "cache gc"),
             ("p providers", "providers lock"),
             ("p install -upgrade", "`--upgrade`"),
             ("p lock -platform=linux_amd64", "`--platform=linux_amd64`"),

@@ -1,19 +1,18 @@
 //! The whole command line as one clap definition. Help, man pages and completions come from it.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use clap::{Parser, Subcommand};
+use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 
-use crate::cli::args::{GlobalArgs, SearchArgs, VariableArgs};
+use crate::cli::args::{GlobalArgs, SharedArgs, adjust_formats};
 use crate::cli::commands::{
     AuthArgs, CacheArgs, CompletionsArgs, ExecArgs, ExplainArgs, InstallArgs, ListArgs, LockArgs,
-    LoginArgs, LogoutArgs, ManArgs, MirrorArgs, OutdatedArgs, PruneArgs, ServeArgs, TreeArgs,
-    UpgradeArgs, VerifyArgs, VersionsArgs,
+    LoginArgs, LogoutArgs, ManArgs, MirrorArgs, OutdatedArgs, ServeArgs, TreeArgs, UpgradeArgs,
+    VerifyArgs, VersionsArgs,
 };
 use crate::cli::interrupt::OnHangup;
 use crate::cli::manual::ADDRESS_HELP;
-use crate::cli::output::SummaryFormat;
-use crate::cli::session::{CommandOptions, Recursion};
+use crate::cli::session::CommandOptions;
 
 /// Vendor providers and modules for Terraform and OpenTofu
 #[derive(Debug, Parser)]
@@ -23,22 +22,87 @@ use crate::cli::session::{CommandOptions, Recursion};
     long_about = "Installs providers and modules for Terraform and OpenTofu, and mirrors them for \
                   machines without internet access. Downloads run in parallel, and every package is \
                   verified before it is used. `provender` never runs providers, and needs neither \
-                  `terraform` nor `tofu` installed."
+                  `terraform` nor `tofu` installed.\n\n\
+                  `provender completions bash` prints a completion script, also for other shells, and \
+                  `provender man` prints the manual page."
 )]
 #[command(after_help = ADDRESS_HELP)]
-pub struct Cli {
-    /// Options of every command
+struct DerivedCli {
     #[command(flatten)]
-    pub global: GlobalArgs,
+    global: GlobalArgs,
 
-    /// Command to run
     #[command(subcommand)]
+    command: Command,
+}
+
+/// A parsed command line.
+#[derive(Debug)]
+pub struct Cli {
+    pub global: GlobalArgs,
     pub command: Command,
+    /// The name of the command in reports, e.g. `cache gc`.
+    pub name: String,
+}
+
+impl Parser for Cli {}
+
+impl CommandFactory for Cli {
+    fn command() -> clap::Command {
+        complete_subcommands(DerivedCli::command(), "", &SharedArgs::definitions())
+    }
+
+    fn command_for_update() -> clap::Command {
+        Self::command()
+    }
+}
+
+impl FromArgMatches for Cli {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        let DerivedCli { mut global, command } = DerivedCli::from_arg_matches(matches)?;
+        let (name, innermost) = innermost_command(matches);
+
+        global.resolve_format(&name, matches)?;
+        global.shared = SharedArgs::from_command(innermost);
+
+        Ok(Self { global, command, name })
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        *self = Self::from_arg_matches(matches)?;
+        Ok(())
+    }
+}
+
+/// Gives each command below `parent` its formats and its part of the `shared` options.
+fn complete_subcommands(
+    parent: clap::Command,
+    prefix: &str,
+    shared: &clap::Command,
+) -> clap::Command {
+    parent.mut_subcommands(|command| {
+        let name = format!("{prefix}{}", command.get_name());
+        let command = adjust_formats(command, &name);
+        let command = SharedArgs::add_to_command(command, &name, shared);
+
+        complete_subcommands(command, &format!("{name} "), shared)
+    })
+}
+
+/// The full name of the command, such as `cache gc`, and its matches. The name is empty if there is
+/// no command.
+pub(super) fn innermost_command(mut matches: &ArgMatches) -> (String, &ArgMatches) {
+    let mut names = Vec::new();
+    while let Some((name, inner)) = matches.subcommand() {
+        names.push(name);
+        matches = inner;
+    }
+
+    (names.join(" "), matches)
 }
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Install the modules and providers of a root module, or single providers or modules
+    /// Install providers and modules as `terraform init` does, or single ones
     ///
     /// Without addresses, installs what `terraform init` or `tofu init` would, for the root module
     /// in `--chdir`. Reads the configuration, a local state and the lock file, installs into
@@ -67,7 +131,7 @@ pub enum Command {
     ///
     /// Warns if the command bypasses the shims.
     Exec(ExecArgs),
-    /// Create or update a mirror of providers and modules
+    /// Add providers and modules to a mirror, by address or for root modules
     ///
     /// The directory works as a filesystem mirror, and as a network mirror when a web server serves
     /// it. It also keeps the checksums and signatures, so that every package can be verified again
@@ -77,13 +141,6 @@ pub enum Command {
     /// can combine them. Without any of these, mirrors what the project file describes, and what
     /// all root modules in `--chdir` and below require.
     Mirror(Box<MirrorArgs>),
-    /// Remove unneeded provider versions from a mirror
-    ///
-    /// Keeps what runs of `provender mirror` wanted in the last 90 days, whichever repository they
-    /// were for, and what the project file, the root modules and `--lock` files need. Only prints the
-    /// rest without `--apply`. A removed version is no longer listed, but its files stay for two
-    /// weeks: until then, a run of `provender mirror` that wants it brings it back.
-    Prune(PruneArgs),
     /// Serve a mirror to unmodified `terraform`, `tofu` and `git`
     ///
     /// Speaks the provider registry, module registry and network mirror protocols, and git's smart
@@ -100,7 +157,7 @@ pub enum Command {
     /// Providers: writes exactly what `terraform providers lock` or `tofu providers lock` would,
     /// for the root module in `--chdir`. Locked versions are kept, and hashes are added but never
     /// removed. Packages come from the same sources as for `install`, or from their registries with
-    /// `--from registry`. Each package is downloaded once, into the package cache. If a package
+    /// `--no-mirror`. Each package is downloaded once, into the package cache. If a package
     /// is not published for a platform, that is reported, and the rest is written.
     ///
     /// Modules, unless you name providers: records every module that is not local in
@@ -132,17 +189,17 @@ pub enum Command {
     /// With `--invert`, prints the modules that require one package, each with file and line, and
     /// marks the constraints that exclude its newest version.
     Tree(TreeArgs),
-    /// List what a root module has locked and installed, or what a mirror holds
+    /// List what a root module has locked and installed, or print an SBOM
     ///
-    /// Reads only names, lock files and the mirror's records, without hashing packages. Use
+    /// Reads only names and lock files, without hashing packages. Use
     /// `verify` to check them. For an SBOM, it resolves the configuration as `tree` does.
     List(ListArgs),
-    /// Verify lock files, installed packages and mirrors
+    /// Verify lock files and installed packages
     ///
-    /// Without `--mirror` and `--registry`, compares the lock file in `--chdir` with the providers
+    /// Without `--registry`, compares the lock file in `--chdir` with the providers
     /// in `.terraform/providers`, and the module lock, if there is one, with `.terraform/modules`.
     /// Lists every problem with its kind, and the actual and expected values. Changes nothing
-    /// without `--fix`.
+    /// without `--fix`. For a mirror, use `provender mirror verify`.
     Verify(VerifyArgs),
     /// List the available versions of a provider or module
     ///
@@ -155,7 +212,7 @@ pub enum Command {
     /// would query, which one would supply the package, how the registry's host is discovered, and
     /// which credentials would be used.
     Explain(ExplainArgs),
-    /// Inspect, verify and clean up the package cache
+    /// Manage the package cache: `info`, `verify`, `gc`
     ///
     /// `install` keeps every package that it downloads in the user's cache directory. All later
     /// runs share it, so nothing is downloaded, unpacked or hashed twice. `mirror` reads from the
@@ -172,93 +229,31 @@ pub enum Command {
     /// Removes the token from where `login` stores it, and reports any other source that still
     /// provides one. The token itself stays valid on the server.
     Logout(LogoutArgs),
-    /// Show credentials, print a token for scripts, install the credentials helper
+    /// Manage credentials: `status`, `token`, `install-helper`
     Auth(AuthArgs),
     /// Print the completion script for a shell
+    #[command(hide = true)]
     Completions(CompletionsArgs),
     /// Print the manual page, or write all pages into a directory
+    #[command(hide = true)]
     Man(ManArgs),
-}
-
-/// The options of a command that reads root modules.
-fn for_roots<'a>(
-    variables: &'a VariableArgs,
-    is_recursive: bool,
-    search: &'a SearchArgs,
-) -> CommandOptions<'a> {
-    CommandOptions {
-        variables: &variables.variables,
-        allowed_env: &variables.allowed_env,
-        recursion: Recursion::from_flags(is_recursive, search),
-        excluded: &search.exclude.exclude,
-        ..CommandOptions::default()
-    }
 }
 
 impl Command {
     /// The part of the command that configures the session.
     pub(super) fn options(&self) -> CommandOptions<'_> {
         match self {
-            Self::Install(args) => CommandOptions {
-                keys: args.keys,
-                summary_format: if args.addresses.is_empty() {
-                    SummaryFormat::Providers { since: Instant::now() }
-                } else {
-                    SummaryFormat::Packages
-                },
-                from: args.from.from.as_deref(),
-                ..for_roots(&args.variables, args.recursive, &args.search)
-                    .recursive_unless(!args.addresses.is_empty())
-            },
-            Self::Exec(args) => CommandOptions {
-                keys: args.keys,
-                from: args.from.from.as_deref(),
-                ..CommandOptions::default()
-            },
+            Self::Install(args) => args.options(),
+            Self::Exec(args) => args.options(),
             Self::Mirror(args) => args.options(),
-            Self::Prune(args) => CommandOptions {
-                variables: &args.variables.variables,
-                allowed_env: &args.variables.allowed_env,
-                recursion: Recursion::on_if(args.recursive),
-                excluded: &args.exclude.exclude,
-                ..CommandOptions::default()
-            },
-            Self::Lock(args) => CommandOptions {
-                keys: args.keys,
-                from: args.from.from.as_deref(),
-                platforms: &args.platform,
-                ..for_roots(&args.variables, args.recursive, &args.search)
-                    .recursive_unless(args.like_tool)
-            },
-            Self::Upgrade(args) => CommandOptions {
-                keys: args.keys,
-                from: args.from.from.as_deref(),
-                platforms: &args.platform,
-                ..for_roots(&args.variables, args.recursive, &args.search)
-            },
-            Self::Verify(args) => CommandOptions {
-                keys: args.keys,
-                platforms: &args.platform,
-                ..for_roots(&args.variables, args.recursive, &args.search)
-                    .recursive_unless(args.mirror.is_some() || !args.lock.is_empty())
-            },
-            Self::Outdated(args) => CommandOptions {
-                platforms: &args.platform,
-                from: args.from.from.as_deref(),
-                ..for_roots(&args.variables, args.recursive, &args.search)
-            },
-            Self::Tree(args) => CommandOptions {
-                from: args.from.from.as_deref(),
-                ..for_roots(&args.variables, args.recursive, &args.search)
-            },
-            Self::List(args) => CommandOptions {
-                from: args.from.from.as_deref(),
-                ..for_roots(&args.variables, args.recursive, &args.search)
-                    .recursive_unless(args.mirror.is_some())
-            },
-            Self::Versions(VersionsArgs { from, .. }) | Self::Explain(ExplainArgs { from, .. }) => {
-                CommandOptions { from: from.from.as_deref(), ..CommandOptions::default() }
-            }
+            Self::Lock(args) => args.options(),
+            Self::Upgrade(args) => args.options(),
+            Self::Verify(args) => args.options(),
+            Self::Outdated(args) => args.options(),
+            Self::Tree(args) => args.options(),
+            Self::List(args) => args.options(),
+            Self::Versions(args) => args.options(),
+            Self::Explain(args) => args.options(),
             // A broken project file must not keep a shell from starting, or the cache from being
             // emptied.
             Self::Cache(_) | Self::Completions(_) | Self::Man(_) => {
@@ -277,30 +272,5 @@ impl Command {
 
     pub(super) fn on_hangup(&self) -> OnHangup {
         if matches!(self, Self::Serve(_)) { OnHangup::Continue } else { OnHangup::Stop }
-    }
-
-    /// The name of the command in reports, e.g. `cache gc`.
-    pub fn name(&self) -> &'static str {
-        match self {
-            Self::Install(_) => "install",
-            Self::Exec(_) => "exec",
-            Self::Mirror(args) => args.name(),
-            Self::Prune(_) => "prune",
-            Self::Serve(_) => "serve",
-            Self::Lock(_) => "lock",
-            Self::Upgrade(_) => "upgrade",
-            Self::Outdated(_) => "outdated",
-            Self::Tree(_) => "tree",
-            Self::Verify(_) => "verify",
-            Self::Versions(_) => "versions",
-            Self::Explain(_) => "explain",
-            Self::List(_) => "list",
-            Self::Cache(args) => args.name(),
-            Self::Login(_) => "login",
-            Self::Logout(_) => "logout",
-            Self::Auth(args) => args.name(),
-            Self::Completions(_) => "completions",
-            Self::Man(_) => "man",
-        }
     }
 }

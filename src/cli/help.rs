@@ -6,57 +6,88 @@ use clap::{Arg, Command, CommandFactory as _};
 use crate::cli::definition::Cli;
 
 /// The headings in the program's own help, with their commands.
-const GROUPS: [(&str, &[&str]); 4] = [
-    ("Root modules", &["install", "lock", "outdated", "upgrade", "tree", "verify", "list", "exec"]),
-    ("Mirrors", &["mirror", "prune", "serve"]),
-    ("Registries", &["versions", "explain", "login", "logout", "auth"]),
-    ("Other commands", &["cache", "completions", "man"]),
+const GROUPS: [(&str, &[&str]); 3] = [
+    ("Root modules", &["install", "lock", "verify", "outdated", "upgrade", "tree", "list", "exec"]),
+    ("Mirrors", &["mirror", "serve"]),
+    ("Registries and cache", &["login", "logout", "auth", "versions", "explain", "cache"]),
 ];
 
-/// For each command, the long names of the options that `-h` shows, and the arguments of its example.
+/// The options that mean the same in every command that has them.
+const CONVENTIONS: [(&str, &str); 6] = [
+    ("-r, --recursive", "All root modules in this directory and below; `--root DIR` names one"),
+    (
+        "--mirror LOCATION",
+        "The mirror: a directory, bucket or URL; `--no-mirror` ignores a default",
+    ),
+    ("--platform OS_ARCH", "Platforms, separated by commas"),
+    ("--dry-run, --check", "Change nothing; `--check` fails if something would change"),
+    (
+        "--format FORMAT",
+        "`text`, `json` (or `--json`); some have `markdown`, `mermaid`, `cyclonedx`",
+    ),
+    ("--min-age 7d", "Skip newer releases; durations and sizes need a unit (`30s`, `5GiB`)"),
+];
+
+/// For each command, the long names of the options that `-h` shows, and the arguments of its
+/// examples, one on each line.
 const SHORT_HELP: &[(&str, &str, &str)] = &[
-    ("", "chdir version", "install --recursive"),
+    (
+        "",
+        "chdir tool offline version",
+        "install -r --locked\n\
+         mirror hashicorp/aws@5.0.0 --to DIR\n\
+         mirror copy --from DIR --to s3://bucket/mirror\n\
+         exec -- terragrunt run --all plan\n\
+         cache gc --unused-for 30d",
+    ),
     (
         "install",
-        "dir platform upgrade locked recursive exclude from chdir tool offline verbose json",
+        "dir platform upgrade locked recursive root exclude mirror chdir tool offline verbose json",
         "--recursive --locked",
     ),
     (
         "lock",
-        "platform upgrade check recursive exclude from chdir tool min-age verbose json",
+        "platform upgrade dry-run check recursive root exclude mirror chdir tool min-age json",
         "--recursive --platform linux_amd64,darwin_arm64",
     ),
-    ("outdated", "check all recursive exclude from chdir tool min-age json", "--recursive"),
+    ("outdated", "check all recursive root exclude mirror chdir tool min-age json", "--recursive"),
     (
         "upgrade",
-        "major except dry-run recursive exclude format platform chdir tool min-age json",
+        "major except dry-run check recursive root exclude format platform chdir tool min-age",
         "--recursive --dry-run",
     ),
     (
         "verify",
-        "lock mirror registry recursive exclude platform fix chdir tool verbose json",
+        "lock registry recursive root exclude platform fix chdir tool verbose json",
         "--recursive --registry",
     ),
-    ("tree", "invert format recursive exclude from chdir tool json", "--invert hashicorp/aws"),
-    ("list", "mirror recursive exclude chdir tool verbose json", "--recursive"),
-    ("exec", "from stand-ins chdir offline verbose", "-- terragrunt run --all plan"),
+    ("tree", "invert format recursive root exclude mirror chdir tool", "--invert hashicorp/aws"),
+    ("list", "format recursive root exclude chdir tool verbose", "--recursive"),
+    ("exec", "mirror shims chdir offline verbose", "-- terragrunt run --all plan"),
     (
         "mirror",
-        "to root recursive latest platform dry-run chdir tool",
-        "--recursive --to mirror --platform linux_amd64",
+        "to root recursive latest platform dry-run check chdir tool",
+        "hashicorp/aws --to DIR\n--recursive --to DIR --platform linux_amd64",
     ),
-    ("mirror receipt", "mirror", "receipt.json"),
+    ("mirror list", "mirror json", "--mirror DIR"),
+    ("mirror verify", "mirror lock recursive root platform fix json", "--mirror DIR"),
+    (
+        "mirror prune",
+        "mirror lock recursive root unused-for dry-run check yes json",
+        "--mirror DIR --unused-for 30d",
+    ),
+    ("mirror copy", "from to platform dry-run check json", "--from DIR --to s3://bucket/mirror"),
     ("mirror export", "since mirror json", "update.tar --since receipt.json"),
-    ("mirror import", "digest to replace json", "update.tar --to mirror"),
+    ("mirror import", "digest mirror replace dry-run json", "update.tar --mirror DIR"),
+    ("mirror receipt", "mirror", "receipt.json"),
     ("mirror settings", "mirror nginx tool", "https://mirror.example.com/"),
-    ("prune", "mirror lock recursive wanted-within apply json", "--mirror mirror --apply"),
     (
         "serve",
         "listen tls-cert tls-key pull-through upstream token-file public-url access-log",
         "mirror --pull-through",
     ),
-    ("versions", "from tool json", "hashicorp/aws"),
-    ("explain", "platform from tool json", "hashicorp/aws"),
+    ("versions", "mirror tool json", "hashicorp/aws"),
+    ("explain", "platform mirror tool json", "hashicorp/aws"),
     ("login", "no-browser token-stdin tool", "app.terraform.io"),
     ("logout", "tool", "app.terraform.io"),
     ("auth", "tool", "status"),
@@ -66,13 +97,13 @@ const SHORT_HELP: &[(&str, &str, &str)] = &[
     ("cache", "cache-dir json", "gc --unused-for 30d"),
     ("cache info", "cache-dir json", "--json"),
     ("cache verify", "cache-dir json", "--json"),
-    ("cache gc", "max-size unused-for dry-run cache-dir json", "--max-size 5GiB"),
+    ("cache gc", "max-size unused-for dry-run check cache-dir json", "--max-size 5GiB"),
     ("completions", "", "bash"),
     ("man", "", "man1"),
 ];
 
 /// The definition of the command line with this layout.
-pub(super) fn command_with_help() -> Command {
+pub fn command_with_help() -> Command {
     let mut command = Cli::command();
     // Copies the global options to each command, which can then hide them on its own.
     command.build();
@@ -81,21 +112,37 @@ pub(super) fn command_with_help() -> Command {
 
 /// Clap has only one heading for commands, so their list is written here.
 fn group_commands(command: Command) -> Command {
-    let (header, literal) = (command.get_styles().get_header(), command.get_styles().get_literal());
-    let width = command.get_subcommands().map(|it| it.get_name().len()).max().unwrap_or_default();
-    let line = |name: &&str| {
-        let about = command.find_subcommand(name)?.get_about()?;
-        Some(format!("\n  {literal}{name:width$}{literal:#}  {about}"))
-    };
-    let groups = GROUPS.map(|(heading, names)| {
-        let lines: String = names.iter().filter_map(line).collect();
-        format!("{header}{heading}:{header:#}{lines}")
-    });
+    let header = command.get_styles().get_header();
+    let literal = command.get_styles().get_literal();
+    let row = |name: &str, text: &str| format!("  {literal}{name:18}{literal:#}  {text}");
+    let about =
+        |command: &Command| command.get_about().map(ToString::to_string).unwrap_or_default();
+
+    let mut lines = Vec::new();
+    for (heading, names) in GROUPS {
+        lines.push(format!("{header}{heading}:{header:#}"));
+
+        for listed in names.iter().filter_map(|name| command.find_subcommand(name)) {
+            lines.push(row(listed.get_name(), &about(listed)));
+
+            // The other commands with subcommands name them in their description.
+            if listed.get_name() == "mirror" {
+                for inner in listed.get_subcommands() {
+                    lines.push(row(&format!("mirror {}", inner.get_name()), &about(inner)));
+                }
+            }
+        }
+        lines.push(String::new());
+    }
+
+    lines.push(format!("{header}After a command, where they apply:{header:#}"));
+    lines.extend(CONVENTIONS.map(|(option, meaning)| row(option, meaning)));
+
     let template = format!(
         "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\n\
          {{before-help}}{header}Options:{header:#}\n{{options}}{{after-help}}"
     );
-    command.before_help(groups.join("\n\n")).help_template(template)
+    command.before_help(lines.join("\n")).help_template(template)
 }
 
 /// Applies [`SHORT_HELP`] to the command at `path`, such as `cache gc`, and to those below it.
@@ -105,7 +152,12 @@ fn shorten(command: Command, path: &str) -> Command {
     };
     let join = |word: &str| format!("{path} {word}").trim().to_owned();
     let header = command.get_styles().get_header();
-    let example = format!("{header}Example:{header:#}\n  provender {}", join(arguments));
+
+    let lines: Vec<String> =
+        arguments.split('\n').map(|line| format!("  provender {}", join(line))).collect();
+    let heading = if lines.len() == 1 { "Example" } else { "Examples" };
+    let example = format!("{header}{heading}:{header:#}\n{}", lines.join("\n"));
+
     let long = match command.get_after_help() {
         Some(text) => format!("{text}\n\n{example}"),
         None => example.clone(),

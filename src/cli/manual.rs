@@ -25,11 +25,11 @@ pub struct Section {
 /// page if it is `None`.
 pub fn sections(command: Option<&str>) -> Vec<Section> {
     let mut sections = vec![addresses(), exit_status(), environment(), files(command)];
-    if matches!(command, None | Some("mirror" | "verify")) {
+    if matches!(command, None | Some("mirror" | "mirror-verify")) {
         let introduction = "Paths are relative to the directory of the mirror.";
         sections.push(section("MIRROR LAYOUT", introduction, MIRROR_FILES));
     }
-    if command == Some("verify") {
+    if matches!(command, Some("verify" | "mirror-verify")) {
         sections.push(problems());
     }
     sections.push(json_document());
@@ -113,12 +113,15 @@ fn uppercase_initial(text: &str) -> String {
 fn json_document() -> Section {
     let mut section = section(
         "JSON DOCUMENT",
-        "With `--json`, stdout is one JSON document, even if the command fails or the command line cannot be parsed. \
-         Later versions may add fields, but do not remove any.",
+        "With `--format json` or `--json`, stdout is one JSON document, even if the command fails or the command line cannot be parsed. \
+         `exec`, `serve` and `auth token` have no JSON output. Later versions may add fields, but do not remove any.",
         JSON_FIELDS,
     );
     let kinds = ExitCode::ALL.map(|code| format!("`{}`", code.kind()));
-    section.entries.push(("error.kind".to_owned(), format!("One of {}.", kinds.join(", "))));
+    section.entries.push(("errors[].kind".to_owned(), format!("One of {}.", kinds.join(", "))));
+
+    let results = JSON_RESULTS.iter().map(|&(term, fields)| (term.to_owned(), fields.to_owned()));
+    section.entries.extend(results);
     section
 }
 
@@ -134,10 +137,8 @@ fn section(title: &'static str, introduction: &str, entries: &[(&str, &str)]) ->
 const ENVIRONMENT: &[(&str, &str)] = &[
     ("PROVENDER_TOOL", "`terraform` or `tofu`: same as `--tool`."),
     ("PROVENDER_CONFIG", "The project file: same as `--config`."),
-    (
-        "PROVENDER_MIRROR",
-        "The mirror, if no `--from`, `--to` or `--mirror` names one; `registry` for none.",
-    ),
+    ("PROVENDER_MIRROR", "The mirror, if no `--from`, `--to` or `--mirror` names one."),
+    ("PROVENDER_NO_MIRROR", "If `1`, ignore `PROVENDER_MIRROR` and `mirror` in the project file."),
     ("PROVENDER_ALLOW_ENV", "Names of variables, separated by commas: adds to `--allow-env`."),
     ("PROVENDER_MIN_AGE", "The minimum age of releases: same as `--min-age`."),
     ("PROVENDER_CACHE_DIR", "The directory of the package cache: same as `--cache-dir`."),
@@ -221,8 +222,8 @@ const ENVIRONMENT: &[(&str, &str)] = &[
     ),
     (
         "PROVENDER_STALL_TIMEOUT",
-        "Seconds without any data after which a connection is closed. `git` may take ten times as long \
-         for a small repository. Default 30. Must be a whole number above 0.",
+        "The time without any data after which a connection is closed. `git` may take ten times as long \
+         for a small repository. Default `30s`.",
     ),
     ("PROVENDER_EXEC", "Set by `exec`, to pass its options to the shims."),
     ("PROVENDER_TRUST_FILENAMES", "If `1` or `true`, same as `--trust-filenames`."),
@@ -440,122 +441,181 @@ const MIRROR_FILES: &[(&str, &str)] = &[
     ),
     ("git/DIGEST/SHA256.bundle", "A git repository, as bundles. Each update adds one."),
     ("archives/DIGEST/SHA256.bin", "A module from any other source."),
-    (".../catalog.json", "The catalog without its requests, for `--from https://...`."),
+    (".../catalog.json", "The catalog without its requests, for `--mirror https://...`."),
     (".../unlisted/", "The packages of denied and pruned versions. Do not serve them."),
     ("catalogs/.lock", "Locked while `provender` changes a catalog."),
     (
         "catalogs/.lock-writers",
-        "Locked until the files agree with a changed catalog, so that `verify` can wait for that.",
+        "Locked until the files agree with a changed catalog, so that `mirror verify` can wait for that.",
     ),
 ];
 
 const JSON_FIELDS: &[(&str, &str)] = &[
     ("format_version", "`1.0`."),
-    ("command", "The command, e.g. `mirror`."),
+    ("command", "The command, e.g. `mirror prune`; empty if the command line names none."),
     (
-        "packages",
-        "A list of objects with `kind` (`provider` or `module`), `address`, `version`, `platform`, `action` \
-         (`installed`, `mirrored`, `locked`, `lock`, `kept`, `fetch`, `skipped`, `removed`, `remove`, `verified` or `failed`), `verdict` (`signed`, \
-         `checksum`, `unauthenticated` or null), `signed_by` (a key id or null), `size` (bytes or null) \
-         and, if it failed, `error`. With `--recursive`, also `root`, the path of the root module relative to \
-         the directory. A module has its source as `address`, the `key` of its call in `modules.json`, a \
-         `version` only if it comes from a registry, and no `platform`.",
+        "result",
+        "An object that depends on the command; see below. If the command stopped early, it has \
+         the `packages` that were finished and their `summary`, or is null.",
+    ),
+    ("warnings", "A list of messages. They are on stderr too, unless you pass `--quiet`."),
+    (
+        "errors",
+        "A list of all errors, empty on success. The first has the exit code of the run. Each has \
+         `kind`, `exit_code`, `message`, `causes` (outermost first) and `hints`.",
+    ),
+];
+
+/// The `result` of each command, then the fields that several results have.
+const JSON_RESULTS: &[(&str, &str)] = &[
+    ("install", "`packages` and `summary`, and `roots` for several root modules."),
+    (
+        "lock",
+        "As for `install`, and `differences`: what a preview would change, as objects with \
+         `message` and, for several root modules, `root`.",
     ),
     (
-        "roots",
-        "Only for `install` and `lock` with `--recursive`: a list of objects with `root` (the relative path, `.` for \
-         the directory itself), `tool`, a `summary` of this root module, and the `errors` that are not about a \
-         single package.",
-    ),
-    (
-        "versions",
-        "Only for `versions`: a list of objects with `address`, `version`, `protocols` and `platforms`.",
-    ),
-    (
-        "listed",
-        "Only for `list` without `--mirror`: a list of objects with `kind` (`provider` or `module`), `address`, `key` (the call of a \
-         module), `root` (with `--recursive`), `locked` (a version or null) and `installed` (a list of versions). A module without \
-         versions has `yes` instead.",
-    ),
-    (
-        "directories",
-        "Only for `list --recursive`: a list of objects with `directory`, `role` and `reason`. The roles of root modules are `root`, \
-         `unit` and `stack`; the others are `source`, `component`, `included`, `snippets`, `module` and `library`.",
-    ),
-    (
-        "mirrored",
-        "Only for `list --mirror` and `prune`: a list of objects with `address`, `version` (null for a repository or an archive), \
-         `status` (an object with `kind`, which is `listed`, `denied`, `held_back` or `pruned`; for `prune`, before the run), `size` \
-         (bytes), `signed` (a time or null), `wanted` (the day on which a run of `provender mirror` last asked for it, or null) and \
-         `wanted_by` (the root modules, lock files, project files and modules that need it).",
-    ),
-    (
-        "export",
-        "Only for `mirror export`: `digest` (null if nothing is new), `packages` and `bytes`.",
-    ),
-    (
-        "policy",
-        "Only for `mirror`, if the project file denies, holds back or allows versions: a list of objects with `address`, `version`, \
-         `decision` (`denied`, `held_back` or `allowed`) and `message`.",
+        "verify, mirror verify",
+        "`packages`, `summary` and `findings`, a list of objects with `kind`, `address`, \
+         `version`, `platform`, `path`, `got`, `expected`, `explanation` (strings or null), `key` \
+         (for modules, whose source is the `address`), `exit_code`, `fixed` (whether `--fix` has \
+         repaired it) and, with several lock files, `root`.",
     ),
     (
         "outdated",
-        "Only for `outdated`: a list of objects with `kind` (`provider` or `module`), `address`, `key` (the call of a \
-         module), `root` (with `--recursive`), `constraints`, and these versions, each of which may be null: `current` \
-         (locked, or else installed, or else what `lock` would select), `locked`, `allowed` (the newest that the constraints \
-         allow), `compatible` (what `upgrade` selects, which is `current` if nothing can move), `newest` and \
-         `newer_prerelease`. `behind` says whether it fails `--check`. If `upgrade` cannot take a newer compatible version, \
-         `held_back` has that `version` (null if the source is unreachable), the `reason`, and `until` (when it has the \
-         minimum age, or null). The versions of a git source are its tags, or the commits of its branch. `unchecked` says \
+        "`unknown_sources` counts the module sources that cannot be evaluated. `outdated` is a \
+         list of objects with `kind` (`provider` or `module`), `address`, `key` (the call of a \
+         module), `root` (with `--recursive`), `constraints`, and these versions, each of which \
+         may be null: `current` (locked, or else installed, or else what `lock` would select), \
+         `locked`, `allowed` (the newest that the constraints allow), `compatible` (what \
+         `upgrade` selects, which is `current` if nothing can move), `newest` and \
+         `newer_prerelease`. `behind` says whether it fails `--check`. If `upgrade` cannot take a \
+         newer compatible version, `held_back` has that `version` (null if the source is \
+         unreachable), the `reason`, and `until` (when it has the minimum age, or null). The \
+         versions of a git source are its tags, or the commits of its branch. `unchecked` says \
          why a module is not compared.",
     ),
     (
-        "dependencies",
-        "Only for `tree`: the edges of the graph, as objects with `kind` (`provider` or `module`), `address`, `key` (of a \
-         module's call), `root` (with `--recursive`), `required_by` (the key of a module, empty for the root module), \
-         `constraints`, `version` (the selected one, or null), `file` and `line`. Files in downloaded modules begin with \
-         `<package>`. With `--invert`, only the edges that lead to that package; if it has a newer version, those that end \
-         at it also have `newest` and `excludes_newest`.",
-    ),
-    (
-        "upgrades",
-        "Only for `upgrade`: a list of objects with `address` (as in `outdated`), the `old` and the `new` version (null for \
-         a dependency that a new module version adds or drops), and `roots` (empty without `--recursive`). Beside it, \
-         `edited_files` lists the configuration files, and `held_back` has objects with `address`, `version`, `reason`, \
+        "upgrade",
+        "As for `install`, and `upgrades`, a list of objects with `address` (as in `outdated`), \
+         the `old` and the `new` version (null for a dependency that a new module version adds or \
+         drops), and `roots` (empty without `--recursive`). Beside it, `edited_files` lists the \
+         configuration files, and `held_back` has objects with `address`, `version`, `reason`, \
          `until` and `roots`.",
     ),
     (
-        "explanation",
-        "Only for `explain`: `address`, `dev_override` (a directory or null), `version` (or null), `methods` (objects with \
-         `method`, `queried`, `reason`, `versions`, `failure`, `package_location` and `fails_in_tools`) and `hosts` (objects with `host`, \
-         `credentials`, `host_block`, `discovery`, `registry` and `failure`).",
+        "tree",
+        "`dependencies`: the edges of the graph, as objects with `kind` (`provider` or `module`), \
+         `address`, `key` (of a module's call), `root` (with `--recursive`), `required_by` (the \
+         key of a module, empty for the root module), `constraints`, `version` (the selected one, \
+         or null), `file` and `line`. Files in downloaded modules begin with `<package>`. With \
+         `--invert`, only the edges that lead to that package; if it has a newer version, those \
+         that end at it also have `newest` and `excludes_newest`.",
     ),
     (
-        "cache",
-        "Only for `cache`: `directory`, the number of `archives`, `archive_bytes` and `unpacked_bytes`, \
-         `modules` (objects with `source`, `package` and `bytes`) and their `module_bytes`, all at the end of the command.",
+        "list",
+        "`listed` is a list of objects with `kind` (`provider` or `module`), `address`, `key` \
+         (the call of a module), `root` (for several root modules), `is_locked`, `is_installed`, \
+         `locked` (a version or null) and `installed` (a list of versions). With `--recursive`, \
+         `directories` is a list of objects with `directory`, `role` and `reason`. The roles of \
+         root modules are `root`, `unit` and `stack`; the others are `source`, `component`, \
+         `included`, `snippets`, `module` and `library`.",
     ),
     (
-        "credentials",
-        "Only for `login`, `logout` and `auth status`: a list of objects with `host`, `source` (`variable`, \
-         `file`, `helper` or null), `location` (its name, or file and line), `has_token` and, where known, `expires_at` \
-         (seconds since 1970), `account` and `failure` (why the helper failed). For `logout`, lists what still provides a token.",
+        "mirror, mirror copy, mirror import",
+        "`dry_run`, `packages` and `summary`. If the project file denies, holds back or allows \
+         versions, `policy` is a list of objects with `address`, `version`, `decision` (`denied`, \
+         `held_back` or `allowed`) and `message`.",
     ),
     (
-        "findings",
-        "For `verify`: a list of objects with `kind`, `address`, `version`, `platform`, `path`, `got`, `expected`, \
-         `explanation` (strings or null), `key` (for modules, whose source is the `address`), `exit_code`, `fixed` (whether `--fix` has repaired it) and, with several \
-         lock files, `root`. For `cache verify`: a list of objects with `kind` (`mismatch` or `missing`), `packages` (as \
-         `ADDRESS VERSION PLATFORM`), `module` (the source of a module package), `path`, `got` (a hash or null) and `expected`.",
+        "mirror list",
+        "`packages`, `summary` and `entries`, a list of objects with `address`, `version` (null \
+         for a repository or an archive), `status` (an object with `kind`, which is `listed`, \
+         `denied`, `held_back` or `pruned`), `platforms`, `size` (bytes), `signed` (a time or \
+         null), `requested` (the day on which a run of `provender mirror` last asked for it, or \
+         null) and `required_by` (the root modules, lock files, project files and modules that \
+         need it).",
     ),
     (
-        "summary",
-        "The number of packages `installed`, `mirrored`, `locked`, to `lock`, `kept`, to `fetch`, `skipped`, `removed`, to \
-         `remove`, `verified` and `failed`, and the downloaded `bytes`.",
+        "mirror prune",
+        "As for `mirror list`, for the unused versions with their status before the run. Also \
+         `dry_run`, and `empties_mirror` (whether nothing remains).",
     ),
     (
-        "error",
-        "Only if something failed: the most serious error, with `kind`, `exit_code`, `message`, `causes` (outermost \
-         first) and `hints`.",
+        "mirror export",
+        "`file`, `digest` (null if nothing is new), the numbers of `packages`, \
+         `provider_packages`, `modules` and `bytes`, and the list of `denied` versions.",
+    ),
+    ("mirror receipt", "The number of `packages`, and either the `file` or the `receipt` itself."),
+    (
+        "mirror settings",
+        "`kind` (`cli_config` or `nginx`), the text as `content`, and `has_repositories` (whether \
+         the mirror has git repositories).",
+    ),
+    (
+        "login",
+        "`host`, `source` (`file` or `helper`) and `location` of the token, and `account` and \
+         `expires_at` (seconds since 1970), which may be null.",
+    ),
+    (
+        "logout",
+        "`host`, `removed_from`, and `remaining` (what still provides a token). The last two have \
+         `source` and `location`, or are null.",
+    ),
+    (
+        "auth status",
+        "`credentials`, a list of objects with `host`, `source` (`variable`, `file`, `helper` or \
+         null), `location` (its name, or file and line), `has_token` and `failure` (why the \
+         helper failed).",
+    ),
+    (
+        "auth install-helper",
+        "The `path` of the helper, `configured_in` (where it is already configured, or null) and \
+         `config_file` (the main CLI configuration file, or null).",
+    ),
+    (
+        "versions",
+        "`kind` (`provider` or `module`), `address` and `versions`, a list of objects with \
+         `version`, `protocols` and `platforms`.",
+    ),
+    (
+        "explain",
+        "`address`, `dev_override` (a directory or null), `version` (or null), `methods` (objects \
+         with `method`, `queried`, `reason`, `versions`, `failure`, `package_location` and \
+         `fails_in_tools`) and `hosts` (objects with `host`, `credentials`, `host_block`, \
+         `discovery`, `registry` and `failure`).",
+    ),
+    (
+        "cache info, cache gc",
+        "`packages`, `summary` and `cache`, which has `directory`, the number of `archives`, \
+         `archive_bytes` and `unpacked_bytes`, `modules` (objects with `source`, `package` and \
+         `bytes`) and their `module_bytes`, all at the end of the command.",
+    ),
+    (
+        "cache verify",
+        "`cache` and `findings`, a list of objects with `kind` (`mismatch` or `missing`), \
+         `packages` (as `ADDRESS VERSION PLATFORM`), `module` (the source of a module package), \
+         `path`, `got` (a hash or null) and `expected`.",
+    ),
+    (
+        "result.packages",
+        "A list of objects with `kind` (`provider` or `module`), `address`, `version`, \
+         `platform`, `action` (`installed`, `mirrored`, `locked`, `would_lock`, `kept`, \
+         `would_fetch`, `skipped`, `removed`, `would_remove`, `verified` or `failed`), `verdict` \
+         (`signed`, `checksum`, `unauthenticated` or null), `signed_by` (a key id or null), \
+         `size` (bytes or null) and, if it failed, `error` (with `kind`, `exit_code` and \
+         `message`). With `--recursive`, also `root`, the path of the root module relative to the \
+         directory. A module has its source as `address`, the `key` of its call in \
+         `modules.json`, a `version` only if it comes from a registry, and no `platform`.",
+    ),
+    (
+        "result.summary",
+        "The number of packages for each action that occurs, the number of errors as `failed`, \
+         and the downloaded `bytes`.",
+    ),
+    (
+        "result.roots",
+        "A list of objects with `root` (the relative path, `.` for the directory itself), `tool`, \
+         a `summary` of this root module, and the `errors` that are not about a single package.",
     ),
 ];

@@ -2,9 +2,10 @@
 //!
 //! `run` is the entry point and `definition` has the clap definition. Each command has a file in
 //! `commands` with its arguments and its `run`. Commands get their settings and clients from
-//! `session` and print through `output`. `args` has the arguments that commands share,
+//! `session` and return a report, which `output` prints. `usage` reports command lines that do not
+//! parse. `args` has the arguments that commands share,
 //! `compatibility` translates command lines of `terraform`, `help` lays out the help, and
-//! `manual` has the prose of the man pages. `stand_in` is the program under the name `terraform`
+//! `manual` has the prose of the man pages. `shim` is the program under the name `terraform`
 //! or `tofu`. `serve_variables` reads the options of `serve` from the environment.
 
 mod args;
@@ -17,14 +18,15 @@ mod interrupt;
 mod manual;
 mod output;
 mod panics;
-mod print_summary;
 mod run;
 mod serve_variables;
 mod session;
-mod stand_in;
+mod shim;
+mod usage;
 
 pub use commands::{completion_script, man_pages, visible_subcommands};
+pub use compatibility::translate_args;
 pub use definition::Cli;
+pub use help::command_with_help;
 pub use manual::{Section, sections};
-pub use output::{CacheReport, JsonReport, VersionRow};
 pub use run::run;

@@ -175,7 +175,7 @@ mod tests {
         for (line, suffix, value, expected) in [
             ("serve", "UPSTREAM", "a.test, b.test,", "serve --upstream=a.test --upstream=b.test"),
             ("serve --upstream c.test", "UPSTREAM", "a.test", "serve --upstream c.test"),
-            ("--ca-file a serve", "CA_FILE", "b", "--ca-file a serve"),
+            ("--config a serve", "CONFIG", "b", "--config a serve"),
             ("serve --tls-key k", "TLS_CERT", "-a,b", "serve --tls-key k --tls-cert=-a,b"),
             ("serve -- m", "PULL_THROUGH", "True", "serve --pull-through -- m"),
             ("serve", "PULL_THROUGH", "false", "serve"),

@@ -6,7 +6,9 @@ use std::path::{Path, PathBuf};
 use crate::address::{ModuleSourceError, Tool};
 use crate::configuration::eval::EvalError;
 use crate::configuration::scan::ScanError;
-use crate::diagnostic::{Citation, Classification, Classify, Diagnostic, ExitCode, Location, hint};
+use crate::diagnostic::{
+    Citation, Classification, Classify, Diagnostic, ExitCode, Location, UserDisplay, hint,
+};
 
 /// A call whose module is not part of the tree, with the reason.
 #[derive(Debug, thiserror::Error)]
@@ -31,12 +33,12 @@ pub enum ModuleCallErrorKind {
     },
     #[error(transparent)]
     Source(#[from] ModuleSourceError),
-    #[error("it calls itself: `{0}` is already one of its callers")]
+    #[error("it calls itself: `{}` is already one of its callers", .0.user_display())]
     Cycle(String),
     /// A downloaded module calls a module outside its package.
-    #[error("it is outside the package that calls it: `{}`", dir.display())]
+    #[error("it is outside the package that calls it: `{}`", dir.user_display())]
     OutsidePackage { dir: PathBuf },
-    #[error("there is no directory `{}`", dir.display())]
+    #[error("there is no directory `{}`", dir.user_display())]
     NoDirectory { dir: PathBuf },
     #[error(transparent)]
     Scan(#[from] ScanError),

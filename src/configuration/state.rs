@@ -26,7 +26,7 @@ use unicode_normalization::UnicodeNormalization as _;
 use crate::address::{ProviderAddr, ProviderSource, Tool, clean_path};
 use crate::configuration::root_module::{DEFAULT_WORKSPACE, RootModule};
 use crate::configuration::scan::StateLocation;
-use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use crate::fs;
 use crate::fs::{ReadRoot, ReadRootError, RootedPath};
 use crate::json;
@@ -110,7 +110,7 @@ const MAX_WARNINGS: usize = 100;
 
 /// The error for a state file whose content has this `problem`.
 fn invalid_state_error(path: &Path, problem: &str) -> Diagnostic {
-    let path = path.display();
+    let path = path.user_display();
     ExitCode::Local.error(format!("the state file `{path}` {problem}")).hint(format!(
         "restore `{path}` from a backup, e.g. `{path}.backup`, or move it elsewhere if it is not needed"
     ))
@@ -132,7 +132,7 @@ pub fn read_state_providers(
             return Ok(StateProviders::default());
         }
         Err(cause) => {
-            let message = format!("cannot read the state file `{}`", path.display());
+            let message = format!("cannot read the state file `{}`", path.user_display());
             return Err(ExitCode::Local.error(message).caused_by(&cause));
         }
     };
@@ -142,18 +142,18 @@ pub fn read_state_providers(
     let malformed = |cause| invalid_state_error(path, "is invalid").caused_by(&cause);
     let header: StateHeader = json::from_slice(&bytes).map_err(malformed)?;
     let Some(version) = header.version else {
-        return Ok(only_warning(format!("`{}` has no format version", path.display())));
+        return Ok(only_warning(format!("`{}` has no format version", path.user_display())));
     };
     if version < CURRENT_VERSION {
         return Ok(only_warning(format!(
             "`{}` has the old format {version}, so its providers are unknown",
-            path.display()
+            path.user_display()
         )));
     }
     if header.encrypted_data.is_some() && header.resources.is_none() {
         return Ok(only_warning(format!(
             "`{}` is encrypted, so its providers are unknown",
-            path.display()
+            path.user_display()
         )));
     }
     let State { resources } = json::from_slice(&bytes).map_err(malformed)?;
@@ -226,7 +226,7 @@ fn backend_state_files(
         let file = root.workspace_file();
         let message = format!(
             "cannot find the state, because `{}` is a link or names no workspace",
-            file.unchecked().display()
+            file.unchecked().user_display()
         );
         ExitCode::Local.error(message).hint("remove it, or set `TF_WORKSPACE`")
     };
@@ -309,7 +309,7 @@ fn parse_provider_addresses(
             Some(_) => warnings.extend((warnings.len() < MAX_WARNINGS).then(|| {
                 format!(
                     "`{}` has the legacy provider address `{}`; replace it with `{tool} state replace-provider`",
-                    path.display(),
+                    path.user_display(),
                     text.escape_default()
                 )
             })),

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use crate::address::Hostname;
 use crate::credentials::helper::CredentialsHelper;
 use crate::credentials::token_variable::parse_token_variable;
-use crate::diagnostic::Diagnostic;
+use crate::diagnostic::{Diagnostic, UserDisplay};
 use crate::http::SingleFlightCache;
 use crate::secret::Secret;
 use crate::settings::{CliConfig, Environment, SettingLocation};
@@ -124,7 +124,7 @@ impl Credentials {
             self.ignored_token_files.get(host).filter(|_| !self.entries.contains_key(host))?;
         Some(format!(
             "the token for `{host}` in `{}` is not used, because `TF_CLI_CONFIG_FILE` is set",
-            file.display()
+            file.user_display()
         ))
     }
 

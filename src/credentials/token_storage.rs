@@ -7,14 +7,14 @@ use crate::address::Hostname;
 use crate::credentials::file::{EditOutcome, edit};
 use crate::credentials::helper::CredentialsHelper;
 use crate::credentials::keyring;
-use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use crate::fs::run_blocking;
 use crate::secret::Secret;
 use crate::settings::CliConfig;
 
 /// Where `login` stores a token: the credentials file or a credentials helper.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum TokenStorage {
+pub(crate) enum TokenStorage {
     File(PathBuf),
     Helper(CredentialsHelper),
 }
@@ -25,7 +25,7 @@ impl TokenStorage {
     /// configured helper that is not installed is an error, whereas the tools silently write the
     /// token to the plain text file. A `credentials` block for the host in another file is an
     /// error, too.
-    pub fn for_host(
+    pub(crate) fn for_host(
         host: &Hostname,
         config: &CliConfig,
         file: Option<&Path>,
@@ -40,7 +40,7 @@ impl TokenStorage {
         match config.credentials.get(host) {
             Some(entry) if Some(entry.location.file.as_path()) != file => {
                 // Only the user may edit a configuration file.
-                let (location, file) = (&entry.location, entry.location.file.display());
+                let (location, file) = (&entry.location, entry.location.file.user_display());
                 let message =
                     format!("the credentials for `{host}` were added manually in `{location}`");
                 return Err(ExitCode::Local.error(message).hint(format!(
@@ -57,14 +57,14 @@ impl TokenStorage {
     }
 
     /// The error for a user without a home directory.
-    pub fn no_home() -> Diagnostic {
+    pub(crate) fn no_home() -> Diagnostic {
         let message = "cannot find the credentials file without a home directory";
         ExitCode::Local.error(message).hint("set `HOME`")
     }
 
     /// Checks before a login that the token for `host` can be stored. If the helper does not work,
     /// the token would be lost, and the tools could not use it either.
-    pub async fn check_writable(&self, host: &Hostname) -> Result<(), Diagnostic> {
+    pub(crate) async fn check_writable(&self, host: &Hostname) -> Result<(), Diagnostic> {
         match self {
             Self::File(path) => edit::check_writable(path),
             Self::Helper(_) => self.get(host).await.map(drop),
@@ -72,7 +72,7 @@ impl TokenStorage {
     }
 
     /// The token that this storage has for `host`, regardless of variables and other files.
-    pub async fn get(&self, host: &Hostname) -> Result<Option<Secret>, Diagnostic> {
+    pub(crate) async fn get(&self, host: &Hostname) -> Result<Option<Secret>, Diagnostic> {
         match self {
             Self::File(path) => Ok(edit::read(path)?.token(host)),
             Self::Helper(helper) => match helper.get(host).await? {
@@ -87,7 +87,11 @@ impl TokenStorage {
         }
     }
 
-    pub async fn store(&self, host: &Hostname, token: &Secret) -> Result<EditOutcome, Diagnostic> {
+    pub(crate) async fn store(
+        &self,
+        host: &Hostname,
+        token: &Secret,
+    ) -> Result<EditOutcome, Diagnostic> {
         match self {
             Self::File(path) => edit::store(path, host, token).await,
             Self::Helper(helper) => {
@@ -98,7 +102,7 @@ impl TokenStorage {
     }
 
     /// Removes the token for `host`. A helper does not report whether there was one.
-    pub async fn forget(&self, host: &Hostname) -> Result<EditOutcome, Diagnostic> {
+    pub(crate) async fn forget(&self, host: &Hostname) -> Result<EditOutcome, Diagnostic> {
         match self {
             Self::File(path) => edit::forget(path, host).await,
             Self::Helper(helper) => {
@@ -116,7 +120,7 @@ fn changed_outcome() -> EditOutcome {
 impl fmt::Display for TokenStorage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::File(path) => write!(f, "`{}`", path.display()),
+            Self::File(path) => write!(f, "`{}`", path.user_display()),
             Self::Helper(helper) => write!(f, "the credentials helper `{}`", helper.name()),
         }
     }

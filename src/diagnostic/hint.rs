@@ -1,7 +1,7 @@
 //! Hints: what the user can do about an error.
 //!
-//! An error does not know which command it ends, or how many root modules the run has. So a
-//! `provender` command in a hint is a value, which the printer completes or leaves out.
+//! An error does not know how many root modules the run has. So a
+//! `provender` command in a hint is a value, which the printer completes.
 
 use std::fmt::{self, Write};
 
@@ -12,26 +12,14 @@ use std::fmt::{self, Write};
 /// ```text
 /// hint!("run ", ["versions", addr], " to list the versions of `{addr}`")
 /// ```
-///
-/// | part | prints | if that command is the one that failed |
-/// |---|---|---|
-/// | `["lock"]` | `` `provender lock` `` | the clause is left out |
-/// | `retry["lock"]` | `` `provender lock` `` | `this command again` |
-/// | `again["lock"]` | `` `provender lock` again `` | `this command again` |
-///
-/// Use `retry` after a step that changes something ("edit it, then run"), and before a condition
-/// ("with", "in"). Join clauses with [`Hint::and`] and [`Hint::or`], so that the others stay.
 macro_rules! hint {
     (@add $hint:expr $(,)?) => { $hint };
     (@add $hint:expr, $text:literal $($rest:tt)*) => {
         $crate::diagnostic::hint!(@add $hint.text(format_args!($text)) $($rest)*)
     };
-    (@add $hint:expr, [$($words:tt)+] $($rest:tt)*) => {
-        $crate::diagnostic::hint!(@add $hint, command[$($words)+] $($rest)*)
-    };
-    (@add $hint:expr, $method:ident[$name:literal $(, $word:expr)* $(,)?] $($rest:tt)*) => {
+    (@add $hint:expr, [$name:literal $(, $word:expr)* $(,)?] $($rest:tt)*) => {
         $crate::diagnostic::hint!(
-            @add $hint.$method($crate::diagnostic::CommandLine::new($name)$(.arg(&$word))*) $($rest)*
+            @add $hint.command($crate::diagnostic::CommandLine::new($name)$(.arg(&$word))*) $($rest)*
         )
     };
     ($($parts:tt)+) => { $crate::diagnostic::hint!(@add $crate::diagnostic::Hint::default(), $($parts)+) };
@@ -47,17 +35,7 @@ pub struct Hint(Vec<Part>);
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 enum Part {
     Text(String),
-    Command(CommandLine, Wording),
-    /// Starts another clause.
-    Separator(&'static str),
-}
-
-/// See the table at `hint!`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-enum Wording {
-    Plain,
-    Retry,
-    Again,
+    Command(CommandLine),
 }
 
 /// A `provender` command that a hint suggests.
@@ -132,22 +110,10 @@ impl Hint {
         self.with(Part::Text(text.to_string()))
     }
 
-    /// Appends a command. The clause is left out if that command is the one that failed.
+    /// Appends a command.
     #[must_use]
     pub fn command(self, command: CommandLine) -> Self {
-        self.with(Part::Command(command, Wording::Plain))
-    }
-
-    /// Appends a command that reads "this command again" if it is the one that failed.
-    #[must_use]
-    pub fn retry(self, command: CommandLine) -> Self {
-        self.with(Part::Command(command, Wording::Retry))
-    }
-
-    /// Like [`Self::retry`], but any other command is followed by "again", too.
-    #[must_use]
-    pub fn again(self, command: CommandLine) -> Self {
-        self.with(Part::Command(command, Wording::Again))
+        self.with(Part::Command(command))
     }
 
     /// Appends a clause after `; `.
@@ -163,7 +129,7 @@ impl Hint {
     }
 
     fn join(self, separator: &'static str, clause: Self) -> Self {
-        clause.0.into_iter().fold(self.with(Part::Separator(separator)), Self::with)
+        clause.0.into_iter().fold(self.text(separator), Self::with)
     }
 
     fn with(mut self, part: Part) -> Self {
@@ -175,7 +141,7 @@ impl Hint {
     #[must_use]
     pub fn for_roots(mut self, option: &RootOption) -> Self {
         for part in &mut self.0 {
-            if let Part::Command(command, _) = part
+            if let Part::Command(command) = part
                 && command.works_on_roots()
             {
                 command.roots = Some(option.clone());
@@ -183,40 +149,13 @@ impl Hint {
         }
         self
     }
-
-    /// The hint without the advice to run the command that failed; `None` if nothing remains.
-    pub fn without(&self, has_failed: impl Fn(&CommandLine) -> bool) -> Option<Self> {
-        let is_useless =
-            |part: &Part| matches!(part, Part::Command(it, Wording::Plain) if has_failed(it));
-        let reworded = |part: &Part| match part {
-            Part::Command(it, _) if has_failed(it) => Part::Text("this command again".to_owned()),
-            Part::Command(..) | Part::Text(_) | Part::Separator(_) => part.clone(),
-        };
-        let mut kept = Vec::new();
-        // A clause that is left out passes its separator to the next one.
-        let mut separator = None;
-        for clause in self.0.chunk_by(|_, next| !matches!(next, Part::Separator(_))) {
-            let start = usize::from(matches!(clause, [Part::Separator(_), ..]));
-            let (own, parts) = clause.split_at(start);
-            if separator != Some(&Part::Separator("; ")) {
-                separator = own.first();
-            }
-            if !parts.iter().any(is_useless) {
-                let separator = separator.take().filter(|_| !kept.is_empty());
-                kept.extend(separator.into_iter().chain(parts).map(reworded));
-            }
-        }
-        (!kept.is_empty()).then_some(Self(kept))
-    }
 }
 
 impl fmt::Display for Hint {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.iter().try_for_each(|part| match part {
             Part::Text(text) => f.write_str(text),
-            Part::Separator(text) => f.write_str(text),
-            Part::Command(command, Wording::Plain | Wording::Retry) => command.fmt(f),
-            Part::Command(command, Wording::Again) => write!(f, "{command} again"),
+            Part::Command(command) => command.fmt(f),
         })
     }
 }
@@ -254,23 +193,5 @@ mod tests {
         );
         let hint = hint!("run ", ["install"]).for_roots(&RootOption::for_dir("a b"));
         assert_eq!(hint, "run `provender install --recursive`");
-    }
-
-    #[test]
-    fn the_command_that_failed_is_not_suggested() {
-        let lock = || hint!("run ", ["lock"]);
-        for (hint, expected) in [
-            (lock(), None),
-            (hint!("run ", ["verify"]), Some("run `provender verify`")),
-            (hint!("a").and(lock()), Some("a")),
-            (lock().or("b"), Some("b")),
-            (hint!("a").and(lock()).or("b"), Some("a; b")),
-            (hint!("a").or(lock()).and("b"), Some("a; b")),
-            (hint!("edit it and run ", retry["lock"]), Some("edit it and run this command again")),
-            (hint!("wait, then run ", again["lock"]), Some("wait, then run this command again")),
-        ] {
-            let kept = hint.without(|command| command.subcommand == "lock");
-            assert_eq!(kept.map(|it| it.to_string()).as_deref(), expected, "{hint}");
-        }
     }
 }

@@ -5,7 +5,7 @@
 //! implements [`Classify`].
 //!
 //! `value` has [`Diagnostic`], `exit_code` has [`ExitCode`], `hint` has the `hint!` macro, and
-//! `source_text` finds the line of a file that an error shows.
+//! `source_text` finds the line of a file that an error shows. `user_path` shortens paths.
 
 mod causes;
 mod classify;
@@ -13,6 +13,7 @@ mod exit_code;
 mod hint;
 mod problems;
 mod source_text;
+mod user_path;
 mod value;
 
 pub use causes::{causes, with_causes};
@@ -22,5 +23,6 @@ pub(crate) use hint::{CommandLine, Hint, RootOption, hint};
 pub use problems::{Problem, Problems};
 pub use source_text::Position;
 pub(crate) use source_text::{Snippet, SourceText};
+pub(crate) use user_path::{UserDisplay, UserPath, normalize_path, shorten_paths_in};
 pub use value::Diagnostic;
 pub(crate) use value::{Citation, Location, ResultExt, Scope};

@@ -9,6 +9,7 @@ use crate::diagnostic::exit_code::ExitCode;
 use crate::diagnostic::hint::Hint;
 use crate::diagnostic::problems::{Problem, Problems};
 use crate::diagnostic::source_text::Snippet;
+use crate::diagnostic::user_path::UserDisplay;
 
 /// An error as the user sees it: exit code, message, causes, hints and location.
 ///
@@ -259,7 +260,7 @@ impl Error for Diagnostic {
 /// `file:line`, or `file:line:column`.
 impl fmt::Display for Location {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}:{}", self.file.display(), self.line)?;
+        write!(f, "{}:{}", self.file.user_display(), self.line)?;
         self.column.map_or(Ok(()), |column| write!(f, ":{column}"))
     }
 }

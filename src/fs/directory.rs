@@ -5,6 +5,7 @@ use std::fs::{self, File};
 use std::io;
 use std::path::Path;
 
+use crate::diagnostic::UserDisplay;
 use crate::fs::error::DiskError;
 use crate::fs::lock::{FileLock, InUseMarker};
 use crate::fs::normalize::parent_or_current_dir;
@@ -219,7 +220,11 @@ fn rename_in_two_steps(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
     if let Err(error) = fs::rename(from, to) {
         // Restore the old state. If that fails as well, report only the first error.
         if fs::rename(&old, to).is_err() {
-            tracing::warn!("the previous content of `{}` is in `{}`", to.display(), old.display());
+            tracing::warn!(
+                "the previous content of `{}` is in `{}`",
+                to.user_display(),
+                old.user_display()
+            );
             let _ = backup.inner.keep();
         }
         return Err(DiskError::wrap("replace", to)(error));

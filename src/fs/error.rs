@@ -3,12 +3,12 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::diagnostic::{Classification, Classify, ExitCode, UserDisplay};
 use crate::fs::system;
 
 /// A failed file operation. Prints as ``cannot ACTION `PATH` ``, with the I/O error as its source.
 #[derive(Debug, thiserror::Error)]
-#[error("cannot {action} `{}`", path.display())]
+#[error("cannot {action} `{}`", path.user_display())]
 pub struct DiskError {
     /// A verb that fits before the path, such as `read` or `create the directory`.
     pub action: &'static str,

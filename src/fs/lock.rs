@@ -5,6 +5,7 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::{io, thread};
 
+use crate::diagnostic::UserDisplay;
 use crate::fs::error::DiskError;
 use crate::fs::rooted_path::RootedPath;
 use crate::fs::system;
@@ -140,7 +141,7 @@ pub(super) fn interpret_try_lock(
         Err(TryLockError::WouldBlock) => Ok(None),
         Err(TryLockError::Error(error)) if system::is_locking_unsupported(&error) => {
             // The printer drops repeated warnings, so this one names the file system, not the file.
-            let root = system::mount_point(path).display();
+            let root = system::mount_point(path).user_display();
             tracing::warn!(
                 "the file system at `{root}` does not support locks; continuing without them"
             );

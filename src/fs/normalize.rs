@@ -2,29 +2,7 @@
 
 use std::path::{Component, Path, PathBuf};
 
-/// The shortest equivalent path, without looking at the disk.
-pub(crate) fn normalize_path(path: &Path) -> PathBuf {
-    let mut normalized = PathBuf::new();
-    for component in path.components() {
-        match component {
-            Component::CurDir => {}
-            Component::ParentDir
-                if matches!(normalized.components().next_back(), Some(Component::Normal(_))) =>
-            {
-                normalized.pop();
-            }
-            Component::ParentDir if normalized.has_root() => {}
-            Component::ParentDir
-            | Component::Normal(_)
-            | Component::RootDir
-            | Component::Prefix(_) => normalized.push(component),
-        }
-    }
-    if normalized.as_os_str().is_empty() {
-        normalized.push(".");
-    }
-    normalized
-}
+pub(crate) use crate::diagnostic::normalize_path;
 
 /// The path that leads from the directory `from` to `to`. Both must be absolute and normalised.
 pub(crate) fn relative_path(from: &Path, to: &Path) -> PathBuf {
@@ -39,19 +17,5 @@ pub(super) fn parent_or_current_dir(path: &Path) -> &Path {
         Some(parent) if parent.as_os_str().is_empty() => Path::new("."),
         Some(parent) => parent,
         None => path,
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn paths_are_normalized_lexically() {
-        for (input, expected) in
-            [("/opt/x/../y/./z/", "/opt/y/z"), ("/../x", "/x"), ("../x/..", ".."), ("x/..", ".")]
-        {
-            assert_eq!(normalize_path(Path::new(input)), Path::new(expected), "{input}");
-        }
     }
 }

@@ -5,6 +5,7 @@ use std::io;
 use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
+use crate::diagnostic::UserDisplay;
 use crate::fs::read::read;
 use crate::fs::resolved_path::ResolvedPath;
 use crate::fs::system::canonicalize;
@@ -54,11 +55,11 @@ const MANIFEST: &str = "modules.json";
 /// Why a [`ReadRoot`] does not read a path.
 #[derive(Debug, thiserror::Error)]
 pub enum ReadRootError {
-    #[error("it points to `{}`, outside `{}`", target.display(), read_root.display())]
+    #[error("it points to `{}`, outside `{}`", target.user_display(), read_root.user_display())]
     Outside { target: PathBuf, read_root: PathBuf },
-    #[error("it points to `{}`, which may contain secrets", target.display())]
+    #[error("it points to `{}`, which may contain secrets", target.user_display())]
     Denied { target: PathBuf },
-    #[error("it leads out of its package `{}`", package.display())]
+    #[error("it leads out of its package `{}`", package.user_display())]
     LeavesPackage { package: PathBuf },
     #[error(transparent)]
     Unreadable(#[from] io::Error),

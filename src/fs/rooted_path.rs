@@ -11,6 +11,7 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Component, Display, Path, PathBuf};
 
+use crate::diagnostic::{UserDisplay, UserPath};
 use crate::fs::error::{DiskError, SymlinkInPathError};
 use crate::fs::system;
 
@@ -25,6 +26,12 @@ pub struct RootedPath {
     path: PathBuf,
     /// See [`Self::inheriting_access`].
     inherits_access: bool,
+}
+
+impl UserDisplay for RootedPath {
+    fn user_display(&self) -> UserPath<'_> {
+        self.path.user_display()
+    }
 }
 
 impl RootedPath {
@@ -96,7 +103,7 @@ impl RootedPath {
         Ok(&self.path)
     }
 
-    /// The path for messages.
+    /// The whole path, for logs.
     pub fn display(&self) -> Display<'_> {
         self.path.display()
     }

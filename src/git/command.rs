@@ -95,8 +95,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Enough for the headers of a few responses.
 const TRACE_CAP: u64 = 4 << 20;
 
-const STALL_HINT: &str =
-    "try again later, or raise the limit with `PROVENDER_STALL_TIMEOUT=SECONDS`";
+const STALL_HINT: &str = "try again later, or raise the limit with `PROVENDER_STALL_TIMEOUT=5m`";
 
 /// The directory that git clones into, relative to the workspace.
 pub(super) const CLONE_DIR: &str = "clone";

@@ -8,7 +8,7 @@ use regex::Regex;
 use url::Url;
 
 use crate::address::Organisation;
-use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode};
+use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode, UserDisplay};
 use crate::fs::DiskError;
 use crate::git::source_errors;
 use crate::http::host_and_port;
@@ -63,7 +63,7 @@ impl GitError {
             return error;
         }
 
-        let dir = workspace.parent().unwrap_or(workspace).display();
+        let dir = workspace.parent().unwrap_or(workspace).user_display();
         Diagnostic::from(error).hint(format!("git's temporary files are in `{dir}`")).into()
     }
 

@@ -14,7 +14,7 @@
 //! A token allows only its own https server. Git has rules of its own, see
 //! [`AccessRules::allows_git_credentials`].
 //!
-//! `verify --mirror --fix` downloads from URLs in the mirror, which an attacker may have written.
+//! `mirror verify --fix` downloads from URLs in the mirror, which an attacker may have written.
 //! So it never treats a URL as chosen by the user, and a token does not allow its host. The same
 //! goes for what the clients of `serve` request.
 //!

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::error::Error;
 use std::path::PathBuf;
 
-use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::diagnostic::{Classification, Classify, ExitCode, UserDisplay};
 use crate::fs::DiskError;
 use crate::http::transport_error::{TransportError, TransportErrorKind};
 use crate::secret::RedactedUrl;
@@ -86,14 +86,14 @@ pub enum HttpError {
         /// The value is left out because it may be secret.
         name: String,
     },
-    #[error("`{}` contains no certificate in PEM format", path.display())]
+    #[error("`{}` contains no certificate in PEM format", path.user_display())]
     NoCertificate { path: PathBuf },
-    #[error("`{}` contains an unusable certificate", path.display())]
+    #[error("`{}` contains an unusable certificate", path.user_display())]
     BadCertificate { path: PathBuf, source: Box<dyn Error + Send + Sync> },
-    #[error("`{}` contains no unencrypted private key in PEM format", path.display())]
+    #[error("`{}` contains no unencrypted private key in PEM format", path.user_display())]
     NoPrivateKey { path: PathBuf },
     /// The key does not match the certificate, or one of them is unusable.
-    #[error("cannot use the client certificate `{}` with the key `{}`", certificate.display(), key.display())]
+    #[error("cannot use the client certificate `{}` with the key `{}`", certificate.user_display(), key.user_display())]
     BadIdentity { certificate: PathBuf, key: PathBuf, source: Box<dyn Error + Send + Sync> },
     /// The HTTP library rejected the settings.
     #[error("cannot set up the HTTP client")]
@@ -188,7 +188,7 @@ fn transport_hint(kind: TransportErrorKind) -> Option<&'static str> {
             Some("to allow more time, set `TF_REGISTRY_CLIENT_TIMEOUT=SECONDS`")
         }
         TransportErrorKind::Stalled => Some(
-            "try again later, or give a slow server more time with `PROVENDER_STALL_TIMEOUT=SECONDS`",
+            "try again later, or give a slow server more time with `PROVENDER_STALL_TIMEOUT=5m`",
         ),
         TransportErrorKind::Truncated => {
             Some("try again later; if it keeps failing, check proxies and firewalls")

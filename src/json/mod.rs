@@ -19,10 +19,11 @@ use serde::de::{DeserializeOwned, Error as _};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
 
-use crate::address::{Platform, ServicePath};
+use crate::address::{Hostname, Platform, ProviderAddr, ServicePath};
 use crate::diagnostic::{Classification, Classify, ExitCode};
 use crate::hash::{CommitId, PackageHash, Sha256Digest};
 use crate::json::case_insensitive::CaseInsensitive;
+use crate::secret::RedactedUrl;
 use crate::version::{ModuleVersion, Version};
 
 /// Reads a document that is a single JSON value.
@@ -117,14 +118,23 @@ pub fn to_go_string(value: &(impl Serialize + ?Sized)) -> String {
     escaped
 }
 
-/// Implements `Serialize` by `Display`, and `Deserialize` by `FromStr`.
-macro_rules! serde_as_string {
+/// Implements `Serialize` by `Display`.
+macro_rules! serialize_as_string {
     ($($type:ty),*) => {$(
         impl Serialize for $type {
             fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
                 serializer.collect_str(self)
             }
         }
+    )*};
+}
+
+serialize_as_string!(Hostname, ProviderAddr, RedactedUrl);
+
+/// Implements `Serialize` by `Display`, and `Deserialize` by `FromStr`.
+macro_rules! serde_as_string {
+    ($($type:ty),*) => {$(
+        serialize_as_string!($type);
 
         impl<'de> Deserialize<'de> for $type {
             fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {

@@ -3,7 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::diagnostic::{Diagnostic, ExitCode, hint};
+use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay, hint};
 use crate::fs;
 use crate::fs::{DiskError, LinkedFile, ReadRoot, ReadRootError};
 use crate::hcl::{HclFileError, MAX_HCL_BYTES};
@@ -30,9 +30,8 @@ impl From<DiskError> for LockFileError {
 impl From<LockFileError> for Diagnostic {
     fn from(error: LockFileError) -> Self {
         match error {
-            LockFileError::Invalid { name, path, source } => {
-                Self::from(source).context(format!("cannot use the {name} `{}`", path.display()))
-            }
+            LockFileError::Invalid { name, path, source } => Self::from(source)
+                .context(format!("cannot use the {name} `{}`", path.user_display())),
             LockFileError::Other(error) => error,
         }
     }
@@ -46,7 +45,9 @@ pub(crate) fn no_lock_file(path: &Path) -> Diagnostic {
     } else {
         "pass the path of the file itself, e.g. `infra/.terraform.lock.hcl`".into()
     };
-    ExitCode::Local.error(format!("the lock file `{}` does not exist", path.display())).hint(hint)
+    ExitCode::Local
+        .error(format!("the lock file `{}` does not exist", path.user_display()))
+        .hint(hint)
 }
 
 /// The text of a lock file of either kind.
@@ -93,7 +94,8 @@ impl LockFileText {
             let source = source.without_snippets_if(path.is_symlink());
             return LockFileError::Invalid { name, path: path.to_owned(), source };
         };
-        let error = ExitCode::Local.error(format!("the lock file `{}` is invalid", path.display()));
+        let error =
+            ExitCode::Local.error(format!("the lock file `{}` is invalid", path.user_display()));
         let hint = "files outside the repository are not quoted; for details, replace the link with a copy";
         LockFileError::Other(error.caused_by(&outside_error).hint(hint))
     }

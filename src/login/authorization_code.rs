@@ -88,7 +88,7 @@ pub(crate) async fn authorize(
         let plural = if seconds == 1 { "" } else { "s" };
         let error = format!("no response from the browser within {seconds} second{plural}");
         let error = ExitCode::Authentication.error(error);
-        let error = error.hint("allow more time with `--timeout SECONDS`");
+        let error = error.hint("allow more time with `--timeout DURATION`");
         return Err(error.hint("if the browser is on another machine, use `--no-browser`"));
     };
     let (callback, callback_request) = received?;

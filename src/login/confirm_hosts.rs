@@ -60,7 +60,10 @@ pub(crate) async fn confirm_hosts(
         let error = format!(
             "a login to `{host}` uses your account on `{others}`, which you have not confirmed"
         );
-        let hint = hint!("if you trust `{host}` with that account, run ", retry["login", host], " in a terminal and type the name of the other host when asked"
+        let hint = hint!(
+            "if you trust `{host}` with that account, run ",
+            ["login", host],
+            " in a terminal and type the name of the other host when asked"
         );
         ExitCode::Authentication.error(error).hint(hint).hint(manual_token_hint(host))
     };

@@ -7,8 +7,10 @@ use std::time::Duration;
 use url::Url;
 
 use crate::address::Hostname;
-use crate::credentials::{CredentialsHelper, EditOutcome, TokenStorage, token_variable_name};
-use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::context::RunContext;
+use crate::credentials::{EditOutcome, TokenStorage, token_variable_name};
+use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use crate::login::auth_session::AuthSession;
 use crate::login::authorization_code::{
     BrowserLogin, BrowserMode, authorize, exchange_code, no_response_error,
 };
@@ -45,7 +47,7 @@ pub(crate) enum TokenSource {
 
 /// The result of a successful login, without the token.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct LoginOutcome {
+pub(crate) struct LoginOutcome {
     pub host: Hostname,
     /// Where the token is stored.
     pub storage: TokenStorage,
@@ -56,20 +58,26 @@ pub struct LoginOutcome {
 }
 
 /// Logs in and stores the token. Checks first that the storage works, so that no token is lost.
-/// `helper` is the result of looking for the configured credentials helper, if there is one.
 pub(crate) async fn log_in(
+    run: &RunContext<'_>,
     request: &LoginRequest,
-    context: &LoginContext<'_>,
-    helper: Option<Result<CredentialsHelper, Diagnostic>>,
     dialog: Arc<dyn LoginDialog>,
 ) -> Result<LoginOutcome, Diagnostic> {
+    let auth = AuthSession::new(run)?;
+    let context = &auth.login_context(run);
     let host = &request.host;
-    let storage =
-        TokenStorage::for_host(host, context.config, context.credentials_file.as_deref(), helper)?;
+
+    let storage = TokenStorage::for_host(
+        host,
+        context.config,
+        context.credentials_file.as_deref(),
+        auth.helper(),
+    )?;
     let shadowed = shadowed_tofu_dir(&storage, context.environment);
     storage.check_writable(host).await?;
     dialog.note(&format!("the token for `{host}` will be stored in {storage}"));
     warn_about_shadowing(host, &storage, shadowed.as_deref(), context);
+
     let login = Login { host, context, storage, dialog };
     match request.token_source {
         TokenSource::StandardInput => login.run_stdin_login().await,
@@ -268,8 +276,8 @@ fn warn_about_shadowing(
     if let Some(shadowed) = shadowed {
         tracing::warn!(
             "the login creates `{}`, so `tofu` will no longer read `{}`",
-            path.parent().unwrap_or(path).display(),
-            shadowed.display()
+            path.parent().unwrap_or(path).user_display(),
+            shadowed.user_display()
         );
     }
 }

@@ -1,17 +1,16 @@
 //! `logout`: deletes a host's token and reports what still provides one (facts/login 5). The token
 //! itself stays valid on the server, as with the tools.
 
-use std::collections::BTreeSet;
-
 use crate::address::Hostname;
-use crate::credentials::{Credentials, CredentialsHelper, CredentialsSource, TokenStorage};
+use crate::context::{CredentialsPaths, RunContext};
+use crate::credentials::{CredentialsSource, TokenStorage};
 use crate::diagnostic::Diagnostic;
-use crate::login::context::LoginContext;
-use crate::login::status::auth_status;
+use crate::login::auth_session::AuthSession;
+use crate::login::status::host_status;
 
 /// Where a token was deleted, and whether the host still has another one.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct LogoutOutcome {
+pub(crate) struct LogoutOutcome {
     pub host: Hostname,
     /// `None` if there was no token.
     pub removed_from: Option<TokenStorage>,
@@ -19,16 +18,20 @@ pub struct LogoutOutcome {
     pub remaining: Option<CredentialsSource>,
 }
 
-/// Deletes the stored token of `host`. `reload_credentials` then reads all sources again, since the
-/// deleted token may have hidden another one.
+/// Deletes the stored token of `host`. Fails if the user has configured it by hand.
 pub(crate) async fn log_out(
+    run: &RunContext<'_>,
     host: &Hostname,
-    context: &LoginContext<'_>,
-    helper: Option<Result<CredentialsHelper, Diagnostic>>,
-    reload_credentials: impl FnOnce() -> Credentials,
 ) -> Result<LogoutOutcome, Diagnostic> {
-    let storage =
-        TokenStorage::for_host(host, context.config, context.credentials_file.as_deref(), helper)?;
+    let auth = AuthSession::new(run)?;
+    let context = &auth.login_context(run);
+    let storage = TokenStorage::for_host(
+        host,
+        context.config,
+        context.credentials_file.as_deref(),
+        auth.helper(),
+    )?;
+
     // A helper does not report whether it had a token, so this asks for the token first.
     let may_have_token = match &storage {
         TokenStorage::File(_) => true,
@@ -44,14 +47,17 @@ pub(crate) async fn log_out(
             "{storage} was a symbolic link and is now a regular file; its old target still has the token"
         );
     }
-    let statuses =
-        auth_status(std::slice::from_ref(host), &reload_credentials(), BTreeSet::new()).await;
-    for failure in statuses.iter().filter_map(|it| it.failure.as_ref()) {
+
+    // Read all sources again, since the deleted token may have hidden another one.
+    let credentials = CredentialsPaths::new(run).credentials(run.environment, &run.cli_config());
+    let status = host_status(host.clone(), &credentials).await;
+    if let Some(failure) = &status.failure {
         tracing::warn!("the credentials helper may still have a token: {failure}");
     }
+
     Ok(LogoutOutcome {
         host: host.clone(),
         removed_from: edited.changed.then_some(storage),
-        remaining: statuses.into_iter().find(|it| it.has_token).and_then(|it| it.source),
+        remaining: if status.has_token { status.source } else { None },
     })
 }

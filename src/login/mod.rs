@@ -1,6 +1,7 @@
 //! Logs in to a host with OAuth, a password or a pasted token, and logs out (facts/login 2, 5).
 //!
 //! - `flow`, `logout`, `status`: the entry points `log_in`, `log_out` and `auth_status`.
+//! - `helper`: `auth install-helper`. `json` has the JSON form of the results.
 //! - `method`: selects the login method from the host's services.
 //! - `authorization_code`: the login in the browser; `callback` is its local server.
 //! - `token`: pasted tokens and the password grant.
@@ -9,6 +10,7 @@
 //!
 //! The `credentials` module stores the token.
 
+mod auth_session;
 mod authorization_code;
 mod callback;
 mod confirm_hosts;
@@ -16,6 +18,8 @@ mod confirmed_hosts;
 mod context;
 mod dialog;
 mod flow;
+mod helper;
+mod json;
 mod logout;
 mod method;
 pub mod oauth;
@@ -24,12 +28,12 @@ mod status;
 mod token;
 
 pub(crate) use authorization_code::BrowserMode;
-pub(crate) use context::LoginContext;
 pub(crate) use dialog::LoginDialog;
 pub(crate) use flow::{LoginOutcome, LoginRequest, TokenSource, log_in};
+pub(crate) use helper::{InstalledHelper, install_as_helper};
 pub(crate) use logout::{LogoutOutcome, log_out};
 pub use oauth::{
     AuthorizationRequest, Callback, OAuthState, PkceVerifier, TokenResponse, TokenResponseError,
     authorization_code_form, encode_random_bytes, password_form, redirect_uri,
 };
-pub(crate) use status::{HostStatus, auth_status, auth_token};
+pub(crate) use status::{AuthStatus, HostStatus, auth_status, auth_token};

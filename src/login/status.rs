@@ -2,15 +2,19 @@
 
 use std::collections::BTreeSet;
 
+use serde::Serialize;
+
 use crate::address::Hostname;
+use crate::context::RunContext;
 use crate::credentials::{Credentials, CredentialsSource};
 use crate::diagnostic::{Diagnostic, ExitCode, hint};
+use crate::login::auth_session::AuthSession;
 use crate::login::method::manual_token_hint;
 use crate::secret::Secret;
 
 /// Describes a host's credentials, but never contains the token.
 #[derive(Debug)]
-pub struct HostStatus {
+pub(crate) struct HostStatus {
     pub host: Hostname,
     /// The source that takes precedence, if any has the host.
     pub source: Option<CredentialsSource>,
@@ -20,26 +24,39 @@ pub struct HostStatus {
     pub failure: Option<Diagnostic>,
 }
 
-/// The status of `hosts`. Without hosts, it covers all hosts in variables and files, and those in
-/// `in_keyring`.
+/// The result of `auth status`.
+#[derive(Debug, Serialize)]
+pub(crate) struct AuthStatus {
+    /// Sorted by host.
+    pub(crate) credentials: Vec<HostStatus>,
+}
+
+/// The status of `hosts`. Without hosts, it covers all hosts in variables, files and the keyring.
 pub(crate) async fn auth_status(
+    context: &RunContext<'_>,
     hosts: &[Hostname],
-    credentials: &Credentials,
-    in_keyring: BTreeSet<Hostname>,
-) -> Vec<HostStatus> {
+) -> Result<AuthStatus, Diagnostic> {
+    let auth = AuthSession::new(context)?;
+    let credentials = auth.credentials();
+
     let selected: BTreeSet<Hostname> = if hosts.is_empty() {
-        credentials.hosts().cloned().chain(in_keyring).collect()
+        credentials.hosts().cloned().chain(auth.keyring_hosts()?).collect()
     } else {
         hosts.iter().cloned().collect()
     };
+
     let mut statuses = Vec::new();
     for host in selected {
-        statuses.push(host_status(host, credentials).await);
+        statuses.push(host_status(host, &credentials).await);
     }
-    statuses
+
+    for reason in credentials.ignored_token_warnings() {
+        tracing::warn!("{reason}");
+    }
+    Ok(AuthStatus { credentials: statuses })
 }
 
-async fn host_status(host: Hostname, credentials: &Credentials) -> HostStatus {
+pub(super) async fn host_status(host: Hostname, credentials: &Credentials) -> HostStatus {
     let unusable = credentials.source_without_usable_token(&host).cloned();
     let mut failure = None;
     let mut credential = credentials.configured_token(&host);
@@ -59,9 +76,11 @@ async fn host_status(host: Hostname, credentials: &Credentials) -> HostStatus {
 
 /// The token that requests to `host` would use. Fails if there is none, or if the helper fails.
 pub(crate) async fn auth_token(
+    context: &RunContext<'_>,
     host: &Hostname,
-    credentials: &Credentials,
 ) -> Result<Secret, Diagnostic> {
+    let credentials = AuthSession::new(context)?.credentials();
+
     if let Some(credential) = credentials.configured_token(host) {
         return Ok(credential.token);
     }

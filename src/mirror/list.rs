@@ -1,50 +1,73 @@
-//! `list --mirror`: the contents of a mirror, according to its catalogs.
+//! `mirror list`: the contents of a mirror, according to its catalogs.
 
 use std::collections::BTreeSet;
 
 use futures_util::TryStreamExt;
 use jiff::Timestamp;
 use jiff::civil::Date;
+use serde::Serialize;
 
 use crate::address::{PackageId, Platform};
+use crate::context::{MirrorAccess, RunContext};
 use crate::diagnostic::{Diagnostic, ExitCode, hint};
-use crate::mirror::{Catalog, CatalogId, Contents, Entry, Mirror, Snapshot, Status};
+use crate::mirror::{
+    Catalog, CatalogId, Contents, Entry, Mirror, Snapshot, Status, existing_mirror,
+};
 use crate::report::{Action, ModuleOutcome, PackageOutcome, Summary};
 use crate::signature::Verdict;
 
 /// Some entries of a mirror.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Serialize)]
 pub(crate) struct Listing {
     pub entries: Vec<ListedEntry>,
     /// The packages of the entries that clients see.
+    #[serde(flatten)]
     pub summary: Summary,
 }
 
 /// What users want to know about an entry, without its documents.
-#[derive(Debug)]
+#[derive(Debug, Serialize)]
 pub(crate) struct ListedEntry {
     /// The address, or the source of a repository or an archive.
+    #[serde(rename = "address")]
     pub name: String,
     pub version: Option<String>,
     pub status: Status,
     pub platforms: Vec<Platform>,
     /// Of all its packages, in bytes.
     pub size: u64,
+    #[serde(skip)]
     pub verdict: Option<Verdict>,
     pub signed: Option<Timestamp>,
+    /// The day of the last request, in UTC.
     pub requested: Option<Date>,
+    /// The root modules, files and modules that require it.
     pub required_by: BTreeSet<String>,
 }
 
+#[derive(Debug)]
+pub(crate) struct ListRequest<'a> {
+    /// `None` for the configured mirror.
+    pub mirror: Option<&'a str>,
+}
+
 /// Lists all entries. Fails if there is no catalog.
-pub(crate) async fn list_mirror(mirror: &Mirror) -> Result<Listing, Diagnostic> {
-    let (mut listing, mut is_mirror) = (Listing::default(), false);
+pub(crate) async fn list(
+    context: &RunContext<'_>,
+    request: &ListRequest<'_>,
+) -> Result<Listing, Diagnostic> {
+    let location = context.required_mirror(request.mirror, MirrorAccess::Read, "--mirror")?;
+    let mirror = existing_mirror(context, &location).await?;
+
+    let mut listing = Listing::default();
+    let mut is_mirror = false;
     let mut catalogs = mirror.read_all().await?;
     while let Some(Snapshot { catalog, .. }) = catalogs.try_next().await? {
         is_mirror = true;
         catalog.entries().for_each(|entry| listing.add(&catalog, entry, Action::Kept));
     }
-    if is_mirror { Ok(listing) } else { Err(no_catalogs(mirror)) }
+
+    if is_mirror { Ok(listing) } else { Err(no_catalogs(&mirror)) }
 }
 
 /// The error for a location that `provender mirror` has not written.
@@ -52,7 +75,7 @@ pub(super) fn no_catalogs(mirror: &Mirror) -> Diagnostic {
     let location = mirror.backend().location();
     ExitCode::Local.error(format!("`{location}` is not a mirror: it has no catalogs")).hint(hint!(
         "if another program made it, copy it with ",
-        ["mirror", "--from", &location, "--to", "DEST"]
+        ["mirror", "copy", "--from", &location, "--to", "DEST"]
     ))
 }
 

@@ -7,12 +7,17 @@
 //!   the only stored state.
 //! - *Index files* are what the tools read. They are a pure function of a catalog (`index`).
 //!
+//! Each command is a function that takes a request and returns a report: `add`, `copy`, `list`,
+//! `verify`, `prune`, `receipt`, `export` and `import`.
+//!
 //! Every command is one loop: read the catalog, observe, plan ([`MirrorPlan`]), apply, publish.
 //! Packages are written first and index files last, so clients can use the mirror at every moment.
 //! Only `backend` knows where a mirror is stored.
 
+mod add;
 pub mod backend;
 pub mod catalog;
+mod destination;
 mod evict;
 pub(crate) mod git;
 mod health;
@@ -20,26 +25,40 @@ mod host_services;
 pub mod index;
 pub mod layout;
 pub(crate) mod list;
-mod location;
 pub(crate) mod modules;
+mod open;
 mod plan;
 pub(crate) mod policy;
 pub(crate) mod providers;
-pub(crate) mod prune;
+mod prune;
 mod read_only;
 pub(crate) mod source;
 mod staged_file;
 mod store;
+mod targets;
 pub mod transfer;
 pub mod trust;
+mod update;
 pub mod verify;
 
+pub(crate) use crate::context::MirrorLocation;
+pub(crate) use add::{AddRequest, add};
 pub use catalog::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
+pub(crate) use destination::Destination;
 pub(crate) use evict::Quota;
 pub use layout::{MirrorPath, PackageFile};
-pub(crate) use location::MirrorLocation;
+pub(crate) use list::{ListRequest, list};
+pub(crate) use open::{OpenMirrors, existing_mirror, open_mirror};
 pub use plan::{IndexChange, IndexCheck, MirrorPlan, Observation, ObservedFile};
+pub(crate) use prune::{Confirmation, PruneReport, PruneRequest, prune};
 pub use read_only::ReadOnlyMirror;
 pub(crate) use staged_file::StagedFile;
 pub(crate) use store::today;
 pub use store::{Mirror, Overwrite, Snapshot};
+pub(crate) use targets::Targets;
+pub(crate) use transfer::{
+    CopyRequest, DigestCheck, ExportReport, ExportRequest, ImportRequest, ReceiptReport,
+    ReceiptRequest, copy, export, import, receipt,
+};
+pub(crate) use update::{UpdateMode, UpdateReport};
+pub(crate) use verify::request::{VerifyRequest, VerifyScope, verify};

@@ -45,6 +45,11 @@ impl PolicyRun {
         Ok(run)
     }
 
+    /// Whether the rules deny or allow a version that had another status before the run.
+    pub(super) fn changes_status(&self) -> bool {
+        !self.outcomes.is_empty()
+    }
+
     /// Stores which versions the run has skipped as denied or too new, and adds all decisions and
     /// failures to `summary`.
     pub(crate) async fn finish(mut self, summary: &mut Summary) {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::diagnostic::{Diagnostic, ExitCode, Hint, hint};
 use crate::fs::{LocalCopy, run_blocking, run_cpu_bound, sha256_file};
 use crate::hash::Sha256Digest;
 use crate::mirror::backend::{HttpBackend, MirrorRead, PullClient};
@@ -84,13 +84,17 @@ impl ReadOnlyMirror {
         Ok(None)
     }
 
+    /// The hint for a package that is damaged or missing.
+    pub(super) fn repair_hint(&self) -> Hint {
+        let location = self.backend.location();
+        hint!("after finding the cause, run ", ["mirror", "verify", "--mirror", location, "--fix"])
+    }
+
     /// A package on this machine's disk. Fails with exit code 10 if it differs from its catalog.
     pub async fn fetch_verified(&self, file: &PackageFile) -> Result<LocalCopy, Diagnostic> {
         let path = self.backend.display_path(&file.path);
         let error = |problem: &str| {
-            ExitCode::Verification
-                .error(format!("`{path}` {problem}"))
-                .hint("after finding the cause, run `provender verify --mirror MIRROR --fix`")
+            ExitCode::Verification.error(format!("`{path}` {problem}")).hint(self.repair_hint())
         };
         let found = self.locate(file).await?.ok_or_else(|| error("is missing"))?;
         let copy = self.backend.fetch(&found).await?;

@@ -122,7 +122,7 @@ impl Mirror {
         Err(self.contention_error(&snapshot.catalog))
     }
 
-    /// An interrupted `prune` leaves entries whose files it has deleted. So an entry that is no longer
+    /// An interrupted `mirror prune` leaves entries whose files it has deleted. So an entry that is no longer
     /// pruned keeps only the packages that exist (promise 10).
     async fn forget_deleted_packages(
         &self,
@@ -223,7 +223,7 @@ impl Mirror {
         let path = self.backend.display_path(&file.path);
         Err(ExitCode::Verification
             .error(format!("`{path}` exists, and differs from the package of its origin"))
-            .hint("after finding the cause, run `provender verify --mirror MIRROR --fix`"))
+            .hint(self.repair_hint()))
     }
 
     fn contention_error(&self, catalog: &Catalog) -> Diagnostic {

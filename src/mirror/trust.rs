@@ -8,13 +8,14 @@ use std::collections::BTreeSet;
 use std::time::SystemTime;
 
 use crate::address::{PackageId, ProviderAddr, Tool};
+use crate::context::{PackageSources, RunContext};
 use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode};
 use crate::hash::Sha256Digest;
 use crate::mirror::catalog::{Catalog, CatalogId, Checksums, Contents, Entry, ProviderRelease};
 use crate::provider::ReleaseChecksums;
 use crate::signature::{
-    ExpiredKeyPolicy, FilenamePolicy, GpgEnforcement, KnownSigners, KnownSignersFile, Shasums,
-    ShasumsError, SignatureError, Signer, SigningKey, SigningPolicy, Verdict, VerifiedChecksums,
+    ExpiredKeyPolicy, FilenamePolicy, GpgEnforcement, KnownSigners, Shasums, ShasumsError,
+    SignatureError, Signer, SignerFiles, SigningKey, SigningPolicy, Verdict, VerifiedChecksums,
 };
 
 /// What to do about a key that has not signed the provider before.
@@ -24,15 +25,6 @@ pub enum NewKeyPolicy {
     Refuse,
     /// `--accept-new-keys`.
     Accept,
-}
-
-/// The files that list the signers of providers.
-#[derive(Debug, Clone, Default)]
-pub struct SignerFiles {
-    /// This machine's list.
-    pub remembered: Option<KnownSignersFile>,
-    /// The user's list (`--keys`).
-    pub named: Option<KnownSignersFile>,
 }
 
 /// The rules for signers. None of them comes from the mirror that is checked.
@@ -106,13 +98,42 @@ impl Classify for TrustError {
                 "ask the publisher to renew the key, or accept the expired one with `--expired-keys warn`"
             }
             Self::Signature(_) | Self::MissingKey | Self::Unlisted(_) | Self::Digest { .. } => {
-                "the mirror is damaged or was changed; after finding the cause, its operator can run `provender verify --mirror MIRROR --fix`"
+                "the mirror is damaged or was changed; after finding the cause, its operator can run `provender mirror verify --mirror MIRROR --fix`"
             }
         })
     }
 }
 
 impl TrustPolicy {
+    /// The rules of a run for `tool`. Fails if one of `files` cannot be read.
+    pub(crate) fn load(
+        context: &RunContext<'_>,
+        tool: Tool,
+        files: &SignerFiles,
+    ) -> Result<Self, Diagnostic> {
+        let (remembered, named) = files.read()?;
+
+        Ok(Self {
+            names: context.settings.file_names,
+            remembered,
+            named,
+            expired_keys: context.expired_keys(tool),
+            enforcement: context.enforcement(),
+            ..Self::default()
+        })
+    }
+
+    /// The rules for the mirrors that `sources` read.
+    pub(crate) fn for_sources(sources: &PackageSources) -> Self {
+        Self {
+            names: sources.file_names,
+            remembered: sources.known_signers.clone(),
+            expired_keys: sources.expired_keys,
+            enforcement: sources.enforcement,
+            ..Self::default()
+        }
+    }
+
     /// The fingerprints of the keys that may sign a provider; empty if any key may.
     pub fn allowed_signers(&self, addr: &ProviderAddr) -> BTreeSet<String> {
         let named = self.named.fingerprints(addr);

@@ -7,7 +7,7 @@ use tracing::Instrument;
 
 use crate::address::{ModuleSource, PackageDir, RegistryModule};
 use crate::configuration::UnresolvedCall;
-use crate::diagnostic::{Diagnostic, ExitCode, ResultExt};
+use crate::diagnostic::{Diagnostic, ExitCode, ResultExt, UserDisplay};
 use crate::fs;
 use crate::fs::{CopyOptions, DiskError, RootedPath, TempDir, run_blocking};
 use crate::module::cached_fetcher::CachedModuleFetcher;
@@ -53,7 +53,7 @@ pub(crate) async fn install_module(
         return Err(directory_in_use(request));
     }
     let version = installed.with_context(|| format!("cannot install module `{source}`"))?;
-    let dir = request.dir.display();
+    let dir = request.dir.user_display();
     let version_text = version.as_ref().map(ToString::to_string).unwrap_or_default();
     fetcher.reporter.note(&format!("installed module `{source}` {version_text} into `{dir}`"));
     let outcome = ModuleOutcome::new("", source, version.as_ref(), Action::Installed);
@@ -148,7 +148,7 @@ fn move_module(
 }
 
 fn directory_in_use(request: &InstallModuleRequest) -> Diagnostic {
-    let message = format!("`{}` exists and is not an empty directory", request.dir.display());
+    let message = format!("`{}` exists and is not an empty directory", request.dir.user_display());
     ExitCode::Local
         .error(message)
         .hint("choose another directory with `--dir DIR`, or empty this one")

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use crate::address::CallKey;
 use crate::configuration::UnresolvedCall;
-use crate::diagnostic::with_causes;
+use crate::diagnostic::{UserDisplay, with_causes};
 use crate::fs;
 use crate::fs::run_blocking;
 use crate::lockfile::LockedModule;
@@ -198,7 +198,7 @@ impl LockedCall<'_> {
         tracing::warn!(
             "module `{}` differs from the locked package ({difference}), and was moved to `{}`; make any saved plan again",
             self.call.key,
-            backup.display()
+            backup.user_display()
         );
         Ok(())
     }

@@ -9,7 +9,7 @@
 //! - `tags` lists the versions of a module in a git repository.
 //! - `cached_fetcher` takes a package from the cache, or downloads it with a `getter`.
 //!   `in_place` saves the copy if the package is only read.
-//! - `mirror` lets a mirror replace registries and getters, for `--from`.
+//! - `mirror` lets a mirror replace registries and getters, for `--mirror`.
 //! - `lock_check` matches calls with the module lock, and `verify` compares packages with it.
 //!
 //! The hash of a module is computed in `archive/module/hash.rs`, next to the code that unpacks

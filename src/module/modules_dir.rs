@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use crate::address::{CallKey, ModuleSource, PackageDir, Tool, clean_path};
 use crate::configuration::{RootModule, UnresolvedCall};
-use crate::diagnostic::{Diagnostic, ResultExt};
+use crate::diagnostic::{Diagnostic, ResultExt, UserDisplay};
 use crate::fs;
 use crate::fs::{DiskError, FileLock, ReadRoot, RootedPath, TempFile, run_blocking};
 use crate::module::getter::local_directory;
@@ -239,7 +239,7 @@ impl ModulesDir {
         }
         let bytes = fs::read_capped(path.unchecked(), MAX_MANIFEST_BYTES)?;
         ModulesManifest::parse(&bytes, tool)
-            .with_context(|| format!("cannot parse the module manifest `{}`", path.display()))
+            .with_context(|| format!("cannot parse the module manifest `{}`", path.user_display()))
     }
 
     /// Creates an empty manifest in a data directory with a custom name. Later runs then recognise

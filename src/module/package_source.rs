@@ -12,7 +12,7 @@ pub(crate) enum ModulePackageSource {
     Source(SpecifiedModule),
     /// An archive that the registry itself serves.
     Direct(DirectArchive),
-    /// A registry module in the mirror of `--from`.
+    /// A registry module in the mirror of `--mirror`.
     Mirrored(MirroredRelease),
     /// The package cache, which had the package when it was checked: a locked package, or any
     /// package under `--offline`. `source` is the text for messages.

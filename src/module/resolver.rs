@@ -312,7 +312,7 @@ impl ModuleResolver {
     ) -> Diagnostic {
         let mut error = Diagnostic::from(error);
         if self.is_behind_mirror && self.mirror.is_none() && error.exit_code() == ExitCode::Remote {
-            error = error.hint_first("to take modules from a mirror, pass `--from MIRROR`");
+            error = error.hint_first("to take modules from a mirror, pass `--mirror MIRROR`");
         }
         let error = error.context(format!("cannot {verb} module `{}`", call.key));
         error.citing(&call.location, Citation::Parentheses)

@@ -64,7 +64,8 @@ impl OciError {
         let url = RedactedUrl::new(url);
         let hint = hint!(
             "the registry's copy is damaged or was replaced: delete its tag, let the registry collect its garbage, and run ",
-            again["mirror"]
+            ["mirror"],
+            " again"
         );
         let message = format!("`{url}` sent content that differs from what was requested");
         ExitCode::Verification.error(message).hint(hint).into()

@@ -18,8 +18,10 @@ mod client;
 mod credentials;
 mod error;
 mod manifest;
+mod mirror_location;
 
 pub(crate) use client::{OciClient, PulledManifest};
 pub(crate) use credentials::OciCredentialStore;
 pub(crate) use error::OciError;
 pub(crate) use manifest::{ArtifactType, Descriptor, EMPTY_CONFIG, OciManifest};
+pub(crate) use mirror_location::OciMirrorLocation;

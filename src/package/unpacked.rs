@@ -7,7 +7,7 @@
 use std::path::{Path, PathBuf};
 
 use crate::address::PackageId;
-use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use crate::fs;
 use crate::fs::DiskError;
 use crate::hash::{HashScheme, PackageHash};
@@ -29,7 +29,7 @@ impl UnpackedPackage {
     /// all files.
     pub fn open(id: PackageId, path: PathBuf) -> Result<Self, Diagnostic> {
         if find_plugin(&path, id.addr.ty())?.is_none() {
-            let (dir, ty) = (path.display(), id.addr.ty());
+            let (dir, ty) = (path.user_display(), id.addr.ty());
             return Err(ExitCode::Verification
                 .error(format!("`{dir}` has no executable named `terraform-provider-{ty}`"))
                 .hint(format!(

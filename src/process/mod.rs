@@ -16,7 +16,7 @@ use tokio::process::{Child, Command};
 
 pub(crate) use foreground::{has_foreground_command, run_and_exit};
 
-use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 
 /// The groups of all running processes; `None` once the program ends.
 static RUNNING: Mutex<Option<BTreeSet<u32>>> = Mutex::new(Some(BTreeSet::new()));
@@ -57,8 +57,15 @@ pub(crate) fn replace_with(command: std::process::Command) -> Diagnostic {
     run_and_exit(command, |_| {})
 }
 
+/// The path of this program.
+pub(crate) fn current_program() -> Result<std::path::PathBuf, Diagnostic> {
+    std::env::current_exe().map_err(|error| {
+        ExitCode::Local.error("cannot determine the path of this program").caused_by(&error)
+    })
+}
+
 fn start_error(command: &std::process::Command, error: &io::Error) -> Diagnostic {
-    let message = format!("cannot run `{}`", command.get_program().display());
+    let message = format!("cannot run `{}`", command.get_program().user_display());
     ExitCode::Local.error(message).caused_by(error)
 }
 

@@ -1,17 +1,16 @@
 //! The packages that root modules resolve to, with their hashes: the content of an SBOM.
 
 use std::collections::BTreeMap;
-use std::path::Path;
 
 use crate::address::{CallKey, ProviderAddr};
+use crate::context::{Purpose, RunContext};
 use crate::diagnostic::Diagnostic;
 use crate::hash::PackageHash;
 use crate::lockfile::ModuleLock;
 use crate::project::resolve::{
     LockDiff, ModuleFiles, ResolveOptions, ResolvedRoot, Resolver, UnusedEntries,
 };
-use crate::project::roots::{DependencyScope, RootContext};
-use crate::provider::ProviderFetcher;
+use crate::project::roots::{DependencyScope, RootContext, RootModules, SearchMode};
 use crate::report::pluralize;
 use crate::version::Version;
 
@@ -36,24 +35,32 @@ pub(crate) struct UsedProvider {
     pub required_by: Vec<CallKey>,
 }
 
-/// Resolves `roots`, and warns once if their lock files differ from the result. Fails if any
-/// dependency cannot be resolved, since an SBOM must not leave it out.
-pub(crate) async fn resolve_inventories(
-    fetcher: &ProviderFetcher<'_>,
-    roots: &[RootContext<'_>],
-    jobs: usize,
-    temp_dir: &Path,
-) -> Result<Vec<Inventory>, Vec<Diagnostic>> {
+/// The packages of all root modules. They are incomplete if there are failures, and must then not
+/// become an SBOM.
+#[derive(Debug)]
+pub(crate) struct InventoryReport {
+    pub inventories: Vec<Inventory>,
+    pub failures: Vec<Diagnostic>,
+}
+
+/// Resolves the run's root modules, and warns once if their lock files differ from the result.
+pub(crate) async fn inventory(context: &RunContext<'_>) -> Result<InventoryReport, Diagnostic> {
+    let found = RootModules::find(context, SearchMode::Lenient, Purpose::Resolve).await?;
+    let roots = found.with_sources(context);
+
+    let reporter = context.reporter();
+    let cache = context.writable_cache();
+    let temp_dir = context.temp_dir();
     let options = ResolveOptions {
         verb: "read",
         scope: DependencyScope::All,
         files: ModuleFiles::Packages,
-        cache: fetcher.cache,
-        reporter: fetcher.reporter,
-        jobs,
-        temp_dir,
+        cache: cache.as_ref(),
+        reporter: &*reporter,
+        jobs: context.settings.jobs,
+        temp_dir: &temp_dir,
     };
-    let results = Resolver::new(roots, options).resolve_locked(roots).await;
+    let results = Box::pin(Resolver::new(&roots, options).resolve_locked(&roots)).await;
 
     let mut inventories = Vec::new();
     let mut failures = Vec::new();
@@ -73,12 +80,10 @@ pub(crate) async fn resolve_inventories(
         }
     }
 
-    if !failures.is_empty() {
-        return Err(failures);
+    if failures.is_empty() {
+        warn_about_differences(&differences);
     }
-
-    warn_about_differences(&differences);
-    Ok(inventories)
+    Ok(InventoryReport { inventories, failures })
 }
 
 fn warn_about_differences(differences: &[(&RootContext<'_>, String)]) {

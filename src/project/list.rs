@@ -4,41 +4,101 @@
 use std::collections::BTreeSet;
 
 use futures_util::StreamExt;
+use serde::Serialize;
 
 use crate::address::{CallKey, ProviderAddr};
-use crate::configuration::RootModule;
+use crate::configuration::{ClassifiedDirectory, RootModule};
+use crate::context::RunContext;
 use crate::diagnostic::Diagnostic;
 use crate::fs::read_ahead;
 use crate::hcl::share_large_stack;
 use crate::module::{ModulesDir, read_module_lock};
-use crate::project::roots::read_locks;
+use crate::project::roots::{
+    SearchMode, add_named_roots, read_locks, search_directories, select_root_modules,
+};
 use crate::provider::{AcceptedLayouts, FilesystemMirrorSource, ProvidersDir};
 use crate::secret::redact_url;
 use crate::version::Version;
 
+/// What the root modules of a run have locked and installed.
+#[derive(Debug, Serialize)]
+pub(crate) struct ListReport {
+    pub listed: Vec<ListedPackage>,
+    /// With `--recursive`: what the search has taken each directory for.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub directories: Vec<ListedDirectory>,
+    /// The errors of the root modules that cannot be listed.
+    #[serde(skip)]
+    pub failures: Vec<Diagnostic>,
+}
+
 /// A provider or module call of a root module.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Serialize)]
 pub(crate) struct ListedPackage {
+    /// `provider` or `module`.
+    kind: &'static str,
     /// The address of a provider, or the source of a module.
     pub address: String,
     /// Only for modules: names of the module calls from the root, joined with `.`.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub key: Option<String>,
-    /// The locked version; `yes` for a module without a version.
+    /// Only if the run has several root modules.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub root: Option<String>,
+    pub is_locked: bool,
+    pub is_installed: bool,
+    /// The locked version. Modules that do not come from a registry have no version.
     pub locked: Option<String>,
-    /// The installed versions, usually one, in the same form.
+    /// The installed versions, usually one.
     pub installed: Vec<String>,
 }
 
-/// [`list_root`] for each root module, on all cores. The results have the same order.
-pub(crate) async fn list_roots(
-    roots: Vec<RootModule>,
-) -> Vec<Result<Vec<ListedPackage>, Diagnostic>> {
-    read_ahead(roots, |root: RootModule| share_large_stack(|| list_root(&root))).collect().await
+#[derive(Debug, Serialize)]
+pub(crate) struct ListedDirectory {
+    pub directory: String,
+    pub role: &'static str,
+    pub reason: String,
+}
+
+impl ListedDirectory {
+    fn new(ClassifiedDirectory { name, role }: ClassifiedDirectory) -> Self {
+        Self { directory: name, role: role.name(), reason: role.to_string() }
+    }
+}
+
+/// Lists the run's root modules, on all cores. Fails only if there is none.
+pub(crate) async fn list(context: &RunContext<'_>) -> Result<ListReport, Diagnostic> {
+    let (roots, directories) = if context.settings.is_recursive {
+        let found = search_directories(context, SearchMode::Lenient).await?;
+        (add_named_roots(context, found.roots)?, found.directories)
+    } else {
+        (select_root_modules(context, SearchMode::Lenient).await?, Vec::new())
+    };
+
+    let modules: Vec<_> =
+        roots.iter().map(|root| context.root_module(root.dir.clone(), root.tool)).collect();
+    let listings = read_ahead(modules, |root: RootModule| share_large_stack(|| list_root(&root)));
+    let listings: Vec<_> = listings.collect().await;
+
+    let mut listed = Vec::new();
+    let mut failures = Vec::new();
+    for (root, listing) in roots.into_iter().zip(listings) {
+        let name = context.settings.has_many_roots().then_some(root.name);
+        let in_root = |package: ListedPackage| ListedPackage { root: name.clone(), ..package };
+
+        match listing {
+            Ok(packages) => listed.extend(packages.into_iter().map(in_root)),
+            Err(error) => failures.push(error.in_root("list", name.as_deref())),
+        }
+    }
+
+    let directories = directories.into_iter().map(ListedDirectory::new).collect();
+    Ok(ListReport { listed, directories, failures })
 }
 
 /// Everything that is locked or installed in `root`: providers, then modules that are not local.
 /// Blocks.
-pub(crate) fn list_root(root: &RootModule) -> Result<Vec<ListedPackage>, Diagnostic> {
+fn list_root(root: &RootModule) -> Result<Vec<ListedPackage>, Diagnostic> {
     let copy = root.working_copy();
     let installed = copy.as_ref().unwrap_or(root);
     let mut listed = list_providers(root, installed)?;
@@ -59,7 +119,17 @@ fn list_providers(
         let versions = installed_versions(installed, addr);
         let installed = versions.iter().map(ToString::to_string).collect();
         let locked = locks.providers.get(addr).map(|lock| lock.version.to_string());
-        listed.push(ListedPackage { address: addr.to_string(), key: None, locked, installed });
+
+        listed.push(ListedPackage {
+            kind: "provider",
+            address: addr.to_string(),
+            key: None,
+            root: None,
+            is_locked: locked.is_some(),
+            is_installed: !versions.is_empty(),
+            locked,
+            installed,
+        });
     }
     Ok(listed)
 }
@@ -87,21 +157,24 @@ fn list_modules(
     let is_local = |source: &str| source.is_empty() || source.starts_with('.');
     let mut installed = manifest.records;
     installed.retain(|_, record| !is_local(&record.source));
+
     let keys: BTreeSet<&CallKey> = lock.calls.keys().chain(installed.keys()).collect();
     let listed = keys.into_iter().map(|key| {
-        let (locked, record) = (lock.calls.get(key), installed.get(key));
-        let source = locked.map(|it| &it.source).or(record.map(|it| &it.source));
+        let entry = lock.calls.get(key);
+        let record = installed.get(key);
+        let source = entry.map(|entry| &entry.source).or(record.map(|record| &record.source));
+        let installed = record.and_then(|record| record.version.as_ref());
+
         ListedPackage {
-            address: source.map(|it| redact_url(it)).unwrap_or_default(),
+            kind: "module",
+            address: source.map(|source| redact_url(source)).unwrap_or_default(),
             key: Some(key.to_string()),
-            locked: locked.map(|it| version_or_yes(it.version.as_ref())),
-            installed: record.iter().map(|it| version_or_yes(it.version.as_ref())).collect(),
+            root: None,
+            is_locked: entry.is_some(),
+            is_installed: record.is_some(),
+            locked: entry.and_then(|entry| entry.version.as_ref()).map(ToString::to_string),
+            installed: installed.iter().map(ToString::to_string).collect(),
         }
     });
     Ok(listed.collect())
-}
-
-/// Modules that do not come from a registry have no version.
-fn version_or_yes(version: Option<&impl ToString>) -> String {
-    version.map_or_else(|| "yes".to_owned(), ToString::to_string)
 }

@@ -1,43 +1,52 @@
-//! Commands on root modules: `install`, `lock`, `verify`, `upgrade`, `tree` and `list`.
+//! Commands on root modules: `install`, `lock`, `verify`, `outdated`, `upgrade`, `tree` and `list`.
 //!
-//! Each has a module of that name. `resolve` finds out what a root module depends on, for all of
+//! Each has a module and a function of that name, which returns its report.
+//! `resolve` finds out what a root module depends on, for all of
 //! them. `candidates` finds newer versions, for `upgrade` and `outdated`.
 //! `roots` has their other shared parts.
 
 mod candidates;
+mod exec;
+mod explain;
 mod install;
 mod inventory;
 mod list;
 mod lock;
+mod outdated;
 mod resolve;
 mod roots;
 mod tree;
 mod upgrade;
 mod verify;
+mod versions;
 
 pub(crate) use candidates::{
-    Candidates, EditedFile, Goal, HeldBack, Obstacle, OtherRoots, OutdatedReport, Release,
-    UpgradeGoals, UpgradeRequest, find_outdated,
+    Candidates, EditedFile, Goal, HeldBack, Obstacle, Release, UpgradeGoals,
 };
-pub(crate) use install::ensure_separate_data_dirs;
-pub(crate) use install::{InstallDirRequest, install_into_directory};
+pub(crate) use exec::{
+    ExecRequest, Invocation, NextStep, RealTool, ShimFiles, ShimProgress, ToolCall, WorkingDir,
+    create_shims, exec, install_for_call, tool_named,
+};
+pub(crate) use explain::{ExplainReport, HostReport, explain_provider};
+pub(crate) use install::{InstallOptions, InstallReport, install, install_addresses};
 pub use install::{InstallRequest, UnusedLocks, install_roots};
-pub(crate) use inventory::{Inventory, UsedProvider, resolve_inventories};
-pub(crate) use list::{ListedPackage, list_root, list_roots};
-pub(crate) use lock::{LockOptions, LockRequest, lock_roots};
-pub(crate) use resolve::{ModuleSelector, UnusedEntries};
+pub(crate) use inventory::{Inventory, InventoryReport, UsedProvider, inventory};
+pub(crate) use list::{ListReport, ListedDirectory, ListedPackage, list};
+pub(crate) use lock::{LockDifference, LockOptions, LockReport, LockRules, LockSelection, lock};
+pub(crate) use outdated::{OutdatedOptions, OutdatedReport, outdated};
 pub(crate) use roots::{
-    Completeness, RootOutcome, RootRequirements, RootsSummary, adopt_terraform_locks,
-    discover_root_modules, read_lock_file, read_locks, requires_providers, root_requirements,
-    warn_about_unknown_parts,
+    Completeness, RootOutcome, RootRequirements, RootsSummary, SearchMode, adopt_terraform_locks,
+    discover_root_modules, find_root_modules, read_lock_file, read_locks, reject_directories,
+    root_requirements, search_directories, warn_about_unknown_parts,
 };
 pub use roots::{DependencyScope, RootContext, SourceId};
-pub(crate) use tree::{Dependency, RootTree, TreeRequest, resolve_trees};
+pub(crate) use tree::{Dependency, RootTree, TreeReport, TreeRequest, tree};
 pub(crate) use upgrade::{
-    ChangeDetails, UpgradeReport, VersionChange, VersionChanges, upgrade_roots,
+    ChangeDetails, UpgradeOptions, UpgradeReport, VersionChange, VersionChanges, upgrade,
 };
 pub(crate) use verify::{
-    LockFileLocation, LockFileSet, PackageLocks, ParsedLockFile, PublishedProviders,
-    VerifyInstalledRequest, VerifyLocksRequest, VerifyPublishedRequest, VerifyResults,
-    comparable_hashes, finding_kind, format_hashes, verify_installed, verify_published,
+    LockFileLocation, LockFileSet, PackageLocks, ParsedLockFile, VerifyLocksRequest, VerifyResults,
+    VerifyTarget, comparable_hashes, find_lock_files, finding_kind, format_hashes, hashing_jobs,
+    locks_request, verify,
 };
+pub(crate) use versions::{VersionRow, VersionsReport, available_versions};

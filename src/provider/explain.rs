@@ -3,6 +3,8 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use serde::Serialize;
+
 use crate::address::{Hostname, PackageId, Platform, ProviderAddr, ProviderRequest};
 use crate::diagnostic::{Diagnostic, with_causes};
 use crate::provider::release_policy::ReleasePolicy;
@@ -25,8 +27,9 @@ pub(crate) struct ExplainRequest {
 }
 
 /// The version and the installation method that an installation would use.
-#[derive(Debug)]
-pub struct Explanation {
+#[derive(Debug, Serialize)]
+pub(crate) struct Explanation {
+    #[serde(rename = "address")]
     pub addr: ProviderAddr,
     /// The plugin's directory, if `dev_overrides` sets one. Nothing is installed then.
     pub dev_override: Option<PathBuf>,
@@ -35,19 +38,23 @@ pub struct Explanation {
     /// The version that would be selected without a lock file.
     pub version: Option<Version>,
     /// Why no package was found.
+    #[serde(skip)]
     pub error: Option<Diagnostic>,
 }
 
 /// An installation method and the result of querying it.
-#[derive(Debug)]
-pub struct ExplainedMethod {
+#[derive(Debug, Serialize)]
+pub(crate) struct ExplainedMethod {
     /// Description of the method, with file and line if it is configured.
+    #[serde(rename = "method")]
     pub name: String,
     /// Whether the method applies to this provider.
+    #[serde(rename = "queried")]
     pub is_applicable: bool,
     /// Why the method applies or not.
     pub reason: String,
     /// `None` if the method does not apply or failed.
+    #[serde(rename = "versions")]
     pub version_count: Option<usize>,
     /// Why the method lists no versions.
     pub failure: Option<String>,
@@ -59,11 +66,11 @@ pub struct ExplainedMethod {
 }
 
 /// The result of service discovery for a host.
-#[derive(Debug)]
-pub struct ExplainedHost {
-    pub host: Hostname,
+#[derive(Debug, Default, Serialize)]
+pub(crate) struct ExplainedHost {
     /// Every URL requested for the discovery document, including redirects; empty if no request was
     /// made.
+    #[serde(rename = "discovery")]
     pub redirect_chain: Vec<RedactedUrl>,
     /// The URL of the provider registry.
     pub registry: Option<RedactedUrl>,
@@ -168,12 +175,7 @@ async fn find_serving_method(
 
 /// Runs service discovery for `host`. A failure is part of the result.
 pub(crate) async fn explain_host(discovery: &DiscoveryClient, host: &Hostname) -> ExplainedHost {
-    let mut explained = ExplainedHost {
-        host: host.clone(),
-        redirect_chain: Vec::new(),
-        registry: None,
-        failure: None,
-    };
+    let mut explained = ExplainedHost::default();
     match discovery.services(host).await {
         Err(error) => explained.failure = Some(with_causes(&error)),
         Ok(services) => {

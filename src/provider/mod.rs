@@ -5,7 +5,7 @@
 //! - `fetcher` downloads and verifies a package, `cached_fetcher` adds the package cache, and
 //!   `scheduler` runs many at once.
 //! - `providers_dir` and `plugin_cache` store unpacked packages.
-//! - `explain` and `versions` implement the commands of those names.
+//! - `explain` and `versions` query the sources for the commands of those names.
 
 mod cache_access;
 mod cached_fetcher;
@@ -63,4 +63,4 @@ pub(crate) use version_selection::{
     VersionCandidates, VersionChoice, VersionSelection, select_latest, versions_error,
     with_min_age_hint,
 };
-pub(crate) use versions::{ListedVersions, list_versions, report_registry_warnings};
+pub(crate) use versions::{list_versions, report_registry_warnings};

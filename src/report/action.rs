@@ -9,7 +9,7 @@ pub enum Action {
     Mirrored,
     /// Hashes were added to a lock file.
     Locked,
-    /// Hashes would be added to a lock file (`--check`).
+    /// Hashes would be added to a lock file (`--dry-run`).
     WouldLock,
     /// Already present and intact.
     Kept,
@@ -19,8 +19,7 @@ pub enum Action {
     Skipped,
     /// Deleted from the package cache, or removed from a module lock.
     Removed,
-    /// Would be deleted from the package cache (`--dry-run`), or removed from a module lock
-    /// (`--check`).
+    /// Would be deleted from the package cache, or removed from a module lock (`--dry-run`).
     WouldRemove,
     /// Verified without findings.
     Verified,
@@ -35,12 +34,12 @@ impl Action {
             Self::Installed => "installed",
             Self::Mirrored => "mirrored",
             Self::Locked => "locked",
-            Self::WouldLock => "lock",
+            Self::WouldLock => "would_lock",
             Self::Kept => "kept",
-            Self::WouldFetch => "fetch",
+            Self::WouldFetch => "would_fetch",
             Self::Skipped => "skipped",
             Self::Removed => "removed",
-            Self::WouldRemove => "remove",
+            Self::WouldRemove => "would_remove",
             Self::Verified => "verified",
             Self::Failed => "failed",
         }

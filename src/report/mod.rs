@@ -2,9 +2,10 @@
 //!
 //! `reporter` receives progress events, and `spans` labels log lines. `outcome` and
 //! `module_outcome` hold the result for each package. `finding` and `verification` hold the results
-//! of `verify`. `format` words counts and sizes.
+//! of `verify`. `document` serializes them all, and `format` words counts and sizes.
 
 mod action;
+mod document;
 mod finding;
 mod format;
 mod module_outcome;
@@ -16,6 +17,7 @@ mod verification;
 mod write_mode;
 
 pub use action::Action;
+pub(crate) use document::{ErrorRow, PackageRow, SummaryDocument, Totals};
 pub(crate) use finding::{Finding, FindingKind, FindingSubject, Fixability, ModuleSubject};
 pub(crate) use format::{format_bytes, pluralize};
 pub(crate) use module_outcome::ModuleOutcome;

@@ -81,6 +81,8 @@ pub struct Summary {
     pub failures: Vec<Diagnostic>,
     /// The names of the lock files that were written.
     pub written_lock_files: Vec<&'static str>,
+    /// The lock files that a preview would change. Only `--check` counts these as failures.
+    pub differences: Vec<Diagnostic>,
 }
 
 impl Summary {
@@ -98,6 +100,7 @@ impl Summary {
         self.policy.extend(other.policy);
         self.failures.extend(other.failures);
         self.written_lock_files.extend(other.written_lock_files);
+        self.differences.extend(other.differences);
     }
 
     /// Errors for the versions that were skipped for every platform.
@@ -143,6 +146,11 @@ impl Summary {
             .filter_map(|outcome| outcome.error.as_ref())
             .chain(self.modules.iter().filter_map(|outcome| outcome.error.as_ref()))
             .chain(&self.failures)
+    }
+
+    /// Like [`Self::errors`], without the rest of the summary.
+    pub(crate) fn into_errors(self) -> Vec<Diagnostic> {
+        self.errors().cloned().collect()
     }
 
     /// The exit code of the most serious failure; `None` if there was no failure.

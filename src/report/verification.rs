@@ -22,6 +22,9 @@ pub struct VerifyReport {
     pub verified_against: VerifiedAgainst,
     /// Whether it covers all root modules of `--recursive`, so that hints are about all of them.
     pub is_recursive: bool,
+    /// Whether packages are missing because none is installed, as in a fresh clone. One error then
+    /// stands for these findings.
+    pub has_nothing_installed: bool,
 }
 
 /// The reference that packages were compared with.
@@ -87,6 +90,7 @@ impl VerifyReport {
             fix_state: FixState::default(),
             verified_against: VerifiedAgainst::default(),
             is_recursive: false,
+            has_nothing_installed: false,
         }
     }
 
@@ -100,19 +104,42 @@ impl VerifyReport {
         self.findings.iter().any(|it| it.fixability() == Fixability::Automatic)
     }
 
+    /// The findings without those that [`Self::has_nothing_installed`] stands for.
+    pub fn specific_findings(&self) -> impl Iterator<Item = &Finding> {
+        let findings = self.findings.iter();
+        findings
+            .filter(|finding| !self.has_nothing_installed || finding.kind != FindingKind::Missing)
+    }
+
+    /// The error for the remaining problems, and the errors that prevented a check or a repair.
+    pub fn errors(&self) -> Vec<Diagnostic> {
+        let mut errors = Vec::from_iter(self.failure());
+        errors.extend(self.summary.errors().cloned());
+
+        if self.has_nothing_installed {
+            let option = if self.is_recursive { " --recursive" } else { "" };
+            let message = format!("nothing is installed; run `provender install{option}` first");
+            errors.push(FindingKind::Missing.exit_code().error(message));
+        }
+        errors
+    }
+
     /// The error for the remaining problems; `None` if there are none.
     pub fn failure(&self) -> Option<Diagnostic> {
-        let exit_code = ExitCode::most_severe(self.remaining().map(|it| it.kind.exit_code()))?;
+        let remaining = || self.specific_findings().filter(|finding| !finding.fixed);
+        let exit_code = ExitCode::most_severe(remaining().map(|finding| finding.kind.exit_code()))?;
+
         let mut hints: Vec<Hint> = Vec::new();
         for kind in FindingKind::ALL {
-            let findings = self.remaining().filter(|it| it.kind == kind);
+            let findings = remaining().filter(|finding| finding.kind == kind);
             for hint in findings.filter_map(|it| hint_for(it, self.fix_state)) {
                 if !hints.contains(&hint) {
                     hints.push(hint);
                 }
             }
         }
-        let problems = match self.remaining().count() {
+
+        let problems = match remaining().count() {
             1 => "1 problem".to_owned(),
             count => format!("{count} problems"),
         };

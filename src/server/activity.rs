@@ -1,4 +1,4 @@
-//! [`Activity`]: writes down in the mirror what clients use, for `prune` and the size limit.
+//! [`Activity`]: writes down in the mirror what clients use, for `mirror prune` and the size limit.
 //! Requests never wait for that, and do not notice if it fails.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};

@@ -3,6 +3,7 @@
 //! A request never names a stored file: it selects a catalog, and the response is a document about
 //! that catalog or one of its listed packages (promise 9).
 //!
+//! - `startup` has `serve`, which decides on the mirror, pull-through and access.
 //! - `listener` accepts connections, with `tls` and timeouts. `reload` follows changing files.
 //! - `middleware` runs `metrics` and `access_log` for every request.
 //! - `routes` lists all requests. `pipeline` parses one, applies `host_check` and `access`, and calls
@@ -32,6 +33,7 @@ mod listener;
 mod metrics;
 mod middleware;
 mod modules;
+mod origin_factory;
 mod page;
 mod pipeline;
 mod policy;
@@ -44,18 +46,15 @@ mod reply;
 mod request;
 mod routes;
 mod settings;
+mod startup;
 mod state;
 mod tls;
 mod urls;
 mod write_timeout;
 
-pub(crate) use access::{Access, parse_token_file};
 pub(crate) use access_log::{ACCESS_LOG_TARGET, LogFormat};
-pub(crate) use activity::{Activity, ActivityMode};
-pub(crate) use host_check::HostCheck;
-pub(crate) use listener::{Server, ServerOptions};
-pub(crate) use policy::{LivePolicy, PolicyFiles};
-pub(crate) use pull_through::{OriginFactory, Origins, PullThroughOptions, Upstreams};
-pub(crate) use reload::Reloadable;
-pub(crate) use settings::{BaseUrl, ClientSettings, ClientSetup};
+pub(crate) use settings::{
+    BaseUrl, SettingsKind, SettingsReport, SettingsRequest, mirror_settings,
+};
+pub(crate) use startup::{PullThroughRequest, ServeRequest, ServerStart, TokenFiles, serve};
 pub(crate) use tls::TlsFiles;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use rustls::ServerConfig;
 
-use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use crate::http::{crypto_provider, read_certificates, read_private_key};
 use crate::server::reload::Reloadable;
 
@@ -32,8 +32,8 @@ impl TlsFiles {
             .and_then(|builder| builder.with_no_client_auth().with_single_cert(chain, key));
 
         config.map_err(|cause| {
-            let certificate = self.certificate.display();
-            let key = self.key.display();
+            let certificate = self.certificate.user_display();
+            let key = self.key.user_display();
             ExitCode::Usage
                 .error(format!("cannot use the certificate `{certificate}` with the key `{key}`"))
                 .caused_by(&cause)

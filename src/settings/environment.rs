@@ -88,7 +88,7 @@ pub const TF_REGISTRY_CLIENT_TIMEOUT: &str = "TF_REGISTRY_CLIENT_TIMEOUT";
 /// Number of retries of package downloads. Only positive integers are accepted.
 pub const TF_PROVIDER_DOWNLOAD_RETRY: &str = "TF_PROVIDER_DOWNLOAD_RETRY";
 
-/// Seconds without any data after which a transfer is stopped. Only positive integers are accepted.
+/// The time without any data after which a transfer is stopped, e.g. `30s`.
 pub const PROVENDER_STALL_TIMEOUT: &str = "PROVENDER_STALL_TIMEOUT";
 
 /// The root module's data directory, instead of `.terraform`. Ignored if empty.
@@ -142,6 +142,9 @@ pub const PROVENDER_CONFIG: &str = "PROVENDER_CONFIG";
 
 /// The mirror to read from and write to, like `mirror` in the project file. Ignored if empty.
 pub const PROVENDER_MIRROR: &str = "PROVENDER_MIRROR";
+
+/// If `1` or `true`, the mirror of [`PROVENDER_MIRROR`] or the project file is ignored.
+pub const PROVENDER_NO_MIRROR: &str = "PROVENDER_NO_MIRROR";
 
 /// The prefix of variables that set options of `serve`, e.g. `PROVENDER_SERVE_LISTEN`.
 pub const PROVENDER_SERVE_PREFIX: &str = "PROVENDER_SERVE_";

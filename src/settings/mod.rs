@@ -9,6 +9,7 @@
 
 mod checkout;
 mod cli_config;
+mod duration;
 pub mod environment;
 mod implied_mirrors;
 mod netrc;
@@ -29,6 +30,7 @@ pub(crate) use cli_config::{
     UnsupportedSetting, helper_install_dir, is_safe_helper_name, tofu_only_config_file,
     tofu_xdg_config_dir,
 };
+pub(crate) use duration::parse_duration;
 pub use environment::Environment;
 pub(crate) use environment::TF_TOKEN_PREFIX;
 pub use implied_mirrors::implied_mirror_dirs;
@@ -37,7 +39,7 @@ pub(crate) use netrc::{NetrcEntry, netrc_passwords};
 pub use project_file::ProjectFile;
 pub(crate) use project_file::{
     AgeLimit, BlockReason, BlockedRelease, KnownProviders, LoadedProjectFile, PROJECT_FILE_NAME,
-    ProjectFiles, ProjectSettings, ReleaseRules, Rule, RuleAction, format_utc_minute, parse_age,
+    ProjectFiles, ProjectSettings, ReleaseRules, Rule, RuleAction, format_utc_minute,
 };
-pub(crate) use retry::{RetrySettings, find_invalid_numeric_variable};
+pub(crate) use retry::{RetrySettings, find_invalid_duration_variable};
 pub(crate) use user_dirs::{default_cache_dir, home_dir, temp_dir, user_data_dir};

@@ -5,7 +5,7 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use crate::fs;
 use crate::fs::DiskError;
 use crate::secret::Secret;
@@ -54,7 +54,7 @@ fn read(path: Option<PathBuf>) -> Result<Vec<NetrcEntry>, Diagnostic> {
         // The tools refuse such files too.
         let path = path.unwrap_or_default();
         ExitCode::Local
-            .error(format!("`{}` has an unexpected word in line {line}", path.display()))
+            .error(format!("`{}` has an unexpected word in line {line}", path.user_display()))
             .hint("write entries as `machine HOST login USER password PASSWORD`")
     })
 }

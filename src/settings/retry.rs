@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use crate::settings::duration::parse_duration;
 use crate::settings::environment;
 use crate::settings::environment::Environment;
 
@@ -21,7 +22,7 @@ pub(crate) struct RetrySettings {
 }
 
 impl RetrySettings {
-    /// Reads the variables. As in the tools, only positive integers are accepted.
+    /// Reads the variables. Those of the tools accept only positive integers, as they do there.
     pub(crate) fn from_environment(environment: &Environment) -> Self {
         let positive = |name, default| positive_integer(environment, name).unwrap_or(default);
         let seconds = |name, default| Duration::from_secs(positive(name, default).into());
@@ -31,17 +32,22 @@ impl RetrySettings {
             registry_retries: positive(environment::TF_REGISTRY_DISCOVERY_RETRY, 2),
             package_retries: positive(environment::TF_PROVIDER_DOWNLOAD_RETRY, 3),
             registry_timeout: seconds(environment::TF_REGISTRY_CLIENT_TIMEOUT, 10),
-            stall_timeout: seconds(environment::PROVENDER_STALL_TIMEOUT, 30),
+            stall_timeout: stall_timeout(environment).unwrap_or(Duration::from_secs(30)),
         }
     }
 }
 
-/// The name of a numeric `PROVENDER_*` variable whose value is not a positive integer.
-pub(crate) fn find_invalid_numeric_variable(environment: &Environment) -> Option<&'static str> {
+/// The name of a `PROVENDER_*` timeout whose value is not a duration above 0.
+pub(crate) fn find_invalid_duration_variable(environment: &Environment) -> Option<&'static str> {
     let name = environment::PROVENDER_STALL_TIMEOUT;
-    let is_invalid =
-        environment.non_empty(name).is_some() && positive_integer(environment, name).is_none();
+    let is_invalid = environment.non_empty(name).is_some() && stall_timeout(environment).is_none();
     is_invalid.then_some(name)
+}
+
+fn stall_timeout(environment: &Environment) -> Option<Duration> {
+    let text = environment.get(environment::PROVENDER_STALL_TIMEOUT)?;
+
+    parse_duration(text.trim()).ok().filter(|timeout| !timeout.is_zero())
 }
 
 fn positive_integer(environment: &Environment, name: &str) -> Option<u32> {
@@ -68,7 +74,7 @@ mod tests {
         let slow = settings(&[("TF_REGISTRY_CLIENT_TIMEOUT", "30")]);
         assert_eq!(slow.registry_timeout, Duration::from_secs(30));
         assert_eq!(default.stall_timeout, Duration::from_secs(30));
-        let short = settings(&[("PROVENDER_STALL_TIMEOUT", "1")]);
+        let short = settings(&[("PROVENDER_STALL_TIMEOUT", "1s")]);
         assert_eq!(short.stall_timeout, Duration::from_secs(1));
     }
 }

@@ -88,7 +88,7 @@ impl Classify for SignatureError {
             }
             Self::UnsupportedAlgorithm { .. }
             | Self::UnreadableKey { source: KeyParseError::Unsupported, .. } => {
-                "ask the publisher to sign with an RSA, Ed25519 or NIST key; until then, run `terraform providers mirror DIR` and install with `--from DIR`"
+                "ask the publisher to sign with an RSA, Ed25519 or NIST key; until then, run `terraform providers mirror DIR` and install with `--mirror DIR`"
             }
             Self::NotYetValid { .. } => "check the system clock",
             Self::Revoked { .. } | Self::Expired { .. } | Self::UnsupportedDigest { .. } => {

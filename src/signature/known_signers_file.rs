@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use crate::fs;
 use crate::fs::{FileLock, RootedPath};
 use crate::signature::known_signers::KnownSigners;
@@ -12,6 +12,27 @@ const MAX_FILE_BYTES: u64 = 16 << 20;
 
 /// The lock file next to the list, held while a process adds to it.
 const LOCK_FILE_NAME: &str = "signing-keys.lock";
+
+/// The files that list the signers of providers.
+#[derive(Debug, Clone, Default)]
+pub struct SignerFiles {
+    /// This machine's list.
+    pub remembered: Option<KnownSignersFile>,
+    /// The user's list (`--keys`).
+    pub named: Option<KnownSignersFile>,
+}
+
+impl SignerFiles {
+    /// The remembered and the named signers. Fails if a file cannot be read.
+    pub(crate) fn read(&self) -> Result<(KnownSigners, KnownSigners), Diagnostic> {
+        let read = |file: &Option<KnownSignersFile>| match file {
+            Some(file) => file.read(),
+            None => Ok(KnownSigners::default()),
+        };
+
+        Ok((read(&self.remembered)?, read(&self.named)?))
+    }
+}
 
 /// The path of a list of known signing keys. The file need not exist.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -39,7 +60,7 @@ impl KnownSignersFile {
         let bytes = fs::read_capped(&self.path, MAX_FILE_BYTES)?;
         let known = KnownSigners::parse(&String::from_utf8_lossy(&bytes));
         known.map_err(|error| {
-            let path = self.path.display();
+            let path = self.path.user_display();
             let message = format!("cannot use the list of signing keys `{path}`");
             let hint = format!(
                 "fix the line; without `{path}`, the first keys that are seen would be trusted"

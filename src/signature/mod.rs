@@ -29,6 +29,7 @@ pub use error::SignatureError;
 pub use expired_key_policy::ExpiredKeyPolicy;
 pub use known_signers::KnownSigners;
 pub(crate) use known_signers_file::KnownSignersFile;
+pub use known_signers_file::SignerFiles;
 pub(crate) use openpgp::revoked_keys;
 pub use openpgp::{KeyExpiry, Signer, verify_detached};
 pub use parse_keys::KeyParseError;

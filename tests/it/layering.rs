@@ -12,7 +12,7 @@ const LAYERS: [&str; 6] = [
     "lockfile settings configuration",
     "signature credentials registry oci bucket git",
     "package report cache provider module",
-    "login project mirror",
+    "context login project mirror",
     "server cli",
 ];
 

@@ -5,15 +5,15 @@ use std::path::PathBuf;
 
 use crate::archive::error::ArchiveError;
 use crate::archive::module::format::ModuleFormat;
-use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::diagnostic::{Classification, Classify, ExitCode, UserDisplay};
 use crate::fs;
 
 /// Why a module archive cannot be unpacked. Entry names are escaped and shortened.
 #[derive(Debug, thiserror::Error)]
 pub enum ModuleArchiveError {
-    #[error("cannot read `{}`", path.display())]
+    #[error("cannot read `{}`", path.user_display())]
     Read { path: PathBuf, source: io::Error },
-    #[error("cannot write `{}`", path.display())]
+    #[error("cannot write `{}`", path.user_display())]
     Write { path: PathBuf, source: io::Error },
     #[error("the archive is not a valid {format} file")]
     Corrupt { format: ModuleFormat, source: io::Error },

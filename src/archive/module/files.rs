@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 
 use crate::address::{contains_git_dir, normalize_file_name};
 use crate::archive::module::limits::ModuleLimits;
-use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::diagnostic::{Classification, Classify, ExitCode, UserDisplay};
 use crate::fs::{DiskError, WalkLimits, walk};
 
 /// Git's own files. They are not part of the module, and differ between equal clones.
@@ -23,12 +23,12 @@ pub(super) const GIT_DIR_NAME: &str = ".git";
 /// Why the files of a module cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ModuleFilesError {
-    #[error("cannot read `{}`", path.display())]
+    #[error("cannot read `{}`", path.user_display())]
     Read { path: PathBuf, source: io::Error },
-    #[error("`{}` has more than {} files or more than {} bytes", path.display(), limits.entries, limits.bytes)]
+    #[error("`{}` has more than {} files or more than {} bytes", path.user_display(), limits.entries, limits.bytes)]
     TooLarge { path: PathBuf, limits: ModuleLimits },
     /// Git would apply settings that came with the module.
-    #[error("its directory `{}` looks like a git repository, which could make git run commands", path.display())]
+    #[error("its directory `{}` looks like a git repository, which could make git run commands", path.user_display())]
     EmbeddedRepository {
         /// Relative to the package.
         path: PathBuf,

@@ -25,13 +25,12 @@ pub enum ExpiredKeysPolicy {
 }
 
 impl KeyArgs {
-    /// The user's choice, or else the tool's default.
-    pub(crate) fn expired_keys_or(self, tool_default: ExpiredKeyPolicy) -> ExpiredKeyPolicy {
-        match self.expired_keys {
-            None => tool_default,
-            Some(ExpiredKeysPolicy::Accept) => ExpiredKeyPolicy::Accept,
-            Some(ExpiredKeysPolicy::Warn) => ExpiredKeyPolicy::Warn,
-            Some(ExpiredKeysPolicy::Reject) => ExpiredKeyPolicy::Reject,
-        }
+    /// The user's choice; `None` for the tool's default.
+    pub(crate) fn policy(self) -> Option<ExpiredKeyPolicy> {
+        self.expired_keys.map(|choice| match choice {
+            ExpiredKeysPolicy::Accept => ExpiredKeyPolicy::Accept,
+            ExpiredKeysPolicy::Warn => ExpiredKeyPolicy::Warn,
+            ExpiredKeysPolicy::Reject => ExpiredKeyPolicy::Reject,
+        })
     }
 }

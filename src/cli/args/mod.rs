@@ -1,22 +1,27 @@
 //! Arguments that several commands share.
 //!
-//! `global` has the options of all commands. `exclude`, `keys` and `variables` are groups that
-//! commands flatten into their own arguments, which are in `cli::commands`.
+//! `global` has the options of all commands. `shared` and `format` say which commands have the
+//! options for downloads and further formats. The other modules are groups that commands
+//! flatten into their own arguments, which are in `cli::commands`.
 
-mod exclude;
-mod from;
+mod format;
 mod global;
 mod keys;
-mod location;
-mod search;
+mod mirror;
+mod missing_platform;
+mod preview;
+mod roots;
+mod shared;
 mod size;
 mod variables;
 
-pub(crate) use exclude::ExcludeArgs;
-pub(crate) use from::FromArgs;
+pub(crate) use format::adjust_formats;
 pub(crate) use global::{ColorChoice, GlobalArgs, ToolName, parse_positive};
 pub(crate) use keys::KeyArgs;
-pub(crate) use location::not_a_directory;
-pub(crate) use search::SearchArgs;
+pub(crate) use mirror::{MirrorArg, SourceArgs};
+pub(crate) use missing_platform::MissingPlatform;
+pub(crate) use preview::PreviewArgs;
+pub(crate) use roots::RootArgs;
+pub(crate) use shared::SharedArgs;
 pub(crate) use size::parse_size;
 pub(crate) use variables::VariableArgs;

@@ -6,12 +6,10 @@ use clap::{Args, Subcommand};
 use crate::address::Hostname;
 use crate::cli::commands::login::{LoginArgs, parse_host};
 use crate::cli::commands::logout::LogoutArgs;
-use crate::cli::output::{CredentialsRow, JsonReport, status_lines};
-use crate::cli::session::{AuthSession, Session};
-use crate::credentials::{HELPER_NAME, install_helper};
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::login::{auth_status, auth_token};
-use crate::settings::{helper_install_dir, home_dir};
+use crate::cli::output::AnyReport;
+use crate::cli::session::Session;
+use crate::diagnostic::Diagnostic;
+use crate::login::{auth_status, auth_token, install_as_helper};
 
 #[derive(Debug, Args)]
 pub struct AuthArgs {
@@ -53,62 +51,17 @@ pub enum AuthCommand {
 }
 
 impl AuthArgs {
-    pub(crate) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
+    pub(crate) async fn run(&self, session: &Session<'_>) -> Result<AnyReport, Diagnostic> {
         match &self.command {
-            AuthCommand::Login(args) => return args.run(session).await,
-            AuthCommand::Logout(args) => return args.run(session).await,
-            AuthCommand::Status { hosts } => show_status(session, hosts).await?,
+            AuthCommand::Login(args) => args.run(session).await.map(AnyReport::new),
+            AuthCommand::Logout(args) => args.run(session).await.map(AnyReport::new),
+            AuthCommand::Status { hosts } => auth_status(session, hosts).await.map(AnyReport::new),
+            AuthCommand::InstallHelper => install_as_helper(session).map(AnyReport::new),
             AuthCommand::Token { host } => {
-                let auth = AuthSession::new(session)?;
-                let token = auth_token(host, &auth.credentials()).await?;
-                session.printer.print_secret(&token);
+                // Reports are serializable, so a token is never part of one.
+                session.printer.print_secret(&auth_token(session, host).await?);
+                Ok(AnyReport::new(()))
             }
-            AuthCommand::InstallHelper => run_install_helper(session, &AuthSession::new(session)?)?,
-        }
-        Ok(None)
-    }
-
-    /// The command's name in reports.
-    pub(crate) fn name(&self) -> &'static str {
-        match self.command {
-            AuthCommand::Login(_) => "login",
-            AuthCommand::Logout(_) => "logout",
-            AuthCommand::Status { .. } => "auth status",
-            AuthCommand::Token { .. } => "auth token",
-            AuthCommand::InstallHelper => "auth install-helper",
         }
     }
-}
-
-async fn show_status(session: &Session<'_>, hosts: &[Hostname]) -> Result<(), Diagnostic> {
-    let auth = AuthSession::new(session)?;
-    let credentials = auth.credentials();
-    let statuses = auth_status(hosts, &credentials, auth.keyring_hosts()?).await;
-    credentials.ignored_token_warnings().for_each(|reason| tracing::warn!("{reason}"));
-    if session.printer.is_json() {
-        let rows = statuses.iter().map(CredentialsRow::from_status).collect();
-        let report = JsonReport::from_credentials("auth status", rows);
-        session.printer.json(&report);
-    } else {
-        session.printer.output(status_lines(&statuses));
-    }
-    Ok(())
-}
-
-fn run_install_helper(session: &Session<'_>, auth: &AuthSession) -> Result<(), Diagnostic> {
-    let program = std::env::current_exe().map_err(|error| {
-        ExitCode::Local.error("cannot determine the path of this program").caused_by(&error)
-    })?;
-    let home = home_dir(session.environment);
-    let path = helper_install_dir(session.tool, session.environment, home.as_deref());
-    let path = install_helper(&program, path)?;
-    session.printer.note(&format!("installed as `{}`", path.display()));
-    let configured = auth.config.helpers.get(HELPER_NAME);
-    if let Some(configured) = configured {
-        session.printer.note(&format!("`{}` uses it already", configured.location));
-        return Ok(());
-    }
-    session.printer.note(&format!("add this to the CLI configuration{}:", auth.main_file_suffix()));
-    session.printer.output(format!("credentials_helper \"{HELPER_NAME}\" {{}}"));
-    Ok(())
 }

@@ -4,7 +4,6 @@ use clap::{Args, Command};
 use clap_complete::Shell;
 
 use crate::cli::session::Session;
-use crate::diagnostic::ExitCode;
 
 #[derive(Debug, Args)]
 pub struct CompletionsArgs {
@@ -14,9 +13,8 @@ pub struct CompletionsArgs {
 }
 
 impl CompletionsArgs {
-    pub(crate) fn run(&self, session: &Session<'_>, cli: Command) -> Option<ExitCode> {
+    pub(crate) fn run(&self, session: &Session<'_>, cli: Command) {
         session.printer.document(&completion_script(cli, self.shell));
-        None
     }
 }
 

@@ -5,23 +5,15 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 
 use crate::address::Platform;
-use crate::cli::args::{FromArgs, KeyArgs, SearchArgs, VariableArgs};
-use crate::cli::commands::install_module;
-use crate::cli::commands::install_module::is_module_address;
-use crate::cli::print_summary::{report, report_roots};
-use crate::cli::session::{
-    Purpose, RootModules, SearchMode, Session, parse_platforms, reject_directories,
-};
-use crate::configuration::RootKind;
+use crate::cli::args::{KeyArgs, RootArgs, SourceArgs, VariableArgs};
+use crate::cli::output::AnyReport;
+use crate::cli::session::{CommandOptions, Session};
+use crate::context::parse_platforms;
 use crate::diagnostic::{Diagnostic, ExitCode, hint};
 use crate::project::{
-    DependencyScope, InstallDirRequest, InstallRequest, RootsSummary, UnusedLocks,
-    ensure_separate_data_dirs, install_into_directory, install_roots,
+    DependencyScope, InstallOptions, install, install_addresses, reject_directories,
 };
 use crate::provider::LockMode;
-
-const UNITS_NOTE: &str =
-    "note: for Terragrunt units this only fills the cache; use `provender exec -- terragrunt ...`";
 
 #[derive(Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
@@ -29,7 +21,7 @@ pub struct InstallArgs {
     /// Providers to install into a filesystem mirror directory,
     /// `[HOST/]NAMESPACE/TYPE[@CONSTRAINT]`, or one module,
     /// `[HOST/]NAMESPACE/NAME/SYSTEM[//SUBDIR][@CONSTRAINT]`
-    #[arg(value_name = "ADDRESS")]
+    #[arg(value_name = "ADDRESS", conflicts_with_all = ["recursive", "root"])]
     pub addresses: Vec<String>,
 
     /// Target directory; required with addresses
@@ -55,17 +47,9 @@ pub struct InstallArgs {
     #[arg(long, conflicts_with = "addresses")]
     pub locked: bool,
 
-    /// Install every root module in `--chdir` and below, downloading each package once
-    ///
-    /// A root module is a directory with a lock file, or with configuration that has a `backend` or
-    /// `cloud` block or that no module outside of it calls as a local module. Hidden directories
-    /// and links to directories are skipped. If one root module fails, the others are still installed.
-    #[arg(long, conflicts_with = "addresses")]
-    pub recursive: bool,
-
     /// Which root modules to find
     #[command(flatten)]
-    pub search: SearchArgs,
+    pub roots: RootArgs,
 
     /// Install only providers, using the modules that are already installed
     #[arg(long, conflicts_with_all = ["modules_only", "addresses"])]
@@ -77,7 +61,7 @@ pub struct InstallArgs {
 
     /// The mirror to read
     #[command(flatten)]
-    pub from: FromArgs,
+    pub source: SourceArgs,
 
     /// How to treat signing keys
     #[command(flatten)]
@@ -89,56 +73,28 @@ pub struct InstallArgs {
 }
 
 impl InstallArgs {
-    pub(crate) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
-        if self.addresses.is_empty() {
-            self.install_roots(session).await
-        } else {
-            self.install_addresses(session).await
+    pub(crate) fn options(&self) -> CommandOptions<'_> {
+        CommandOptions {
+            keys: self.keys,
+            source: self.source.source(),
+            ..CommandOptions::for_roots(&self.roots, &self.variables)
+                .recursive_unless(!self.addresses.is_empty())
         }
     }
 
-    async fn install_roots(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
-        let platform = self.single_platform()?;
-        let mode = SearchMode::strict_if(self.locked);
-        if self.upgrade {
-            session.note_configured_mirror();
+    pub(crate) async fn run(&self, session: &Session<'_>) -> Result<AnyReport, Diagnostic> {
+        if !self.addresses.is_empty() {
+            let dir = self.target_dir(session)?;
+            let summary = install_addresses(session, &self.addresses, &self.platform, dir).await?;
+            return Ok(AnyReport::new(summary));
         }
-        let root_modules = RootModules::find(session, mode, Purpose::Install).await?;
-        let reporter = session.reporter();
-        let cache = session.writable_cache();
-        let fetcher = root_modules.fetcher(&reporter, cache.as_ref());
 
-        let roots = root_modules.with_sources(session);
-        ensure_separate_data_dirs(roots.iter().map(|root| &root.module))?;
-
-        let marks = (!self.locked).then(|| root_modules.mark_unfinished(session));
-        let request = InstallRequest {
-            roots,
-            platform,
+        let options = InstallOptions {
+            platform: self.single_platform()?,
             lock_mode: self.lock_mode(),
-            unused_locks: UnusedLocks::Remove,
-            link_mode: session.cache.link_mode,
-            jobs: session.settings.jobs,
             scope: DependencyScope::from_flags(self.providers_only, self.modules_only),
-            temp_dir: session.temp_dir(),
         };
-        let mut results = install_roots(&fetcher, &request).await;
-        let roots = request.roots;
-        drop(reporter);
-        if roots.iter().any(|root| root.module.is_unit()) {
-            session.printer.note(UNITS_NOTE);
-        }
-        if roots.iter().any(|root| root.module.kind == RootKind::Stack) {
-            session.printer.note("note: for Terraform Stacks this only fills the cache");
-        }
-        if session.settings.is_recursive {
-            let tree = RootsSummary::new("install", &roots, results);
-            if let Some(marks) = marks.filter(|_| tree.exit_code().is_none()) {
-                marks.remove();
-            }
-            return Ok(report_roots(session, "install", &tree));
-        }
-        Ok(report(session, "install", &results.remove(0)?))
+        install(session, &options).await.map(AnyReport::new)
     }
 
     fn single_platform(&self) -> Result<Platform, Diagnostic> {
@@ -165,49 +121,6 @@ impl InstallArgs {
             (false, true) => LockMode::Locked,
             (false, false) => LockMode::Keep,
         }
-    }
-
-    async fn install_addresses(
-        &self,
-        session: &Session<'_>,
-    ) -> Result<Option<ExitCode>, Diagnostic> {
-        let dir = self.target_dir(session)?;
-        if let Some(text) = self.addresses.iter().find(|text| is_module_address(text)) {
-            return self.install_module(session, text, dir).await;
-        }
-        let addresses = self.addresses.iter().map(|text| session.parse_provider(text));
-        let request = InstallDirRequest {
-            dir: session.resolve_path(dir),
-            requests: addresses.collect::<Result<_, _>>()?,
-            platforms: parse_platforms(&self.platform)?,
-            jobs: session.settings.jobs,
-        };
-        let clients = session.clients(Purpose::InstallInto(&request.dir))?;
-        let reporter = session.reporter();
-        let cache = session.writable_cache();
-        let fetcher = clients.fetcher(&reporter, cache.as_ref());
-        let summary = install_into_directory(&*clients.source, &fetcher, &request).await;
-        drop(reporter);
-        Ok(report(session, "install", &summary))
-    }
-
-    async fn install_module(
-        &self,
-        session: &Session<'_>,
-        text: &str,
-        dir: &Path,
-    ) -> Result<Option<ExitCode>, Diagnostic> {
-        if self.addresses.len() > 1 {
-            return Err(ExitCode::Usage
-                .error(format!("`{text}` is a module, and modules are installed one at a time"))
-                .hint(hint!("run ", ["install", "ADDRESS", "--dir", "DIR"], " for each module")));
-        }
-        if !self.platform.is_empty() {
-            return Err(ExitCode::Usage
-                .error(format!("`{text}` is a module, and modules do not depend on the platform"))
-                .hint("remove `--platform`"));
-        }
-        install_module::run(session, text, dir).await
     }
 
     /// The target directory. It has no default, because an implied local mirror would hide the

@@ -4,13 +4,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clap::Args;
-use clap::builder::RangedU64ValueParser;
 
 use crate::address::Hostname;
-use crate::cli::output::{CredentialsRow, JsonReport, TerminalDialog, login_lines};
-use crate::cli::session::{AuthSession, Session};
-use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::login::{BrowserMode, LoginRequest, TokenSource, log_in};
+use crate::cli::output::TerminalDialog;
+use crate::cli::session::Session;
+use crate::diagnostic::Diagnostic;
+use crate::login::{BrowserMode, LoginOutcome, LoginRequest, TokenSource, log_in};
+use crate::settings::parse_duration;
 
 #[derive(Debug, Args)]
 pub struct LoginArgs {
@@ -29,37 +29,36 @@ pub struct LoginArgs {
     #[arg(long, conflicts_with_all = ["no_browser", "timeout"])]
     pub token_stdin: bool,
 
-    /// How long to wait for the browser, in seconds [default: 300]
-    #[arg(long, value_name = "SECONDS", value_parser = RangedU64ValueParser::<u64>::new().range(1..=86_400))]
-    pub timeout: Option<u64>,
+    /// How long to wait for the browser, e.g. `90s`
+    #[arg(long, value_name = "DURATION", value_parser = parse_timeout, default_value = "5m")]
+    pub timeout: Duration,
 }
 
 pub(crate) fn parse_host(text: &str) -> Result<Hostname, String> {
     text.parse().map_err(|error: crate::address::HostnameError| error.to_string())
 }
 
+fn parse_timeout(text: &str) -> Result<Duration, String> {
+    let timeout = parse_duration(text)?;
+
+    if timeout.is_zero() {
+        return Err("expected at least `1s`".to_owned());
+    }
+    Ok(timeout)
+}
+
 impl LoginArgs {
-    pub(crate) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
-        let auth = AuthSession::new(session)?;
-        let from = if self.token_stdin {
+    pub(crate) async fn run(&self, session: &Session<'_>) -> Result<LoginOutcome, Diagnostic> {
+        let token_source = if self.token_stdin {
             TokenSource::StandardInput
         } else {
             TokenSource::Host {
                 browser: if self.no_browser { BrowserMode::Manual } else { BrowserMode::Open },
-                timeout: Duration::from_secs(self.timeout.unwrap_or(300)),
+                timeout: self.timeout,
             }
         };
-        let request = LoginRequest { host: self.host.clone(), token_source: from };
-        let dialog = Arc::new(TerminalDialog::new(session.printer.clone()));
-        let login = auth.login_context(session);
-        let outcome = log_in(&request, &login, auth.helper(), dialog).await?;
-        if session.printer.is_json() {
-            let rows = vec![CredentialsRow::from_login(&outcome)];
-            let report = JsonReport::from_credentials("login", rows);
-            session.printer.json(&report);
-        } else {
-            session.printer.output(login_lines(&outcome));
-        }
-        Ok(None)
+        let request = LoginRequest { host: self.host.clone(), token_source };
+
+        log_in(session, &request, Arc::new(TerminalDialog::new(session.printer.clone()))).await
     }
 }

@@ -8,9 +8,9 @@ use clap_mangen::Man;
 use clap_mangen::roff::{Roff, bold, roman};
 
 use crate::cli::manual::{Section, sections};
-use crate::cli::print_summary::stdout_error;
+use crate::cli::output::stdout_error;
 use crate::cli::session::Session;
-use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::diagnostic::Diagnostic;
 use crate::fs;
 use crate::fs::RootedPath;
 
@@ -29,11 +29,7 @@ pub struct ManPage {
 }
 
 impl ManArgs {
-    pub(crate) fn run(
-        &self,
-        session: &Session<'_>,
-        cli: Command,
-    ) -> Result<Option<ExitCode>, Diagnostic> {
+    pub(crate) fn run(&self, session: &Session<'_>, cli: Command) -> Result<(), Diagnostic> {
         let pages = man_pages(cli).map_err(|error| stdout_error(&error))?;
         match &self.dir {
             Some(dir) => {
@@ -44,7 +40,7 @@ impl ManArgs {
             }
             None => pages.iter().take(1).for_each(|page| session.printer.document(&page.text)),
         }
-        Ok(None)
+        Ok(())
     }
 }
 

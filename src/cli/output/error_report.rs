@@ -1,11 +1,12 @@
 //! Splits an error into its parts, so that text and JSON show the same.
 
 use std::collections::HashMap;
-use std::path::PathBuf;
+use std::path::{MAIN_SEPARATOR, PathBuf};
 
 use crate::cli::output::abbreviation::{format_list, root_module_dir};
-use crate::cli::output::hints::filter_hints;
-use crate::diagnostic::{Diagnostic, ExitCode, Problem, RootOption, Scope, Snippet};
+use crate::diagnostic::{
+    Diagnostic, ExitCode, Hint, Problem, RootOption, Scope, Snippet, UserDisplay,
+};
 use crate::report::pluralize;
 
 pub(super) struct ErrorReport {
@@ -56,12 +57,23 @@ impl<'e> AffectedRoots<'e> {
     /// same for all affected root modules.
     fn reason(&self) -> Vec<String> {
         let causes = self.cause.chain().skip(1).map(ToString::to_string);
-        let without_dir = |message: String| match self.dir.as_ref().and_then(|it| it.to_str()) {
-            Some(dir) => message.replace(dir, ""),
+        let without_dir = |message: String| match &self.dir {
+            Some(dir) => remove_dir(&message, &dir.user_display().to_string()),
             None => message,
         };
         std::iter::once(self.cause.message_citing("")).chain(causes).map(without_dir).collect()
     }
+}
+
+/// A key for comparing messages: `message` with its paths relative to `dir`. A module that has the
+/// name of the directory keeps it.
+fn remove_dir(message: &str, dir: &str) -> String {
+    let mut key = format!(" {message}").replace(&format!(" in `{dir}`"), " in `.`");
+
+    for opening in [" ", "`", "(", "\n"] {
+        key = key.replace(&format!("{opening}{dir}{MAIN_SEPARATOR}"), opening);
+    }
+    key
 }
 
 /// The option that the commands in the hints of `error` need.
@@ -73,6 +85,16 @@ fn root_option(error: &Diagnostic) -> Option<RootOption> {
     }
 }
 
+/// The hints of `error`, with commands that select the root modules `roots`.
+fn hint_texts(error: &Diagnostic, roots: Option<&RootOption>) -> Vec<String> {
+    let complete = |hint: Hint| match roots {
+        Some(option) => hint.for_roots(option).to_string(),
+        None => hint.to_string(),
+    };
+
+    error.hints().into_iter().map(complete).collect()
+}
+
 impl ErrorReport {
     pub(super) fn new(error: &Diagnostic) -> Self {
         let mut report = Self {
@@ -80,7 +102,7 @@ impl ErrorReport {
             causes: Vec::new(),
             problems: Vec::new(),
             snippet: error.chain().find_map(Diagnostic::snippet).cloned(),
-            hints: filter_hints(error.hints(), root_option(error).as_ref()),
+            hints: hint_texts(error, root_option(error).as_ref()),
             host_cause_index: None,
         };
         let mut last = report.message.clone();
@@ -147,7 +169,7 @@ impl ErrorReport {
         if let Some(AffectedRoots { verb, cause, roots, locations, .. }) =
             affected.filter(|it| it.roots.len() > 1)
         {
-            report.hints = filter_hints(error.hints(), Some(&RootOption::Recursive));
+            report.hints = hint_texts(error, Some(&RootOption::Recursive));
             report.snippet = None;
             report.message = format!("cannot {verb} the root modules {}", format_list(&roots));
             if let Some(first) = report.causes.first_mut().filter(|_| !locations.is_empty()) {
@@ -198,6 +220,19 @@ mod tests {
             ErrorReport::new(&inner.context("cannot mirror it: the signature is by another key"));
         assert!(report.causes.is_empty());
         assert!(report.problems.iter().map(|problem| &problem.message).eq(["a", "b"]));
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn messages_are_compared_without_the_directory_of_their_root_module() {
+        for (in_a, in_b, is_same) in [
+            ("cannot read `a/data/x`", "cannot read `b/data/x`", true),
+            ("the configuration in `a` is invalid", "the configuration in `b` is invalid", true),
+            ("module `a` is not locked", "module `a` is not locked", true),
+            ("module `a` is not locked", "module `b` is not locked", false),
+        ] {
+            assert_eq!(remove_dir(in_a, "a") == remove_dir(in_b, "b"), is_same, "{in_b}");
+        }
     }
 
     #[test]

@@ -12,14 +12,14 @@ use serde::Serialize;
 
 use crate::cli::output::abbreviation::shorten_sources;
 use crate::cli::output::error_report::ErrorReport;
-use crate::cli::output::json::JsonPackage;
 use crate::cli::output::lines::{Lines, sanitize_json, sanitize_line, sanitize_url};
+use crate::cli::output::report::Format;
 use crate::cli::output::snippet;
 use crate::cli::output::table::Table;
 use crate::cli::output::terminal::{stderr_width, stdout_width};
 use crate::cli::output::wrap::message_lines;
 use crate::diagnostic::Diagnostic;
-use crate::report::PackageOutcome;
+use crate::report::{PackageOutcome, PackageRow};
 use crate::secret::Secret;
 
 /// A server runs for months, so it repeats warnings, and remembers only so many.
@@ -54,8 +54,8 @@ pub(crate) struct PrinterOptions {
     pub colour: Colour,
     /// Whether to show progress bars on stderr.
     pub bars: bool,
-    /// Whether stdout is reserved for a single JSON document.
-    pub json: bool,
+    /// For stdout.
+    pub format: Format,
 }
 
 /// Writes all output of the program. Clones share the streams and the state.
@@ -69,7 +69,9 @@ pub(crate) struct Printer {
     stderr_width: Option<usize>,
     has_timestamps: bool,
     write_error: Arc<Mutex<Option<io::Error>>>,
-    finished: Arc<Mutex<Vec<JsonPackage>>>,
+    finished: Arc<Mutex<Vec<PackageRow>>>,
+    /// The warnings for the JSON document.
+    warnings: Arc<Mutex<Vec<String>>>,
     warned: Arc<Mutex<HashMap<String, Instant>>>,
 }
 
@@ -98,6 +100,7 @@ impl Printer {
             has_timestamps: false,
             write_error: Arc::default(),
             finished: Arc::default(),
+            warnings: Arc::default(),
             warned: Arc::default(),
         }
     }
@@ -111,8 +114,8 @@ impl Printer {
         self.options.verbosity
     }
 
-    pub(crate) fn is_json(&self) -> bool {
-        self.options.json
+    pub(crate) fn format(&self) -> Format {
+        self.options.format
     }
 
     /// The container for progress bars, if they are enabled.
@@ -148,9 +151,9 @@ impl Printer {
         self.write_stdout(&format!("{}\n", sanitize_json(&value.to_string())));
     }
 
-    /// Prints what a run has done on stdout, unless `-q` is given.
+    /// Prints what a run has done on stdout, unless `-q` or another format than text is given.
     pub(crate) fn summary(&self, lines: impl Into<Lines>) {
-        if self.options.verbosity >= Verbosity::Normal {
+        if self.options.verbosity >= Verbosity::Normal && self.options.format == Format::Text {
             let width = stdout_width();
             let wrapped = lines.into().into_iter().flat_map(|it| message_lines("", &it, width));
             self.output(wrapped.collect::<Lines>());
@@ -178,15 +181,31 @@ impl Printer {
 
     /// Remembers a finished package for the JSON document, in case the run is interrupted.
     pub(super) fn record_finished(&self, outcome: &PackageOutcome) {
-        if self.options.json {
+        if self.options.format == Format::Json {
             let mut finished = self.finished.lock();
-            finished.push(JsonPackage::from_provider(outcome));
+            finished.push(PackageRow::from_provider(outcome));
         }
     }
 
     /// The packages finished so far, if the output is JSON.
-    pub(crate) fn take_finished(&self) -> Vec<JsonPackage> {
+    pub(super) fn take_finished(&self) -> Vec<PackageRow> {
         std::mem::take(&mut *self.finished.lock())
+    }
+
+    fn record_warning(&self, text: &str) {
+        if self.options.format != Format::Json {
+            return;
+        }
+
+        let mut warnings = self.warnings.lock();
+        if warnings.len() < MAX_REMEMBERED_WARNINGS && !warnings.iter().any(|known| known == text) {
+            warnings.push(text.to_owned());
+        }
+    }
+
+    /// The distinct warnings so far, if the output is JSON. `-q` does not hide them.
+    pub(super) fn take_warnings(&self) -> Vec<String> {
+        std::mem::take(&mut *self.warnings.lock())
     }
 
     /// The error that prevented a result from being written to stdout, if any.
@@ -206,6 +225,11 @@ impl Printer {
         if self.options.verbosity >= Verbosity::Normal {
             self.write_stderr_line(table.render_within(self.stderr_width).to_string().trim_end());
         }
+    }
+
+    /// Prints what a question is about on stderr. Ignores `-q`, as the question does.
+    pub(crate) fn prompt_details(&self, lines: &Lines) {
+        self.write_stderr_line(lines.to_string().trim_end());
     }
 
     /// Prints a URL that the user must open on a line of its own on stderr, including its secrets.
@@ -231,6 +255,7 @@ impl Printer {
     /// Prints a warning on stderr, unless `-q` is given. Repeated warnings, for example from
     /// several root modules, are printed once. Other modules use `tracing::warn!`.
     pub(super) fn warning(&self, text: &str) {
+        self.record_warning(text);
         if self.options.verbosity == Verbosity::Quiet {
             return;
         }
@@ -350,7 +375,7 @@ mod tests {
     }
 
     fn options(verbosity: Verbosity, colour: Colour) -> PrinterOptions {
-        PrinterOptions { verbosity, colour, bars: false, json: false }
+        PrinterOptions { verbosity, colour, bars: false, format: Format::Text }
     }
 
     fn broken() -> Diagnostic {

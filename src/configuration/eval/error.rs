@@ -4,6 +4,7 @@ use std::fmt;
 use std::path::PathBuf;
 
 use crate::address::Tool;
+use crate::diagnostic::UserDisplay;
 
 /// The maximum length of each text in an error.
 const MAX_QUOTED_CHARS: usize = 500;
@@ -116,11 +117,11 @@ impl fmt::Display for ValueRestriction {
                 write!(
                     f,
                     "a value in `{}`, which is linked from outside the repository",
-                    file.display()
+                    file.user_display()
                 )
             }
             Self::UnreadableFile { file, reason } => {
-                write!(f, "values in `{}`, which is ignored: {reason}", file.display())
+                write!(f, "values in `{}`, which is ignored: {reason}", file.user_display())
             }
             Self::UnparsableArguments { variable } => {
                 write!(f, "values in `{variable}`, which has an open quote or a shell operator")
@@ -129,7 +130,7 @@ impl fmt::Display for ValueRestriction {
                 write!(
                     f,
                     "the workspace, but `{}` is not a regular file with a name",
-                    file.display()
+                    file.user_display()
                 )
             }
         }

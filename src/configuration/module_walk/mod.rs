@@ -49,7 +49,7 @@ use crate::configuration::scan::{
     CallSource, Declarations, ModuleCall, ModuleKind, ModuleScan, ParsedModule, ScanError,
     VALIDATE_HINT, is_stack_file,
 };
-use crate::diagnostic::{Diagnostic, ExitCode, Location};
+use crate::diagnostic::{Diagnostic, ExitCode, Location, UserDisplay};
 use crate::fs;
 use crate::fs::{ReadRoot, ReadRootError, SafePath};
 use crate::hcl::share_large_stack;
@@ -583,7 +583,7 @@ impl ModuleWalk {
             // `install` could replace the files after they were read, and the new ones could call
             // any module (promise 4).
             return Err(ExitCode::Local
-                .error(format!("`{}` is part of an installed package", dir.display()))
+                .error(format!("`{}` is part of an installed package", dir.user_display()))
                 .hint("use the source of that package, followed by `//DIRECTORY`")
                 .into());
         }

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode};
+use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode, UserDisplay};
 use crate::fs::DiskError;
 
 /// A directory that the tools would read but this program skips.
@@ -11,7 +11,7 @@ pub(crate) enum SkippedDirectory {
     #[error("{}: {}", .0, .0.source)]
     Unreadable(DiskError),
     /// Configuration that is only reachable through a link. Nothing is written there (promise 2).
-    #[error("the link `{link}` to configuration in `{}` is not followed; if that is a root module, use `--chdir {link}`", target.display())]
+    #[error("the link `{link}` to configuration in `{}` is not followed; if that is a root module, use `--chdir {link}`", target.user_display())]
     Linked {
         /// The link's path below the top.
         link: String,
@@ -22,7 +22,7 @@ pub(crate) enum SkippedDirectory {
 /// Why the search failed: it found nothing, cannot read the top directory, or exceeded a limit.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum RootModulesError {
-    #[error("there is no root module in or below `{}`", top.display())]
+    #[error("there is no root module in or below `{}`", top.user_display())]
     NotFound { top: PathBuf },
     #[error(transparent)]
     Other(#[from] Diagnostic),

@@ -39,7 +39,7 @@ use crate::configuration::root_modules::error::SkippedDirectory;
 use crate::configuration::scan::{LocalCalls, is_stack_file};
 use crate::configuration::terragrunt::{Unit, UnitEnvironment, unit_file};
 use crate::configuration::tool_choice::{ChosenBy, ToolChoice};
-use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use crate::fs::DiskError;
 use crate::hcl::parallel_map;
 use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
@@ -202,11 +202,14 @@ impl<'s> Walk<'s> {
             Err(ExitCode::Local.error(message).hint(hint))
         };
         if self.visited.len() > self.limit {
-            let (top, limit) = (top.display(), self.limit);
+            let (top, limit) = (top.user_display(), self.limit);
             return too_large(format!("there are more than {limit} directories below `{top}`"));
         }
         if queued.relative.components().count() > MAX_DEPTH {
-            return too_large(format!("`{}` is more than {MAX_DEPTH} levels deep", dir.display()));
+            return too_large(format!(
+                "`{}` is more than {MAX_DEPTH} levels deep",
+                dir.user_display()
+            ));
         }
         match list_dir(&dir) {
             Ok(entries) => self.visit_entries(queued, dir, entries),

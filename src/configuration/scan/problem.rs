@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::{fmt, io};
 
-use crate::diagnostic::{Classification, Classify, ExitCode, Location, Problems};
+use crate::diagnostic::{Classification, Classify, ExitCode, Location, Problems, UserDisplay};
 
 /// One error in a configuration file.
 #[derive(Debug)]
@@ -80,9 +80,9 @@ pub(crate) const VALIDATE_HINT: &str = "files outside the repository are not quo
 /// Why a module cannot be read.
 #[derive(Debug, thiserror::Error)]
 pub enum ScanError {
-    #[error("cannot read the module directory `{}`", directory.display())]
+    #[error("cannot read the module directory `{}`", directory.user_display())]
     Directory { directory: PathBuf, source: io::Error },
-    #[error("the configuration in `{}` is invalid", directory.display())]
+    #[error("the configuration in `{}` is invalid", directory.user_display())]
     Invalid {
         directory: PathBuf,
         /// All problems, ordered by file and location.

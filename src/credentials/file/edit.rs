@@ -8,7 +8,7 @@ use std::path::Path;
 
 use crate::address::Hostname;
 use crate::credentials::file::format::CredentialsFile;
-use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use crate::fs;
 use crate::fs::{FileLock, RootedPath, TempFile};
 use crate::secret::Secret;
@@ -18,7 +18,7 @@ const MAX_FILE_SIZE: u64 = 4 << 20;
 
 /// The result of storing or removing a token, with the side effects that deserve a warning.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct EditOutcome {
+pub(crate) struct EditOutcome {
     /// `false` if there was nothing to remove.
     pub changed: bool,
     /// The reason why the tools cannot read the file, if any.
@@ -35,7 +35,7 @@ pub(crate) fn read(path: &Path) -> Result<CredentialsFile, Diagnostic> {
         Err(error) => return Err(error.into()),
     };
     CredentialsFile::parse(&bytes).map_err(|cause| {
-        let path = path.display();
+        let path = path.user_display();
         ExitCode::Local
             .error(format!("cannot edit the credentials file `{path}`"))
             .caused_by(&cause)
@@ -100,7 +100,7 @@ async fn lock(path: &Path) -> Result<FileLock, Diagnostic> {
         move || Ok(FileLock::try_exclusive(&file)?)
     };
     let warn_waiting = || {
-        let path = path.display();
+        let path = path.user_display();
         tracing::warn!("waiting for another process to finish editing `{path}`");
     };
     fs::poll_until_ready(try_lock, warn_waiting).await

@@ -14,7 +14,7 @@ use crate::address::Hostname;
 use crate::credentials::file::CredentialsResponse;
 use crate::credentials::helper::process::run_helper;
 use crate::credentials::helper::search::find_helper;
-use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use crate::secret::{Secret, sanitize_server_text};
 use crate::settings::HelperSetting;
 
@@ -35,7 +35,8 @@ impl CredentialsHelper {
     pub fn find(setting: &HelperSetting, dirs: &[PathBuf]) -> Result<Self, Diagnostic> {
         let name = setting.name.clone();
         let Some(program) = find_helper(&name, dirs) else {
-            let dirs: Vec<String> = dirs.iter().map(|dir| format!("`{}`", dir.display())).collect();
+            let dirs: Vec<String> =
+                dirs.iter().map(|dir| format!("`{}`", dir.user_display())).collect();
             let dirs = dirs.join(" or ");
             let message =
                 format!("the credentials helper `{name}` is configured but not installed");
@@ -89,7 +90,8 @@ impl CredentialsHelper {
         let input = token.map(|token| CredentialsResponse::new(Some(token)).render());
         let output = run_helper(&self.program, arguments, input.as_deref()).await;
         let output = output.map_err(|cause| {
-            let message = format!("cannot run the credentials helper `{}`", self.program.display());
+            let message =
+                format!("cannot run the credentials helper `{}`", self.program.user_display());
             ExitCode::Local.error(message).caused_by(&cause)
         })?;
         if output.status.success() {

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use crate::credentials::token_storage::TokenStorage;
-use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use crate::fs;
 use crate::settings::HelperInstallDir;
 
@@ -18,7 +18,7 @@ pub(crate) fn install_helper(
 ) -> Result<PathBuf, Diagnostic> {
     let HelperInstallDir { dir, shadowed_dir } = location.ok_or_else(TokenStorage::no_home)?;
     if let Some(shadowed) = shadowed_dir {
-        let (dir, shadowed) = (dir.display(), shadowed.display());
+        let (dir, shadowed) = (dir.user_display(), shadowed.user_display());
         let error = format!(
             "if the directory `{dir}` existed, `tofu` would no longer read its tokens and settings in `{shadowed}`"
         );
@@ -30,7 +30,7 @@ pub(crate) fn install_helper(
     fs::create_private_dir_all(&dir)?;
     let helper_path = dir.join(format!("{HELPER_PROGRAM}{}", std::env::consts::EXE_SUFFIX));
     if helper_path.symlink_metadata().is_ok() && !is_this_program(&helper_path, program) {
-        let helper_path = helper_path.display();
+        let helper_path = helper_path.user_display();
         let error = format!("`{helper_path}` already exists and is not this program");
         return Err(ExitCode::Local.error(error).hint(format!("move `{helper_path}` away")));
     }

@@ -27,7 +27,7 @@ use crate::version::{ModuleVersion, ModuleVersionError};
 fn conflict_hint() -> Hint {
     hint!(
         "keep one side, e.g. with `git checkout --ours .provender.lock.hcl`, then run ",
-        retry["lock"],
+        ["lock"],
         " to complete it"
     )
 }

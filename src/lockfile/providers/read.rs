@@ -24,7 +24,7 @@ use crate::version::{Version, VersionConstraints};
 fn conflict_hint() -> Hint {
     hint!(
         "keep one side, e.g. with `git checkout --ours .terraform.lock.hcl`, then run ",
-        retry["install"],
+        ["install"],
         " to complete it"
     )
 }

@@ -214,13 +214,12 @@ impl FileStore for BucketStore {
         None
     }
 
-    fn top_dirs(&self) -> BoxFuture<'_, Result<Vec<String>, Diagnostic>> {
+    fn check(&self) -> BoxFuture<'_, Result<(), Diagnostic>> {
         Box::pin(async move {
             let listed = self.store.list_with_delimiter(Some(&self.location.prefix)).await;
             let url = PathBuf::from(self.location());
-            let listed =
-                listed.map_err(|error| store_error(self.location.kind, "list", &url, &error))?;
-            Ok(listed.common_prefixes.iter().filter_map(Key::filename).map(str::to_owned).collect())
+            listed.map_err(|error| store_error(self.location.kind, "list", &url, &error))?;
+            Ok(())
         })
     }
 

@@ -9,7 +9,7 @@ use std::time::{Duration, SystemTime};
 use futures_util::future::BoxFuture;
 use futures_util::future::join_all;
 
-use crate::diagnostic::Diagnostic;
+use crate::diagnostic::{Diagnostic, UserDisplay};
 use crate::fs::{
     self, DirWalk, DiskError, FileFingerprint, FileLock, LocalCopy, RootedPath, TempDir, TempFile,
     WalkLimits, run_blocking,
@@ -78,19 +78,17 @@ impl DirectoryStore {
 
 impl FileStore for DirectoryStore {
     fn location(&self) -> String {
-        self.root.display().to_string()
+        self.root.user_display().to_string()
     }
 
     fn root(&self) -> Option<&RootedPath> {
         Some(&self.root)
     }
 
-    fn top_dirs(&self) -> BoxFuture<'_, Result<Vec<String>, Diagnostic>> {
+    fn check(&self) -> BoxFuture<'_, Result<(), Diagnostic>> {
         Box::pin(async move {
-            let root = self.root.root();
-            let mut names = unless_missing(fs::file_names(root))?.unwrap_or_default();
-            names.retain(|name| root.join(name).is_dir());
-            Ok(names)
+            unless_missing(fs::file_names(self.root.root()))?;
+            Ok(())
         })
     }
 
@@ -311,7 +309,7 @@ impl FileStore for DirectoryStore {
 }
 
 fn announce_wait(lock: &RootedPath) {
-    tracing::warn!("waiting for another process to unlock `{}`", lock.display());
+    tracing::warn!("waiting for another process to unlock `{}`", lock.user_display());
 }
 
 /// Other writers may move or delete files at any moment.

@@ -14,17 +14,13 @@ use crate::diagnostic::Diagnostic;
 use crate::fs::{FileLock, LocalCopy, RootedPath, TempFile, run_blocking};
 use crate::hash::Sha256Digest;
 use crate::mirror::backend::{
-    ByteStream, MAX_CONCURRENT_REQUESTS, MirrorRead, MirrorWrite, Revision, StoredFile,
-    old_format_error, unpacked,
+    ByteStream, MAX_CONCURRENT_REQUESTS, MirrorRead, MirrorWrite, Revision, StoredFile, unpacked,
 };
 use crate::mirror::catalog::{Catalog, CatalogId, Entry};
 use crate::mirror::index::{IndexFile, entry_files, list_files, list_paths};
 use crate::mirror::layout::{CATALOGS_DIR, MirrorPath, PackageFile};
 use crate::mirror::plan::{IndexCheck, MirrorPlan, Observation, ObservedFile};
 use crate::mirror::store::Overwrite;
-
-/// Only mirrors of the old format have one of these directories at their top.
-const OLD_FORMAT_DIRS: [&str; 2] = ["wanted", "records"];
 
 /// How many index files are in memory, and open, at once.
 const WRITE_BATCH_LEN: usize = 64;
@@ -48,8 +44,8 @@ pub(crate) trait FileStore: fmt::Debug + Send + Sync {
     /// The directory, if the files are on this machine.
     fn root(&self) -> Option<&RootedPath>;
 
-    /// The names of the directories at the top.
-    fn top_dirs(&self) -> BoxFuture<'_, Result<Vec<String>, Diagnostic>>;
+    /// Fails if the top directory exists and cannot be listed.
+    fn check(&self) -> BoxFuture<'_, Result<(), Diagnostic>>;
 
     /// All files below `dir`, except temporary ones.
     fn list<'a>(&'a self, dir: &'a MirrorPath) -> BoxFuture<'a, Result<Listing, Diagnostic>>;
@@ -224,12 +220,7 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
     }
 
     fn check(&self) -> BoxFuture<'_, Result<(), Diagnostic>> {
-        Box::pin(async move {
-            if self.0.top_dirs().await?.iter().any(|it| OLD_FORMAT_DIRS.contains(&it.as_str())) {
-                return Err(old_format_error(&self.location()));
-            }
-            Ok(())
-        })
+        self.0.check()
     }
 
     fn catalog_ids(&self) -> BoxFuture<'_, Result<Vec<CatalogId>, Diagnostic>> {

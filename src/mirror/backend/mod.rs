@@ -28,13 +28,13 @@ use futures_util::stream::BoxStream;
 pub(crate) use bucket::BucketStore;
 pub(crate) use files::FileBackend;
 pub(crate) use http::HttpBackend;
-pub(crate) use oci::{OciBackend, OciMirrorLocation};
+pub(crate) use oci::OciBackend;
 pub(crate) use pull_client::PullClient;
 
 pub use pull_target::PullTarget;
 pub(crate) use pull_target::{PULL_PATH, PULL_THROUGH_HEADER};
 
-use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::diagnostic::Diagnostic;
 use crate::fs::{FileLock, LocalCopy, RootedPath, TempFile};
 use crate::mirror::catalog::{Catalog, CatalogId};
 use crate::mirror::layout::{MirrorPath, PackageFile};
@@ -91,7 +91,7 @@ pub trait MirrorWrite: MirrorRead {
         None
     }
 
-    /// Fails if the storage cannot be accessed, or holds a mirror of the old format.
+    /// Fails if the storage cannot be accessed.
     fn check(&self) -> BoxFuture<'_, Result<(), Diagnostic>>;
 
     /// All catalogs, sorted.
@@ -177,10 +177,4 @@ impl Mirror {
     pub fn in_directory(dir: impl Into<PathBuf>) -> Self {
         Self::new(Arc::new(FileBackend(directory::DirectoryStore::new(dir.into()))))
     }
-}
-
-fn old_format_error(location: &str) -> Diagnostic {
-    ExitCode::Local
-        .error(format!("the mirror `{location}` has a format that is no longer supported"))
-        .hint("fill a new mirror with `provender mirror --to MIRROR`, and delete this one")
 }

@@ -19,7 +19,6 @@ use crate::http::SpecifiedBy;
 use crate::mirror::catalog::{Bundle, KEPT_TAG_PREFIX, Repository};
 use crate::mirror::git::copy::{RepositoryCopy, bundle_files, stored_repository};
 use crate::mirror::git::name::source_id;
-use crate::mirror::providers::PresentCheck;
 use crate::mirror::{
     Catalog, CatalogId, Contents, Entry, EntryId, Mirror, Overwrite, Snapshot, StagedFile,
 };
@@ -29,11 +28,9 @@ use crate::report::{Action, WriteMode};
 pub(crate) struct RepositoryWriter<'w> {
     pub git: &'w GitClient,
     pub mirror: &'w Mirror,
-    /// With [`PresentCheck::Bytes`], the origin is asked even about tags and commits.
-    pub present: PresentCheck,
-    /// Whether tags may move.
+    /// Whether tags may move. If so, the origin is asked even about tags and commits.
     pub overwrite: Overwrite,
-    pub effect: WriteMode,
+    pub mode: WriteMode,
 }
 
 impl RepositoryWriter<'_> {
@@ -52,7 +49,7 @@ impl RepositoryWriter<'_> {
         let mut snapshot = self.mirror.read(&id).await?;
         let mut action = Action::Kept;
         if slot.is_none() && self.lacks_bundles(&snapshot).await? {
-            if self.effect == WriteMode::DryRun {
+            if self.mode == WriteMode::DryRun {
                 return Ok(None);
             }
             rebuild(self.git, self.mirror, &mut snapshot, source).await?;
@@ -64,7 +61,7 @@ impl RepositoryWriter<'_> {
             let copy = RepositoryCopy::open_in(slot, self.git, self.mirror, &snapshot.catalog);
             found = find_stored_commit(copy.await?, source, stored).await?;
         }
-        if self.effect == WriteMode::DryRun {
+        if self.mode == WriteMode::DryRun {
             return Ok(found.map(|commit| (commit, action)));
         }
         let old = stored.unwrap_or_else(|| Repository { source: name, ..Repository::default() });
@@ -131,8 +128,7 @@ impl RepositoryWriter<'_> {
             Some(locked) => locked == commit,
             None => source.commit().is_some() || source.reference.as_ref().is_some_and(is_tag),
         };
-        let is_checked =
-            self.present == PresentCheck::Bytes || self.overwrite == Overwrite::Replace;
+        let is_checked = self.overwrite == Overwrite::Replace;
         let is_confirmed =
             !is_encrypted(&source.url) || stored.urls.iter().any(|it| is_encrypted(it));
         self.git.http.is_none() && !source.is_local() || is_fixed && is_confirmed && !is_checked
@@ -181,8 +177,8 @@ impl RepositoryWriter<'_> {
             Some(copy) => copy,
             None => slot.insert(RepositoryCopy::empty(self.git, new.refs.values().next()).await?),
         };
-        let wanted = new.refs.values().chain(&unnamed).cloned().collect();
-        self.git.fetch_objects(&mut copy.repository, source, &wanted).await?;
+        let objects = new.refs.values().chain(&unnamed).cloned().collect();
+        self.git.fetch_objects(&mut copy.repository, source, &objects).await?;
         if let Some(commit) = unlisted {
             self.git.fetch_objects(&mut copy.repository, source, &BTreeSet::from([commit])).await?;
         }
@@ -248,8 +244,8 @@ pub(crate) async fn refresh_repository(
     source: &GitSource,
     origin: &Refs,
 ) -> Result<(), Diagnostic> {
-    let (present, overwrite) = (PresentCheck::Size, Overwrite::Refuse);
-    let writer = RepositoryWriter { git, mirror, present, overwrite, effect: WriteMode::Write };
+    let writer =
+        RepositoryWriter { git, mirror, overwrite: Overwrite::Refuse, mode: WriteMode::Write };
     let (id, name) = source_id(source)?;
     let mut snapshot = mirror.read(&id).await?;
     if writer.lacks_bundles(&snapshot).await? {
@@ -260,7 +256,7 @@ pub(crate) async fn refresh_repository(
     let old = stored.unwrap_or_else(|| Repository { source: name, ..Repository::default() });
     // A tag that has moved keeps its commit, and stops no other update.
     let all = GitSource { reference: source.commit().map(|it| it.to_string()), ..source.clone() };
-    let mut update = RefUpdate::new(&old, origin, overwrite);
+    let mut update = RefUpdate::new(&old, origin, writer.overwrite);
     refuse_tags_moved_since_eviction(&snapshot.catalog, &mut update.new);
     if update.new.refs.is_empty() {
         return Err(no_such_ref_error(&all).into());

@@ -15,6 +15,6 @@ mod writer;
 
 pub(crate) use download::{release_identity, release_subdir, repair_module};
 pub(crate) use reader::{ModuleReader, archive_id, stored_package, unpack_package};
-pub(crate) use request::{Dependencies, MirrorModulesRequest, ModuleMirrorRequirement};
+pub(crate) use request::{MirrorModulesRequest, ModuleMirrorRequirement};
 pub(crate) use run::{mirror_modules, needed_modules};
 pub(crate) use writer::mirror_release;

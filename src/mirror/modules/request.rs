@@ -5,7 +5,6 @@ use std::path::PathBuf;
 use crate::address::{ModuleRequest, Tool};
 use crate::configuration::RootModule;
 use crate::mirror::Overwrite;
-use crate::mirror::providers::PresentCheck;
 use crate::provider::VersionLimit;
 use crate::report::WriteMode;
 use crate::version::Prereleases;
@@ -17,22 +16,18 @@ pub(crate) struct MirrorModulesRequest {
     /// Root modules, whose calls are followed.
     pub roots: Vec<RootModule>,
     /// How many versions to mirror of what root modules and other modules need.
-    pub options: VersionLimit,
+    pub limit: VersionLimit,
     /// Whether constraints match prereleases.
     pub prereleases: Prereleases,
-    /// Whether to include what the modules call and require.
-    pub dependencies: Dependencies,
-    /// How packages that are already in the mirror are checked.
-    pub present: PresentCheck,
     /// Whether packages and tags that have changed at their origin are accepted.
     pub overwrite: Overwrite,
     /// How many packages are processed at once.
     pub jobs: usize,
     pub tool: Tool,
     /// Directory for files that are only read.
-    pub temporary: PathBuf,
+    pub temp_dir: PathBuf,
     /// A preview fetches nothing, so the calls in unknown packages stay unknown.
-    pub effect: WriteMode,
+    pub mode: WriteMode,
 }
 
 /// A module given by address.
@@ -40,32 +35,22 @@ pub(crate) struct MirrorModulesRequest {
 pub(crate) struct ModuleMirrorRequirement {
     pub request: ModuleRequest,
     /// How many versions to mirror.
-    pub options: VersionLimit,
+    pub limit: VersionLimit,
 }
 
 impl MirrorModulesRequest {
     /// A request without modules, and with the default options.
-    pub(crate) fn empty(tool: Tool, jobs: usize, temporary: PathBuf) -> Self {
+    pub(crate) fn empty(tool: Tool, jobs: usize, temp_dir: PathBuf) -> Self {
         Self {
             modules: Vec::new(),
             roots: Vec::new(),
-            options: VersionLimit::Default,
+            limit: VersionLimit::Default,
             prereleases: Prereleases::ExactOnly,
-            dependencies: Dependencies::Include,
-            present: PresentCheck::Size,
             overwrite: Overwrite::Refuse,
             jobs,
             tool,
-            temporary,
-            effect: WriteMode::Write,
+            temp_dir,
+            mode: WriteMode::Write,
         }
     }
-}
-
-/// Whether to include what modules call and require.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Dependencies {
-    Include,
-    /// `--no-dependencies`.
-    Exclude,
 }

@@ -13,9 +13,7 @@ use crate::hash::CommitId;
 use crate::lockfile::LockedModule;
 use crate::mirror::modules::expected::ExpectedModule;
 use crate::mirror::modules::reader::stored_package;
-use crate::mirror::modules::request::{
-    Dependencies, MirrorModulesRequest, ModuleMirrorRequirement,
-};
+use crate::mirror::modules::request::{MirrorModulesRequest, ModuleMirrorRequirement};
 use crate::mirror::modules::tree::{MirrorTree, Start};
 use crate::mirror::modules::writer::{ModuleWriter, StoredPackage};
 use crate::mirror::{CatalogId, Entry, EntryId, Mirror, Status};
@@ -73,7 +71,7 @@ async fn add_modules(
         done: Mutex::default(),
         outcomes: Vec::new(),
         entries: BTreeSet::new(),
-        widened: BTreeSet::new(),
+        expanded: BTreeSet::new(),
     };
     run.start().await;
     Box::pin(visit_modules(&mut run, origins, OfflineVersions::Mirror(versions), request.jobs))
@@ -87,7 +85,7 @@ pub(crate) async fn needed_modules(
     rules: &ReleaseRules,
     mut request: MirrorModulesRequest,
 ) -> MirroredModules {
-    request.effect = WriteMode::DryRun;
+    request.mode = WriteMode::DryRun;
     let origins = offline_resolver(rules, &request);
     let versions = StoredVersions { mirror, is_offered: Status::is_listed };
     let listed = Box::pin(add_modules(&origins, &versions, &SilentReporter, &request)).await;
@@ -115,7 +113,7 @@ fn warn_about_omissions(trees: &[MirrorTree]) {
 
 fn offline_resolver(rules: &ReleaseRules, request: &MirrorModulesRequest) -> ModuleResolver {
     let mut origins = ModuleResolver::offline(request.tool);
-    origins.getter.git.temp_dir.clone_from(&request.temporary);
+    origins.getter.git.temp_dir.clone_from(&request.temp_dir);
     // Clients can select what the mirror lists, whatever its age.
     origins.policy = Arc::new(ReleasePolicy::new(rules.without_age_limits()));
     origins.policy.hide_warnings();
@@ -189,20 +187,20 @@ struct ModuleMirrorRun<'r> {
     outcomes: Vec<ModuleOutcome>,
     entries: BTreeSet<(CatalogId, EntryId)>,
     /// Modules for which further versions have been requested.
-    widened: BTreeSet<(ModuleAddr, String)>,
+    expanded: BTreeSet<(ModuleAddr, String)>,
 }
 
 impl ModuleMirrorRun<'_> {
     async fn start(&mut self) {
         for root in &self.request.roots {
-            match MirrorTree::for_root(root.clone(), self.request.options) {
+            match MirrorTree::for_root(root.clone(), self.request.limit) {
                 Ok(tree) => self.trees.push(tree),
                 Err(error) => self.failures.push(error),
             }
         }
-        for ModuleMirrorRequirement { request: module, options } in &self.request.modules {
+        for ModuleMirrorRequirement { request: module, limit } in &self.request.modules {
             let constraints = module.constraints.clone().unwrap_or_default();
-            match self.versions(&module.addr, &constraints, *options).await {
+            match self.versions(&module.addr, &constraints, *limit).await {
                 Ok(versions) => self.add_versions(&module.addr, versions, None),
                 Err(source) => self.failures.push(module_versions_error(&module.addr, source)),
             }
@@ -214,13 +212,13 @@ impl ModuleMirrorRun<'_> {
             self;
         origins.trust_hosts(trees.iter().flat_map(|tree| tree.walk.first_party_hosts()));
         let is_complete = trees.iter().all(|tree| tree.completeness == Completeness::Complete);
-        if request.effect == WriteMode::Write {
+        if request.mode == WriteMode::Write {
             warn_about_omissions(&trees);
         }
         let mut providers = Vec::new();
         for mut tree in trees {
             writer.scratch.redact_paths(&mut tree.walk);
-            match tree.into_requirements(request.options, &mut failures) {
+            match tree.into_requirements(request.limit, &mut failures) {
                 Ok(requirements) => providers.extend(requirements),
                 Err(error) => failures.push(error),
             }
@@ -252,9 +250,9 @@ impl ModuleMirrorRun<'_> {
         &self,
         addr: &ModuleAddr,
         constraints: &ModuleConstraints,
-        options: VersionLimit,
+        limit: VersionLimit,
     ) -> Result<Vec<ModuleVersion>, ModuleInstallError> {
-        let latest = match options {
+        let latest = match limit {
             VersionLimit::Default => LatestVersions::ONE,
             VersionLimit::Latest(latest) => latest,
         };
@@ -271,26 +269,26 @@ impl ModuleMirrorRun<'_> {
         Ok(versions)
     }
 
-    fn locked(&self, wanted: &ModuleJob) -> Option<&LockedModule> {
-        self.trees[wanted.tree_index].locked(&wanted.call, wanted.version.as_ref())
+    fn locked(&self, job: &ModuleJob) -> Option<&LockedModule> {
+        self.trees[job.tree_index].locked(&job.call, job.version.as_ref())
     }
 
     /// Adds further versions of the modules that root modules call, if more than one is requested.
-    async fn widen(&mut self, wanted: &ModuleJob) {
+    async fn add_other_versions(&mut self, job: &ModuleJob) {
         let (ModuleSource::Registry(module), Start::Root(_), Some(selected)) =
-            (&wanted.call.source, &self.trees[wanted.tree_index].start, &wanted.version)
+            (&job.call.source, &self.trees[job.tree_index].start, &job.version)
         else {
             return;
         };
-        let constraints = wanted.call.constraints.clone().unwrap_or_default();
+        let constraints = job.call.constraints.clone().unwrap_or_default();
         let key = (module.addr.clone(), constraints.to_string());
-        if self.request.options != VersionLimit::Default
-            && self.widened.insert(key)
+        if self.request.limit != VersionLimit::Default
+            && self.expanded.insert(key)
             && let Ok(mut versions) =
-                self.versions(&module.addr, &constraints, self.request.options).await
+                self.versions(&module.addr, &constraints, self.request.limit).await
         {
             versions.retain(|version| version != selected);
-            let by = self.trees[wanted.tree_index].required_by.clone();
+            let by = self.trees[job.tree_index].required_by.clone();
             self.add_versions(&module.addr, versions, by.as_ref());
         }
     }
@@ -334,7 +332,7 @@ impl ModuleMirrorRun<'_> {
         commit: Option<CommitId>,
         calls: Vec<ResolvedModuleJob>,
     ) -> Vec<(ModuleJob, Result<MirroredCall, ModuleInstallError>)> {
-        let (state, mut outcome, mut failure) = match self.obtain_one(package, &calls).await {
+        let (state, mut outcome, mut failure) = match self.store_package(package, &calls).await {
             Ok(Some(stored)) => {
                 let outcome = self.outcome(&calls[0], stored.action);
                 (PackageState::Present(Arc::new(stored)), Some(outcome), None)
@@ -342,45 +340,48 @@ impl ModuleMirrorRun<'_> {
             Ok(None) => {
                 (PackageState::Missing, Some(self.outcome(&calls[0], Action::WouldFetch)), None)
             }
-            Err(error) => (PackageState::Missing, None, Some((self.blamed(&calls, &error), error))),
+            Err(error) => {
+                (PackageState::Missing, None, Some((self.failed_call_index(&calls, &error), error)))
+            }
         };
 
         if !self.done.lock().entry(package.key()).or_default().insert(commit, state.clone()) {
             outcome = None;
         }
 
-        let results = calls.into_iter().enumerate().map(
-            |(number, ResolvedModuleJob { job: wanted, subdir, .. })| {
-                if let Some((_, error)) = failure.take_if(|(blamed, _)| *blamed == number) {
-                    return (wanted, Err(error));
+        let results =
+            calls.into_iter().enumerate().map(|(index, ResolvedModuleJob { job, subdir, .. })| {
+                if let Some((_, error)) = failure.take_if(|(failed, _)| *failed == index) {
+                    return (job, Err(error));
                 }
                 let package = state.clone();
-                (wanted, Ok(MirroredCall { package, subdir, outcome: outcome.take() }))
-            },
-        );
+                (job, Ok(MirroredCall { package, subdir, outcome: outcome.take() }))
+            });
         results.collect()
     }
 
-    /// The number of the call to report an error with: the one whose lock entry rejects the
+    /// The index of the call to report an error with: the one whose lock entry rejects the
     /// package, or else the first.
-    fn blamed(&self, calls: &[ResolvedModuleJob], error: &ModuleInstallError) -> usize {
+    fn failed_call_index(&self, calls: &[ResolvedModuleJob], error: &ModuleInstallError) -> usize {
         let refused = error.mismatch().map(|mismatch| &mismatch.locked);
         let is_refused =
-            |it: &ResolvedModuleJob| refused.is_some() && self.locked(&it.job) == refused;
+            |call: &ResolvedModuleJob| refused.is_some() && self.locked(&call.job) == refused;
         calls.iter().position(is_refused).unwrap_or_default()
     }
 
-    async fn obtain_one(
+    async fn store_package(
         &self,
         package: &ModulePackage,
         calls: &[ResolvedModuleJob],
     ) -> Result<Option<StoredPackage>, ModuleInstallError> {
-        let locked = calls.iter().filter_map(|it| self.locked(&it.job));
+        let locked = calls.iter().filter_map(|call| self.locked(&call.job));
         let stored = self.writer.add(package, &ExpectedModule(locked.cloned().collect())).await?;
-        let (label, action) = (self.label(&calls[0].job), stored.as_ref().map(|it| it.action));
+
+        let label = self.label(&calls[0].job);
+        let action = stored.as_ref().map(|stored| stored.action);
         if action == Some(Action::Mirrored) {
             self.reporter.note(&format!("mirrored {label}"));
-        } else if action == Some(Action::Skipped) && self.request.effect == WriteMode::Write {
+        } else if action == Some(Action::Skipped) && self.request.mode == WriteMode::Write {
             tracing::warn!(
                 "{label} is on a local disk and is not mirrored; clients need it at the same path"
             );
@@ -401,11 +402,11 @@ impl ModuleMirrorRun<'_> {
     /// Passes the module's directory to the tree, or gives up the call if its package failed.
     async fn record_module(
         &mut self,
-        wanted: &ModuleJob,
+        job: &ModuleJob,
         package: PackageState,
         subdir: &Subdir,
     ) -> Result<(), ModuleFetchError> {
-        let ModuleJob { tree_index: tree, call, version, .. } = wanted;
+        let ModuleJob { tree_index: tree, call, version, .. } = job;
         let tree = &mut self.trees[*tree];
         let PackageState::Present(stored) = package else {
             tree.abandon(call);
@@ -413,11 +414,9 @@ impl ModuleMirrorRun<'_> {
         };
         self.writer.request(&stored, tree.required_by.as_ref());
         self.entries.extend(stored.entries.iter().cloned());
-        if self.request.dependencies == Dependencies::Exclude {
-            tree.walk.skip_call(&call.key);
-            return Ok(());
-        }
-        let (root, subdir) = (&stored.files.root_dir, subdir.with_prefix(&stored.prefix));
+
+        let root = &stored.files.root_dir;
+        let subdir = subdir.with_prefix(&stored.prefix);
         let dir = root.clone();
         let found = run_blocking(move || subdir.find(&dir)).await?;
         tree.record_module(call, root, &found.to_path(root), version.as_ref());
@@ -425,20 +424,21 @@ impl ModuleMirrorRun<'_> {
     }
 
     /// The name of a call in messages.
-    fn label(&self, wanted: &ModuleJob) -> String {
-        let ModuleJob { tree_index: tree, call, version, .. } = wanted;
+    fn label(&self, job: &ModuleJob) -> String {
+        let ModuleJob { tree_index: tree, call, version, .. } = job;
         let file = self.writer.scratch.display_path(&call.location.file);
         let path = Location::new(file, call.location.line).to_string();
         self.trees[*tree].label(call, version.as_ref(), &path)
     }
 
-    fn fail(&mut self, wanted: &ModuleJob, source: ModuleInstallError) {
-        let error =
-            Diagnostic::from(source).context(format!("cannot mirror {}", self.label(wanted)));
-        let ModuleJob { tree_index: tree, call, version, .. } = wanted;
+    fn fail(&mut self, job: &ModuleJob, source: ModuleInstallError) {
+        let error = Diagnostic::from(source).context(format!("cannot mirror {}", self.label(job)));
+        let ModuleJob { tree_index: tree, call, version, .. } = job;
         let tree = &mut self.trees[*tree];
         tree.abandon(call);
-        let (key, version) = (tree.display_key(&call.key), version.as_ref());
+
+        let key = tree.display_key(&call.key);
+        let version = version.as_ref();
         let outcome = ModuleOutcome::new(key, call.source.redacted(), version, Action::Failed);
         self.outcomes.push(outcome.failed(error));
     }
@@ -450,21 +450,22 @@ impl ModuleVisitor for ModuleMirrorRun<'_> {
 
     async fn next_calls(&mut self) -> Option<Vec<ModuleJob>> {
         self.failures.extend(self.writer.flush().await);
-        let mut wanted = Vec::new();
-        for (number, tree) in self.trees.iter_mut().enumerate() {
+        let mut jobs = Vec::new();
+        for (index, tree) in self.trees.iter_mut().enumerate() {
             for call in tree.walk.advance() {
                 let version = tree.fixed_version(&call);
                 let previous = tree.previous(&call);
                 // All lock entries of a package are compared at once, before it is in the mirror.
-                wanted.push(ModuleJob {
-                    tree_index: number,
+                jobs.push(ModuleJob {
+                    tree_index: index,
                     version,
                     previous,
                     ..ModuleJob::new(call, None)
                 });
             }
         }
-        Some(wanted).filter(|wanted| !wanted.is_empty())
+
+        (!jobs.is_empty()).then_some(jobs)
     }
 
     async fn fetch(
@@ -493,23 +494,17 @@ impl ModuleVisitor for ModuleMirrorRun<'_> {
         results
     }
 
-    async fn record(
-        &mut self,
-        wanted: ModuleJob,
-        result: Result<MirroredCall, ModuleInstallError>,
-    ) {
-        self.widen(&wanted).await;
-        let placed = match result {
+    async fn record(&mut self, job: ModuleJob, result: Result<MirroredCall, ModuleInstallError>) {
+        self.add_other_versions(&job).await;
+        let recorded = match result {
             Ok(MirroredCall { package, subdir, outcome }) => {
                 self.outcomes.extend(outcome);
-                self.record_module(&wanted, package, &subdir)
-                    .await
-                    .map_err(ModuleInstallError::from)
+                self.record_module(&job, package, &subdir).await.map_err(ModuleInstallError::from)
             }
             Err(error) => Err(error),
         };
-        if let Err(error) = placed {
-            self.fail(&wanted, error);
+        if let Err(error) = recorded {
+            self.fail(&job, error);
         }
     }
 }

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use crate::address::{CallKey, ModuleAddr, ModuleSource, RegistryModule, Tool};
 use crate::configuration::{ModuleWalk, RootModule, UnresolvedCall};
-use crate::diagnostic::Diagnostic;
+use crate::diagnostic::{Diagnostic, UserDisplay};
 use crate::fs::ReadRoot;
 use crate::http::SpecifiedBy;
 use crate::lockfile::{LockedModule, ModuleLock};
@@ -30,7 +30,7 @@ pub(super) struct MirrorTree {
     seeds: BTreeMap<CallKey, RegistryModule>,
     /// The module lock of the root module.
     lock: Option<ModuleLock>,
-    options: VersionLimit,
+    limit: VersionLimit,
     /// The root module that needs the tree.
     pub(super) required_by: Option<String>,
 }
@@ -45,7 +45,7 @@ pub(super) enum Start {
 
 impl MirrorTree {
     /// The tree of a root module, at the locked versions unless an option asks for more.
-    pub(super) fn for_root(root: RootModule, options: VersionLimit) -> Result<Self, Diagnostic> {
+    pub(super) fn for_root(root: RootModule, limit: VersionLimit) -> Result<Self, Diagnostic> {
         let lock = read_module_lock(&root)?.filter(|_| root.is_first_party);
         let mut walk = start_walk(&root)?;
         // The entry counts as the unit's own text would. Other entries may be calls of third
@@ -58,7 +58,7 @@ impl MirrorTree {
         }
         Ok(Self {
             lock,
-            options,
+            limit,
             required_by: Some(display_path_in_repository(&root.dir)),
             walk,
             start: Start::Root(Box::new(root)),
@@ -75,7 +75,7 @@ impl MirrorTree {
             completeness: Completeness::Complete,
             lock: None,
             required_by: None,
-            options: VersionLimit::Default,
+            limit: VersionLimit::Default,
         };
         tree.seed(addr, "");
         tree
@@ -117,7 +117,7 @@ impl MirrorTree {
         if let Some((_, version)) = self.start_of(&call.key) {
             return Some(version.clone());
         }
-        (self.options == VersionLimit::Default).then(|| self.previous(call))?
+        (self.limit == VersionLimit::Default).then(|| self.previous(call))?
     }
 
     /// The version of a call in the module lock.
@@ -231,21 +231,22 @@ impl MirrorTree {
     /// The providers that the modules require. Adds the modules that cannot be read to `failures`.
     pub(super) fn into_requirements(
         mut self,
-        options: VersionLimit,
+        limit: VersionLimit,
         failures: &mut Vec<Diagnostic>,
     ) -> Result<Vec<ProviderRequirement>, Diagnostic> {
         self.label_failures();
         let (module, version) = match self.start {
             Start::Root(root) => {
                 // Unlike the errors in a module, that of an unreadable unit names no file.
-                let unit = self.walk.has_unknown_parts().then(|| root.dir.display().to_string());
+                let unit =
+                    self.walk.has_unknown_parts().then(|| root.dir.user_display().to_string());
                 let required = RootRequirements::from_walk(self.walk, &root, Warnings::Show);
                 let mut required =
                     required.map_err(|error| error.in_root("mirror", unit.as_deref()))?;
 
                 required.add_state(&root, Warnings::Show)?;
                 failures.append(&mut required.failures);
-                return requirements_from_required(required, &root, options);
+                return requirements_from_required(required, &root, limit);
             }
             Start::Version(module, version) => (module, version),
         };
@@ -254,7 +255,7 @@ impl MirrorTree {
         let requirement = |(addr, constraints)| ProviderRequirement {
             addr,
             constraints,
-            choice: options.choice(),
+            choice: limit.choice(),
             previous: None,
             locked: Vec::new(),
             by: Some(format!("{module} {version}")),
@@ -269,7 +270,7 @@ impl MirrorTree {
         if !self.walk.has_unknown_parts() || self.completeness != Completeness::Complete {
             return None;
         }
-        let (dir, modules) = (root.dir.display(), &self.walk.modules);
+        let (dir, modules) = (root.dir.user_display(), &self.walk.modules);
         if !modules.contains_key(&CallKey::root()) {
             return Some(format!("the source of `{dir}`"));
         }

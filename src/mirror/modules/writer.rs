@@ -19,7 +19,6 @@ use crate::mirror::modules::expected::ExpectedModule;
 use crate::mirror::modules::reader::{archive_id, checksum, stored_package, unpack_checked};
 use crate::mirror::modules::request::MirrorModulesRequest;
 use crate::mirror::policy::check_denied;
-use crate::mirror::providers::PresentCheck;
 use crate::mirror::{
     Catalog, CatalogId, Contents, Entry, EntryId, Mirror, Overwrite, Snapshot, today,
 };
@@ -70,7 +69,7 @@ impl<'w> ModuleWriter<'w> {
             origins,
             mirror,
             request,
-            scratch: ScratchDir::new(&request.temporary),
+            scratch: ScratchDir::new(&request.temp_dir),
             snapshots: SingleFlightCache::default(),
             copies: RepositoryCopies::default(),
             pending: Mutex::default(),
@@ -116,11 +115,10 @@ impl<'w> ModuleWriter<'w> {
         entry: &EntryId,
         expected: &ExpectedModule,
     ) -> Result<Option<StoredPackage>, ModuleInstallError> {
-        let MirrorModulesRequest { present, overwrite, effect, .. } = *self.request;
-        let may_fetch = effect == WriteMode::Write;
-        let asks_origin = (present == PresentCheck::Bytes || overwrite == Overwrite::Replace)
-            && may_fetch
-            && !self.origins.is_offline();
+        let MirrorModulesRequest { overwrite, mode, .. } = *self.request;
+        let may_fetch = mode == WriteMode::Write;
+        let asks_origin =
+            overwrite == Overwrite::Replace && may_fetch && !self.origins.is_offline();
         if !asks_origin && let Some(kept) = self.read_stored(package, catalog, entry).await? {
             expected.check(&kept.files, &kept.prefix).await?;
             return Ok(Some(kept));
@@ -182,10 +180,9 @@ impl<'w> ModuleWriter<'w> {
         module: &SpecifiedModule,
         expected: &ExpectedModule,
     ) -> Result<Option<StoredPackage>, ModuleInstallError> {
-        let MirrorModulesRequest { present, overwrite, effect, .. } = *self.request;
+        let MirrorModulesRequest { overwrite, mode, .. } = *self.request;
         let getter = &self.origins.getter;
-        let writer =
-            RepositoryWriter { git: &getter.git, mirror: self.mirror, present, overwrite, effect };
+        let writer = RepositoryWriter { git: &getter.git, mirror: self.mirror, overwrite, mode };
         let dir = self.create_temp_dir().await?;
         let source = GitSource::from_module(module)?.with_locked(expected.commit().as_ref());
         let mut checkout = GitCheckout::new(source, &dir, getter.limits);
@@ -240,7 +237,7 @@ impl<'w> ModuleWriter<'w> {
         Ok(dir)
     }
 
-    /// Records that a root module or file needs a package, so that `prune` keeps it.
+    /// Records that a root module or file needs a package, so that `mirror prune` keeps it.
     pub(crate) fn request(&self, package: &StoredPackage, required_by: Option<&String>) {
         let mut pending = self.pending.lock();
         for (catalog, entry) in &package.entries {
@@ -253,7 +250,7 @@ impl<'w> ModuleWriter<'w> {
     pub(crate) async fn flush(&mut self) -> Vec<Diagnostic> {
         self.snapshots = SingleFlightCache::default();
         let (pending, mut failures) = (mem::take(self.pending.get_mut()), Vec::new());
-        if self.request.effect == WriteMode::Write {
+        if self.request.mode == WriteMode::Write {
             for (id, change) in pending {
                 failures.extend(self.apply(&id, &change).await.err());
             }
@@ -275,9 +272,7 @@ impl<'w> ModuleWriter<'w> {
             Ok(())
         };
         self.mirror.update(&mut snapshot, update).await?;
-        if self.request.present == PresentCheck::Bytes {
-            self.mirror.publish(&mut snapshot, change.requests.keys().cloned().collect()).await?;
-        }
+
         // The name of an archive's file is its digest, so `--replace` leaves the old one.
         let current = stored_package(&snapshot.catalog, &EntryId::Source).map(|(it, _)| it.sha256);
         match replaced.filter(|file| Some(file.sha256) != current) {

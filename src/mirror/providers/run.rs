@@ -19,7 +19,7 @@ use crate::mirror::providers::batch::{
     Addition, CatalogBatch, Requests, find_package, record_requests,
 };
 use crate::mirror::providers::locks::LockedVersions;
-use crate::mirror::trust::{TrustPolicy, check_consistency};
+use crate::mirror::trust::{NewKeyPolicy, TrustPolicy, check_consistency};
 use crate::mirror::{
     Catalog, CatalogId, Contents, Entry, EntryId, IndexCheck, Mirror, MirrorPath, MirrorPlan,
     Overwrite, PackageFile, Snapshot,
@@ -41,7 +41,7 @@ const MAX_SIZE_REQUESTS: usize = 100;
 pub(crate) enum PresentCheck {
     /// The file has the size in its catalog.
     Size,
-    /// The file is hashed, and compared with its origin (`--check`).
+    /// The file is hashed, and compared with its origin (`mirror verify --fix`).
     Bytes,
 }
 
@@ -317,10 +317,15 @@ impl<'a> Run<'a> {
     /// Whether a package in the catalog can be kept without asking its source.
     fn is_sufficient(&self, provider: &Provider, id: &PackageId) -> bool {
         let ProviderMirror { source, trust, options, .. } = self.context;
-        let lacks_key = options.collects_keys && trust.named.fingerprints(&id.addr).is_empty();
+
+        // The file of `--keys` takes keys only from the source, never from the catalog.
+        let collects_key = options.collects_keys
+            && (trust.new_keys == NewKeyPolicy::Accept
+                || trust.named.fingerprints(&id.addr).is_empty());
         let must_ask = options.check == PresentCheck::Bytes
             || options.overwrite == Overwrite::Replace
-            || lacks_key;
+            || collects_key;
+
         let is_verified = find_package(&provider.catalog, id).is_some_and(|(release, package)| {
             release.checksums.is_some()
                 || source.accepts_cached_verdict(id, &package.verdict, &TrustSource::Mirror)

@@ -43,7 +43,7 @@ impl MirrorModules {
         if catalog.is_empty() {
             return Err(ExitCode::NotFound
                 .error(format!("the mirror `{}` does not have `{addr}`", self.reader.location))
-                .hint(hint!("add it with ", ["mirror", addr, "--to", "MIRROR"])));
+                .hint(hint!("add it with ", ["mirror", addr, "--to", self.reader.location])));
         }
         Ok(())
     }
@@ -67,7 +67,7 @@ impl MirrorModules {
             let location = &self.reader.location;
             ExitCode::NotFound
                 .error(format!("the mirror `{location}` does not have `{addr}` {version}"))
-                .hint(hint!("list the versions with ", ["versions", addr, "--from", location]))
+                .hint(hint!("list the versions with ", ["versions", addr, "--mirror", location]))
         })?;
         Ok((package.clone(), file))
     }

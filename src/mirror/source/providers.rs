@@ -1,5 +1,5 @@
 //! The providers of a mirror as a [`PackageSource`]. A package in a catalog has to match the
-//! publisher's signature there, so what `verify --mirror` rejects is not installed.
+//! publisher's signature there, so what `mirror verify` rejects is not installed.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

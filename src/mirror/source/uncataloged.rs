@@ -125,7 +125,7 @@ pub(super) fn missing_package(
         .error(format!("the mirror `{}` does not have {id}", reader.location))
         .hint(hint!(
             "list the available versions with ",
-            ["versions", id.addr, "--from", reader.location]
+            ["versions", id.addr, "--mirror", reader.location]
         ));
     if has_version { SourceError::NoPlatform(error) } else { SourceError::NotFound(error) }
 }

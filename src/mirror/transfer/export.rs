@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::{StreamExt, TryStreamExt, stream};
 use jiff::Timestamp;
+use serde::Serialize;
 
 use crate::diagnostic::Diagnostic;
 use crate::fs::{DiskError, RootedPath, run_blocking};
@@ -14,10 +15,10 @@ use crate::mirror::transfer::rules::outgoing;
 use crate::mirror::{Catalog, Mirror, PackageFile};
 
 /// The result of an export.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Serialize)]
 pub(crate) struct Export {
-    /// The SHA-256 of the file. `None` if nothing is new, so that no file was written.
-    pub digest: Option<Sha256Digest>,
+    /// Of the file, as `sha256:HEX`. `None` if nothing is new, so that no file was written.
+    pub digest: Option<String>,
     /// The packages of providers and modules.
     pub packages: usize,
     pub provider_packages: usize,
@@ -38,7 +39,7 @@ struct Selection {
 
 /// Writes everything that is not in the receipt `since` to `target`. Fails with exit code 10, and
 /// writes nothing, if one of these packages is missing or damaged.
-pub(crate) async fn export(
+pub(super) async fn write_export(
     mirror: &Mirror,
     since: Option<&Receipt>,
     target: RootedPath,
@@ -70,7 +71,7 @@ pub(crate) async fn export(
         packages.values().partition(|file| file.platform.is_some());
     let modules: BTreeSet<_> = modules.iter().map(|file| (&file.catalog, &file.entry)).collect();
     Ok(Export {
-        digest: Some(digest),
+        digest: Some(format!("sha256:{digest}")),
         packages: packages.len(),
         provider_packages: providers.len(),
         modules: modules.len(),

@@ -13,7 +13,7 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use crate::fs::{DiskError, RootedPath, TempFile, open_file};
 use crate::hash::Sha256Digest;
 use crate::mirror::Catalog;
@@ -120,7 +120,7 @@ impl ExportFile {
         io::copy(&mut reader, &mut io::sink()).map_err(DiskError::wrap("read", path))?;
         let digest = reader.get_ref().digest();
         if let Some(expected) = expected.filter(|expected| *expected != digest) {
-            let path = path.display();
+            let path = path.user_display();
             return Err(ExitCode::Verification
                 .error(format!("`{path}` has the digest sha256:{digest}, not sha256:{expected}"))
                 .hint("the file was damaged or changed, or the digest is that of another export"));
@@ -165,7 +165,7 @@ impl ExportFile {
 
     fn missing_package(&self) -> Diagnostic {
         let Some(since) = &self.members.since else { return damaged(&self.path) };
-        let path = self.path.display();
+        let path = self.path.user_display();
         ExitCode::NotFound
             .error(format!("`{path}` needs a mirror that has all packages in {since}"))
             .hint("run `provender mirror receipt` for this mirror, and export again with that receipt")
@@ -185,7 +185,7 @@ impl ExportFile {
 
 fn damaged(path: &Path) -> Diagnostic {
     ExitCode::Verification
-        .error(format!("`{}` is damaged, or is not an export", path.display()))
+        .error(format!("`{}` is damaged, or is not an export", path.user_display()))
         .hint("copy it again, or write another one with `provender mirror export`")
 }
 

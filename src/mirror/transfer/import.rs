@@ -24,7 +24,7 @@ use crate::provider::{PackageError, SignaturePolicy};
 use crate::report::{Action, ModuleOutcome, PackageOutcome, Reporter, Summary, WriteMode};
 use crate::settings::ReleaseRules;
 
-const DAMAGED_SOURCE_HINT: &str = "the other mirror is damaged or was changed; after finding the cause, its operator can run `provender verify --mirror MIRROR --fix`";
+const DAMAGED_SOURCE_HINT: &str = "the other mirror is damaged or was changed; after finding the cause, its operator can run `provender mirror verify --mirror MIRROR --fix`";
 
 /// Adds the entries of other mirrors to `mirror`.
 pub(crate) struct Importer<'a> {

@@ -19,7 +19,7 @@ use crate::settings::format_utc_minute;
 
 const FORMAT: u32 = 1;
 
-/// From this delay on, a request alone is worth an export. `prune` keeps a version for 90 days.
+/// From this delay on, a request alone is worth an export. `mirror prune` keeps a version for 90 days.
 const MAX_REQUEST_DELAY: SignedDuration = SignedDuration::from_hours(30 * 24);
 
 /// The entries of a mirror, and the packages that exist there. Has no names of root modules.
@@ -85,7 +85,10 @@ impl Receipt {
             Ok::<_, Diagnostic>((catalog.id.clone(), Inventory::observe(mirror, &catalog).await?))
         });
         let catalogs = inventories.buffer_unordered(jobs).try_collect().await?;
-        let label = ReceiptLabel { mirror: mirror.backend().location(), created: Timestamp::now() };
+        // The receipt is read in another directory.
+        let dir = mirror.backend().local_dir().map(|dir| dir.display().to_string());
+        let location = dir.unwrap_or_else(|| mirror.backend().location());
+        let label = ReceiptLabel { mirror: location, created: Timestamp::now() };
         Ok(Self { format: FORMAT, label, catalogs })
     }
 

@@ -18,7 +18,7 @@ use crate::mirror::layout::{MirrorPath, PackageFile};
 use crate::mirror::plan::MirrorPlan;
 use crate::mirror::trust::{TrustError, TrustPolicy, verify_release};
 use crate::mirror::verify::fix::Repair;
-use crate::mirror::verify::hashes::{ArchiveHashes, VerifyDepth};
+use crate::mirror::verify::hashes::ArchiveHashes;
 use crate::mirror::verify::run::VerifyMirrorRequest;
 use crate::mirror::verify::uncataloged::is_leftover;
 use crate::project::VerifyResults;
@@ -291,7 +291,7 @@ async fn read_package(
         return Ok(None);
     }
     let copy = backend.fetch(file).await?;
-    let id = file.package_id().filter(|_| request.depth == VerifyDepth::Contents);
+    let id = file.package_id();
     let compute = move || ArchiveHashes::compute(&copy, id.as_ref().map(|id| id.addr.ty()));
     run_cpu_bound(compute).await.map(Some)
 }

@@ -7,15 +7,6 @@ use crate::diagnostic::{Classify, Diagnostic, ExitCode, with_causes};
 use crate::fs::sha256_file;
 use crate::hash::Sha256Digest;
 
-/// How much of each package is computed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum VerifyDepth {
-    /// The digest of the archive (`--quick`).
-    Digests,
-    /// Also the `h1:` hashes of providers.
-    Contents,
-}
-
 pub(super) struct ArchiveHashes {
     pub(super) sha256: Sha256Digest,
     /// The hashes of a provider's files, or why the archive is not a valid package.

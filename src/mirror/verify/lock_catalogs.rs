@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use crate::address::{ModuleSource, ProviderAddr, Tool};
-use crate::diagnostic::Diagnostic;
+use crate::diagnostic::{Diagnostic, UserDisplay};
 use crate::hash::{HashScheme, PackageHash};
 use crate::lockfile::{LockedModule, MODULE_LOCK_NAME, ProviderLock};
 use crate::mirror::catalog::{Catalog, CatalogId, Contents, EntryId};
@@ -95,8 +95,8 @@ async fn warn_about_missing_modules(
     }
     if !missing.is_empty() {
         tracing::warn!(
-            "the mirror does not have these modules of `{}`: {}; add them with `provender mirror --root`",
-            dir.join(MODULE_LOCK_NAME).display(),
+            "the mirror does not have these modules of `{}`: {}; add them with `provender mirror --root DIR`",
+            dir.join(MODULE_LOCK_NAME).user_display(),
             missing.join(", "),
         );
     }

@@ -1,5 +1,6 @@
 //! `verify` for mirrors.
 //!
+//! - `request` is the command.
 //! - `run` verifies a mirror by itself, offline. For each `catalog`, that is the plan, the `hashes`
 //!   of the packages and the signatures. `uncataloged` covers the rest of a directory.
 //! - `fix` repairs what `run` found.
@@ -11,11 +12,9 @@ mod fix;
 mod hashes;
 mod lock_catalogs;
 mod lock_files;
+pub(super) mod request;
 mod run;
 mod uncataloged;
 
-pub(crate) use fix::MirrorRepairer;
 pub use fix::Repairs;
-pub use hashes::VerifyDepth;
-pub(crate) use lock_files::{LockCheck, verify_mirrored};
 pub use run::{VerifyMirrorRequest, verify_mirror};

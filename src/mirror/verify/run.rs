@@ -1,4 +1,4 @@
-//! `verify --mirror`: verifies a few catalogs at a time, so that memory does not grow with the mirror.
+//! `mirror verify`: verifies a few catalogs at a time, so that memory does not grow with the mirror.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -7,13 +7,12 @@ use std::sync::Arc;
 use futures_util::{StreamExt, stream};
 use tokio::sync::Semaphore;
 
-use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use crate::mirror::layout::CATALOGS_DIR;
 use crate::mirror::store::Mirror;
 use crate::mirror::trust::TrustPolicy;
 use crate::mirror::verify::catalog::verify_catalog;
 use crate::mirror::verify::fix::Repairs;
-use crate::mirror::verify::hashes::VerifyDepth;
 use crate::mirror::verify::uncataloged::verify_uncataloged;
 use crate::project::VerifyResults;
 use crate::provider::SignaturePolicy;
@@ -25,7 +24,6 @@ use crate::signature::Verdict;
 pub struct VerifyMirrorRequest {
     pub mirror: Mirror,
     pub trust: Arc<TrustPolicy>,
-    pub depth: VerifyDepth,
     pub signatures: SignaturePolicy,
     /// How many packages are read at once.
     pub jobs: usize,
@@ -84,7 +82,9 @@ fn not_a_mirror(mirror: &Mirror) -> Diagnostic {
     let error = ExitCode::Local.error(format!("`{}` is not a mirror", mirror.backend().location()));
     let mut parents = mirror.backend().local_dir().into_iter().flat_map(Path::ancestors).skip(1);
     match parents.find(|dir| dir.join(CATALOGS_DIR).is_dir()) {
-        Some(dir) => error.hint(format!("it seems to be part of the mirror `{}`", dir.display())),
-        None => error.hint("name the location that `provender mirror --to` has filled"),
+        Some(dir) => {
+            error.hint(format!("it seems to be part of the mirror `{}`", dir.user_display()))
+        }
+        None => error.hint("name the location that `provender mirror` has filled"),
     }
 }

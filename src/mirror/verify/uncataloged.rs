@@ -16,7 +16,7 @@ use crate::json::JsonError;
 use crate::mirror::catalog::{CatalogId, MAX_CATALOG_LEN};
 use crate::mirror::layout::CATALOGS_DIR;
 use crate::mirror::verify::fix::Repairs;
-use crate::mirror::verify::hashes::{ArchiveHashes, VerifyDepth};
+use crate::mirror::verify::hashes::ArchiveHashes;
 use crate::mirror::verify::run::VerifyMirrorRequest;
 use crate::project::VerifyResults;
 use crate::registry::{MirrorIndex, VersionDocument};
@@ -209,8 +209,8 @@ async fn check_archives(
     archives: Vec<IndexedArchive>,
     results: &mut VerifyResults,
 ) {
-    let depth = request.depth;
-    let checks = stream::iter(archives).map(|it| run_cpu_bound(move || (it.check(depth), it)));
+    let checks =
+        stream::iter(archives).map(|archive| run_cpu_bound(move || (archive.check(), archive)));
     let mut checks = checks.buffer_unordered(request.jobs);
     while let Some((finding, IndexedArchive { id, path, .. })) = checks.next().await {
         let unsigned = request.trust.requires_signature(&id.addr).then(|| {
@@ -230,12 +230,11 @@ async fn check_archives(
 
 impl IndexedArchive {
     /// Compares the archive with every hash in the index. Blocks.
-    fn check(&self, depth: VerifyDepth) -> Result<Option<Finding>, Diagnostic> {
+    fn check(&self) -> Result<Option<Finding>, Diagnostic> {
         let finding = |kind| Finding::new(kind, &self.id);
         let has = |scheme| self.hashes.iter().any(|hash| hash.scheme() == scheme);
-        let needs_contents = depth == VerifyDepth::Contents || !has(HashScheme::Zh);
-        let computed =
-            ArchiveHashes::compute(&self.path, needs_contents.then(|| self.id.addr.ty()))?;
+
+        let computed = ArchiveHashes::compute(&self.path, Some(self.id.addr.ty()))?;
         let h1 = match computed.contents.transpose() {
             Ok(contents) => contents.map(|it| it.h1_zip),
             Err(reason) => return Ok(Some(finding(FindingKind::Damaged).because(reason))),

@@ -6,7 +6,7 @@ use url::Url;
 
 use crate::address::OutsidePackageError;
 use crate::archive::ModuleArchiveError;
-use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode};
+use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode, UserDisplay};
 use crate::fs::DiskError;
 use crate::git::{GitError, source_errors};
 use crate::http::host_and_port;
@@ -81,7 +81,7 @@ impl ModuleFetchError {
     /// The error for a source on the disk that is missing, or neither a directory nor an archive.
     pub fn no_local(path: &Path) -> Self {
         ExitCode::NotFound
-            .error(format!("there is nothing to install at `{}`", path.display()))
+            .error(format!("there is nothing to install at `{}`", path.user_display()))
             .into()
     }
 

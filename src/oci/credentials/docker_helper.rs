@@ -13,7 +13,7 @@ use std::path::PathBuf;
 use serde::Deserialize;
 
 use crate::credentials::{HelperOutput, error_message, run_helper};
-use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use crate::json;
 use crate::json::JsonError;
 use crate::oci::credentials::credential::OciCredential;
@@ -41,7 +41,7 @@ impl DockerCredentialHelper {
         let program = format!("docker-credential-{}", self.name);
         let path = environment.find_program(&program).filter(|_| is_safe_helper_name(&self.name));
         let Some(path) = path else {
-            let file = self.file.display();
+            let file = self.file.user_display();
             let hint =
                 format!("install `{program}` in a directory of `PATH`, or remove it from `{file}`");
             return Err(ExitCode::Local.error(format!("`{program}` is not installed")).hint(hint));

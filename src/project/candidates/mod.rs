@@ -11,13 +11,14 @@
 //! | `snapshot` | the dependencies of a resolved root module |
 //! | `sources` | requests for versions, dates and platforms |
 //! | `files` | the characters of a version in a file; `other_roots` finds the file's other users |
-//! | `report` | the result as rows, and `outdated` |
+//! | `report` | the result as rows; `document` serializes them |
 //!
 //! Nothing here writes to the checkout.
 
 mod choice;
 mod conflicts;
 mod dependency;
+mod document;
 mod files;
 mod goals;
 mod other_roots;
@@ -31,7 +32,7 @@ pub(crate) use choice::{HeldBack, Obstacle};
 pub(crate) use files::EditedFile;
 pub(crate) use goals::{Goal, UpgradeGoals};
 pub(crate) use other_roots::OtherRoots;
-pub(crate) use planner::{Planner, UpgradeRequest};
+pub(crate) use planner::{Planner, RootPlan, UpgradeRequest};
 pub(crate) use release::{Package, Release};
-pub(crate) use report::{Candidates, OutdatedReport, ResolvedReleases, find_outdated};
+pub(crate) use report::{Candidates, ResolvedReleases};
 pub(crate) use sources::ReleaseLists;

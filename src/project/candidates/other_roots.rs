@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use crate::configuration::{DependencyGraph, RootModule};
+use crate::diagnostic::UserDisplay;
 use crate::fs;
 use crate::module::start_walk;
 
@@ -58,7 +59,7 @@ impl<'r> ProtectedFiles<'r> {
 }
 
 fn describe_use(name: &str, file: &Path) -> String {
-    format!("`{}` is also used by the root module `{name}`", file.display())
+    format!("`{}` is also used by the root module `{name}`", file.user_display())
 }
 
 /// The files of `root` and of its local modules that can have versions, as far as they are readable.

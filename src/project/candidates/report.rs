@@ -1,17 +1,15 @@
-//! The result of a plan as one row for each dependency, and `outdated`, which prints these.
+//! The result of a plan as one row for each dependency.
 
 use std::collections::BTreeMap;
 
-use crate::diagnostic::Diagnostic;
 use crate::hash::PackageIdentity;
 use crate::module::GitModule;
 use crate::project::candidates::choice::{Choice, HeldBack};
 use crate::project::candidates::dependency::{Constraint, Dependency, DependencyId, Requirement};
 use crate::project::candidates::goals::Goal;
-use crate::project::candidates::planner::{Planner, RootPlan, UpgradeRequest};
+use crate::project::candidates::planner::RootPlan;
 use crate::project::candidates::release::{Package, Release, ReleaseKind};
-use crate::project::resolve::{CallPackage, ModuleFiles, ResolvedCall, ResolvedRoot};
-use crate::provider::ProviderFetcher;
+use crate::project::resolve::{CallPackage, ResolvedCall, ResolvedRoot};
 use crate::version::{ModuleVersion, lower_bound};
 
 /// The versions of a provider or a module call in one root module.
@@ -56,35 +54,6 @@ impl Candidates {
     }
 }
 
-/// The candidates of all dependencies that the user asks for, whether outdated or not.
-#[derive(Debug)]
-pub(crate) struct OutdatedReport {
-    /// Sorted by address, root module and key.
-    pub(crate) rows: Vec<Candidates>,
-    /// How many module calls have a source that cannot be computed, and so have no row.
-    pub(crate) unknown_sources: usize,
-    pub(crate) failures: Vec<Diagnostic>,
-}
-
-/// Plans the upgrade of `request` and returns its candidates. Fails if no root module has a
-/// dependency that the user names.
-pub(crate) async fn find_outdated(
-    fetcher: &ProviderFetcher<'_>,
-    request: &UpgradeRequest<'_>,
-) -> Result<OutdatedReport, Diagnostic> {
-    let mut planner = Planner::new(fetcher, request, ModuleFiles::PackagesOrInstalled).await?;
-    planner.plan().await;
-
-    let mut rows: Vec<_> = planner.roots.iter().flat_map(RootPlan::candidates).collect();
-    rows.sort_by_cached_key(|row| (row.package.address(), row.root.clone(), row.id.clone()));
-
-    Ok(OutdatedReport {
-        rows,
-        unknown_sources: planner.roots.iter().map(|plan| plan.before.unknown_sources).sum(),
-        failures: planner.roots.iter().flat_map(RootPlan::errors).collect(),
-    })
-}
-
 /// The release of each dependency in one resolution of a root module; `None` if it has none.
 pub(crate) type ResolvedReleases = BTreeMap<(DependencyId, Package), Option<Release>>;
 
@@ -102,6 +71,11 @@ impl RootPlan<'_> {
             }
         }
         rows
+    }
+
+    /// How many module calls have a source that cannot be computed, and so have no row.
+    pub(crate) fn unknown_sources(&self) -> usize {
+        self.before.unknown_sources
     }
 
     fn row(&self, dependency: &Dependency, choice: Option<&Choice>) -> Candidates {

@@ -1,8 +1,10 @@
-//! `install`: into root modules (`roots`), or into a filesystem mirror (`directory`).
+//! `install`: into root modules (`roots`), or into a filesystem mirror (`directory`). `run` and
+//! `addresses` start these with the settings of a run.
 //!
 //! `root_install` holds the state of one root module, `packages` schedules the packages of all of
 //! them, and `installer` installs one package, through `plugin_cache` if the user has one.
 
+mod addresses;
 mod directory;
 mod installer;
 mod locked;
@@ -11,9 +13,11 @@ mod plugin_cache;
 mod request;
 mod root_install;
 mod roots;
+mod run;
 mod units;
 
-pub(crate) use directory::{InstallDirRequest, install_into_directory};
+pub(crate) use addresses::install_addresses;
 pub use request::{InstallRequest, UnusedLocks};
 pub(crate) use roots::ensure_separate_data_dirs;
 pub use roots::install_roots;
+pub(crate) use run::{InstallOptions, InstallReport, install};

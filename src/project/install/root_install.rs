@@ -8,7 +8,7 @@ use std::sync::Arc;
 use crate::address::{PackageId, ProviderAddr, Tool};
 use crate::cache::{CacheError, LinkMode, PackageCache};
 use crate::configuration::{RootModule, UnresolvedCall};
-use crate::diagnostic::Diagnostic;
+use crate::diagnostic::{Diagnostic, UserDisplay};
 use crate::fs::{break_hard_links, run_blocking};
 use crate::lockfile::ProviderLock;
 use crate::module::InstalledModules;
@@ -371,7 +371,7 @@ fn exclude_dev_overrides(
         if required.requirements.remove(addr).is_some() {
             tracing::warn!(
                 "`{addr}` is not installed: `dev_overrides` in the CLI configuration points to `{}`",
-                dir.display()
+                dir.user_display()
             );
             overridden.insert(addr.clone());
         }

@@ -12,7 +12,7 @@ use tokio::task::yield_now;
 use crate::address::PackageId;
 use crate::cache::PackageCache;
 use crate::configuration::RootModule;
-use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use crate::fs;
 use crate::fs::{ResolvedPath, RootedPath, run_blocking};
 use crate::lockfile::NonCanonicalConstraints;
@@ -58,9 +58,9 @@ pub(crate) fn ensure_separate_data_dirs<'r>(
         {
             let message = format!(
                 "`{}` and `{}` have the same data directory `{}`",
-                other.display(),
-                root.dir.display(),
-                data_dir.display()
+                other.user_display(),
+                root.dir.user_display(),
+                data_dir.user_display()
             );
             let hint = "unset `TF_DATA_DIR`, or set it to a relative path inside the root module";
             return Err(ExitCode::Local.error(message).hint(hint));

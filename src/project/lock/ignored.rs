@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use crate::diagnostic::UserDisplay;
 use crate::fs;
 use crate::git::IgnoredFile;
 use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
@@ -71,7 +72,7 @@ fn files_by_work_tree(needed: &[NeededLockFiles<'_>]) -> BTreeMap<PathBuf, Vec<P
 /// The warning. It advises an exception, because the pattern may also cover `.terraform`.
 fn describe(ignored: &[IgnoredFile]) -> Option<String> {
     let (first, others) = ignored.split_first()?;
-    let first = first.path.display();
+    let first = first.path.user_display();
     let files = match others.len() {
         0 => format!("`{first}`"),
         count => format!("`{first}` and {}", pluralize(count, "more lock file")),
@@ -79,7 +80,8 @@ fn describe(ignored: &[IgnoredFile]) -> Option<String> {
 
     let names = ignored.iter().filter_map(|file| file.path.file_name().map(Path::new));
     let lines = join_distinct(names.map(|name| format!("`!{}`", name.display())));
-    let rules = join_distinct(ignored.iter().map(|file| format!("`{}`", file.gitignore.display())));
+    let rules =
+        join_distinct(ignored.iter().map(|file| format!("`{}`", file.gitignore.user_display())));
 
     Some(format!(
         "git ignores {files}, so checks fail on a fresh clone; add {lines} to the end of {rules}"

@@ -1,9 +1,11 @@
 //! `lock`: writes the difference between resolved root modules and their lock files.
 //!
-//! `run` is the command. `plan` holds the new locks of a root module, and writes or compares them,
+//! `command` finds the root modules and returns the report, and `run` has the steps.
+//! `plan` holds the new locks of a root module, and writes or compares them,
 //! with `modules` for the module lock. `providers` finds the hashes of all provider packages, and
 //! `hasher` those of one. `ignored` warns about lock files that git would not commit. `platforms` finds the platforms that an upgrade keeps.
 
+mod command;
 mod hasher;
 mod ignored;
 mod modules;
@@ -13,9 +15,9 @@ mod providers;
 mod request;
 mod run;
 
+pub(crate) use command::{LockDifference, LockReport, LockRules, LockSelection, lock};
 pub(crate) use hasher::{HashedPackage, PackageHasher};
 pub(crate) use plan::LockPlan;
 pub(crate) use platforms::{LockedPlatforms, likely_platforms};
 pub(crate) use providers::hash_providers;
-pub(crate) use request::{LockOptions, LockRequest};
-pub(crate) use run::lock_roots;
+pub(crate) use request::LockOptions;

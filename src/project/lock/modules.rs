@@ -80,7 +80,7 @@ fn note_unknown_sources(resolved: &ResolvedRoot, lock: &ModuleLock, reporter: &d
     }
 }
 
-/// Writes the module lock. A dry run fails if it would change.
+/// Writes the module lock. A dry run records how it would change.
 async fn write_module_lock(
     state: &RootState<'_>,
     diff: &LockDiff,
@@ -101,10 +101,11 @@ async fn write_module_lock(
 
     let hint = hint!(
         "run ",
-        retry["lock"],
+        ["lock"],
         " with the same arguments but without `--check`, then commit the file"
     );
-    Err(module_lock_differs(&changes).hint(hint))
+    state.add_difference(module_lock_differs(&changes).hint(hint));
+    Ok(outcome)
 }
 
 /// Prints a line about a change, and returns its action.

@@ -64,7 +64,7 @@ impl<'r> LockPlan<'r> {
         Self { locks_providers: false, ..self }
     }
 
-    /// Writes the lock files, or in a dry run records an error for each that would change. A lock
+    /// Writes the lock files, or in a dry run records each that would change. A lock
     /// file stays as it is if one of its packages has failed.
     pub(crate) async fn apply(&self, write_mode: WriteMode) {
         if self.state.resolved.scope != DependencyScope::Providers {
@@ -109,10 +109,10 @@ impl<'r> LockPlan<'r> {
                 let message = format!("the lock file `{LOCK_FILE_NAME}` would change: {changes}");
                 let hint = hint!(
                     "run ",
-                    retry["lock"],
+                    ["lock"],
                     " with the same arguments but without `--check`, then commit the lock file"
                 );
-                state.fail(ExitCode::Difference.error(message).hint(hint));
+                state.add_difference(ExitCode::Difference.error(message).hint(hint));
             }
             Err(error) => {
                 state.revert_locked_outcomes();

@@ -26,7 +26,7 @@ use crate::report::{Action, PackageOutcome, WriteMode, package_error, package_sp
 use crate::signature::Verdict;
 use crate::version::Version;
 
-const MISSING_IN_MIRROR_HINT: &str = "on this machine the provider comes only from a mirror; add the package there, or pass `--from registry` to ask its registry";
+const MISSING_IN_MIRROR_HINT: &str = "on this machine the provider comes only from a mirror; add the package there, or pass `--no-mirror` to ask its registry";
 
 /// The packages from each source, with the root modules that need them.
 type NeededPackages<'a> = BTreeMap<(SourceId, PackageId), Vec<&'a RootState<'a>>>;
@@ -46,6 +46,7 @@ pub(crate) async fn hash_providers<'a>(
         fetcher,
         temp_dir: &options.temp_dir,
         write_mode: options.write_mode,
+        is_check: options.is_check,
         missing_platform: options.missing_platform,
     };
     let prepare = |((_, id), states)| run.prepare(id, states);
@@ -99,6 +100,7 @@ struct LockRun<'a> {
     fetcher: &'a ProviderFetcher<'a>,
     temp_dir: &'a Path,
     write_mode: WriteMode,
+    is_check: bool,
     missing_platform: MissingPlatformPolicy,
 }
 
@@ -195,7 +197,7 @@ impl LockRun<'_> {
 
         if self.write_mode == WriteMode::Write && !has_all && is_new {
             self.fetcher.reporter.note(&format!(
-                "note: `{}` comes from a mirror, so only the requested platforms are locked; if a registry has it, `provender lock --from registry` adds the others",
+                "note: `{}` comes from a mirror, so only the requested platforms are locked; if a registry has it, `provender lock --no-mirror` adds the others",
                 id.addr
             ));
         }
@@ -213,9 +215,10 @@ impl LockRun<'_> {
             );
         }
         if let Some(error) = detect_replaced_release(state, id, hashed) {
-            match self.write_mode {
-                WriteMode::Write => tracing::warn!("{error}"),
-                WriteMode::DryRun => state.fail(error),
+            if self.is_check {
+                state.fail(error);
+            } else {
+                tracing::warn!("{error}");
             }
         }
         let HashedPackage { h1, archive, published, .. } = hashed;
@@ -275,7 +278,7 @@ fn detect_replaced_release(
 
 fn contradiction_error(id: &PackageId) -> Diagnostic {
     let message = "the mirror's package is unsigned, and not one of the archives in the lock file";
-    let hint = "pass `--from registry`, or `--from MIRROR` if you trust the mirror";
+    let hint = "pass `--no-mirror`, or `--mirror MIRROR` if you trust the mirror";
     package_error(LOCK_VERB, id, ExitCode::Verification.error(message).hint(hint))
 }
 

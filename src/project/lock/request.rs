@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use crate::address::ProviderAddr;
+use crate::context::RunContext;
 use crate::project::resolve::{ModuleSelector, Pins, Unpinned, UnusedEntries};
 use crate::project::roots::{DependencyScope, RootContext};
 use crate::provider::MissingPlatformPolicy;
@@ -29,11 +30,26 @@ pub(crate) struct LockRequest<'s> {
 #[derive(Debug, Clone)]
 pub(crate) struct LockOptions {
     pub write_mode: WriteMode,
+    /// `--check`: a dry run in which a difference is an error.
+    pub is_check: bool,
     pub missing_platform: MissingPlatformPolicy,
     /// How many packages are processed at once.
     pub jobs: usize,
     /// Directory for packages that no cache stores.
     pub temp_dir: PathBuf,
+}
+
+impl LockOptions {
+    /// The defaults, with the settings of the run.
+    pub(crate) fn new(context: &RunContext<'_>, write_mode: WriteMode) -> Self {
+        Self {
+            write_mode,
+            is_check: false,
+            missing_platform: MissingPlatformPolicy::Error,
+            jobs: context.settings.jobs,
+            temp_dir: context.temp_dir(),
+        }
+    }
 }
 
 impl LockRequest<'_> {

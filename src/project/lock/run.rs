@@ -18,10 +18,10 @@ use crate::project::roots::{
     warn_about_lost_platforms,
 };
 use crate::provider::ProviderFetcher;
-use crate::report::{Reporter, WriteMode};
+use crate::report::Reporter;
 
 /// Locks the modules that the root modules call, and the providers that they require.
-pub(crate) async fn lock_roots(
+pub(super) async fn lock_roots(
     fetcher: &ProviderFetcher<'_>,
     request: &LockRequest<'_>,
 ) -> RootsSummary {
@@ -40,6 +40,9 @@ pub(crate) async fn lock_roots(
 
     for plan in &readable {
         plan.apply(request.options.write_mode).await;
+        if request.options.is_check {
+            plan.state.fail_on_differences();
+        }
     }
     warn_about_lost_platforms(&readable.iter().map(|plan| &plan.state).collect::<Vec<_>>());
 
@@ -47,8 +50,7 @@ pub(crate) async fn lock_roots(
     let summary = RootsSummary::new(LOCK_VERB, &request.roots, results.collect());
 
     // A check that passes starts no process, and the tools' `providers lock` does not warn.
-    let is_passed_check =
-        request.options.write_mode == WriteMode::DryRun && summary.exit_code().is_none();
+    let is_passed_check = request.options.is_check && summary.exit_code().is_none();
     if !is_passed_check && request.unused_entries != UnusedEntries::Ignore {
         warn_about_ignored_lock_files(&needed).await;
     }

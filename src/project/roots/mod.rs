@@ -1,17 +1,23 @@
 //! The parts that commands on root modules share.
 //!
-//! `search` finds root modules. `requirements` reads their required providers, and `unread` lists
+//! `search` finds root modules, `selection` chooses those of a run, `others` finds the rest, and
+//! `sources` gives each its clients.
+//!
+//! `requirements` reads their required providers, and `unread` lists
 //! what is missing from these. `root_state` tracks one root module during `install` or `lock`.
 //! `lock_hashes` decides which hashes to lock, and `lock_file` reads and writes the file.
 //! `units` falls back to the lock file where a Terragrunt unit cannot be read.
 
 mod lock_file;
 mod lock_hashes;
+mod others;
 mod outcome;
 mod requirements;
 mod root_context;
 mod root_state;
 mod search;
+mod selection;
+mod sources;
 mod units;
 mod unread;
 
@@ -20,6 +26,7 @@ pub(crate) use lock_file::{
     write_if_changed,
 };
 pub(crate) use lock_hashes::{hashes_after_install, hashes_after_link};
+pub(crate) use others::find_other_roots;
 pub(crate) use outcome::{RootOutcome, RootsSummary};
 pub(crate) use requirements::{
     Completeness, RootRequirements, installed_requirements, requires_providers, root_requirements,
@@ -29,4 +36,9 @@ pub use root_context::{RootContext, SourceId};
 pub use root_state::DependencyScope;
 pub(crate) use root_state::{LOCK_VERB, RootOptions, RootState, warn_about_lost_platforms};
 pub(crate) use search::discover_root_modules;
+pub(crate) use selection::{
+    RootModules, SearchMode, add_named_roots, find_root_modules, reject_directories,
+    search_directories, select_root_modules,
+};
+pub(crate) use sources::RootSources;
 pub(crate) use units::{unlocked_unit_error, unverifiable_module_error, warn_about_unknown_parts};

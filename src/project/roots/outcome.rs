@@ -1,20 +1,22 @@
 //! The results for the root modules of a tree.
 
+use serde::{Serialize, Serializer};
+
 use crate::address::Tool;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::project::roots::root_context::RootContext;
-use crate::report::Summary;
+use crate::report::{ErrorRow, Summary, SummaryDocument, Totals};
 
 /// The results of a command for all of its root modules.
 #[derive(Debug, Default)]
-pub struct RootsSummary {
+pub(crate) struct RootsSummary {
     /// In the order of the request.
     pub roots: Vec<RootOutcome>,
 }
 
 /// The result for one root module.
 #[derive(Debug)]
-pub struct RootOutcome {
+pub(crate) struct RootOutcome {
     /// The name in reports; empty if the run has only one root module.
     pub name: String,
     pub tool: Tool,
@@ -23,7 +25,7 @@ pub struct RootOutcome {
 
 impl RootsSummary {
     /// Combines the results for `roots`, in the same order. `verb` is for error messages.
-    pub fn new(
+    pub(crate) fn new(
         verb: &'static str,
         roots: &[RootContext<'_>],
         results: Vec<Result<Summary, Diagnostic>>,
@@ -40,13 +42,55 @@ impl RootsSummary {
         Self { roots: roots.iter().zip(results).map(outcome).collect() }
     }
 
-    pub fn summaries(&self) -> impl Iterator<Item = &Summary> {
+    /// The summary of a run with one root module, which reports do not name.
+    pub(crate) fn only(&self) -> Option<&Summary> {
+        match self.roots.as_slice() {
+            [only] if only.name.is_empty() => Some(&only.summary),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn summaries(&self) -> impl Iterator<Item = &Summary> {
         self.roots.iter().map(|root| &root.summary)
     }
 
     /// The exit code of the most serious failure; `None` if there was no failure.
-    pub fn exit_code(&self) -> Option<ExitCode> {
+    pub(crate) fn exit_code(&self) -> Option<ExitCode> {
         let errors = self.summaries().flat_map(Summary::errors);
         ExitCode::most_severe(errors.map(Diagnostic::exit_code))
+    }
+}
+
+#[derive(Serialize)]
+struct RootsDocument<'r> {
+    #[serde(flatten)]
+    all: SummaryDocument,
+    roots: Vec<RootRow<'r>>,
+}
+
+#[derive(Serialize)]
+struct RootRow<'r> {
+    root: &'r str,
+    tool: &'static str,
+    summary: Totals,
+    /// Those that concern no single package.
+    errors: Vec<ErrorRow>,
+}
+
+impl Serialize for RootsSummary {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        if let Some(only) = self.only() {
+            return only.serialize(serializer);
+        }
+
+        let all = SummaryDocument::new(&self.summaries().collect::<Vec<_>>());
+        let roots = self.roots.iter().map(|root| RootRow {
+            root: &root.name,
+            tool: root.tool.name(),
+            summary: SummaryDocument::new(&[&root.summary]).totals,
+            errors: root.summary.failures.iter().map(ErrorRow::new).collect(),
+        });
+
+        RootsDocument { all, roots: roots.collect() }.serialize(serializer)
     }
 }

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use crate::address::{Platform, ProviderAddr};
 use crate::configuration::RootModule;
+use crate::context::Clients;
 use crate::http::Client;
 use crate::module::ModuleResolver;
 use crate::provider::{PackageSource, PluginCache, ProviderFetcher};
@@ -37,7 +38,23 @@ pub struct RootContext<'s> {
     pub expired_keys: ExpiredKeyPolicy,
 }
 
-impl RootContext<'_> {
+impl<'s> RootContext<'s> {
+    /// Pairs the only root module of a run with its clients.
+    pub(crate) fn new(clients: &'s Clients, module: RootModule) -> Self {
+        Self {
+            name: None,
+            module,
+            platforms: BTreeSet::from([Platform::current()]),
+            source_id: SourceId::default(),
+            source: &*clients.source,
+            module_resolver: &clients.modules,
+            dev_overrides: &clients.dev_overrides,
+            plugin_cache: clients.plugin_cache.as_ref(),
+            http: &clients.http,
+            expired_keys: clients.expired_keys,
+        }
+    }
+
     /// The fetcher for this root module's providers: that of the `run`, with the rules of its tool.
     pub(crate) fn fetcher<'f>(&'f self, run: &ProviderFetcher<'f>) -> ProviderFetcher<'f> {
         ProviderFetcher {

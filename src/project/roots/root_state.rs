@@ -226,7 +226,7 @@ impl<'r> RootState<'r> {
         let lacks_registry = error.chain().any(|cause| cause.scope() == Some(&Scope::Host));
         // `lock` asks the registries unless a mirror is named.
         if self.options.verb == LOCK_VERB && lacks_registry {
-            error = error.hint("without access to the registry, use a mirror with `--from DIR`");
+            error = error.hint("without access to the registry, use a mirror with `--mirror DIR`");
         }
         error.in_root(self.options.verb, self.root.name.as_deref())
     }
@@ -274,6 +274,19 @@ impl<'r> RootState<'r> {
         let packages = &self.results.borrow().summary.packages;
         let locked = packages.iter().filter(|outcome| outcome.action == Action::WouldLock);
         locked.map(|outcome| outcome.id.clone()).collect()
+    }
+
+    /// Records that a lock file would change.
+    pub(crate) fn add_difference(&self, difference: Diagnostic) {
+        self.results.borrow_mut().summary.differences.push(difference);
+    }
+
+    /// Records a failure for each lock file that would change.
+    pub(crate) fn fail_on_differences(&self) {
+        let differences = self.results.borrow().summary.differences.clone();
+        for difference in differences {
+            self.fail(difference);
+        }
     }
 
     /// Records that the lock file was written.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use crate::configuration::{RootModule, UnitSource, UnknownPart};
-use crate::diagnostic::{CommandLine, Diagnostic, ExitCode, hint};
+use crate::diagnostic::{CommandLine, Diagnostic, ExitCode, UserDisplay, hint};
 use crate::fs::normalize_path;
 use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME, NonCanonicalConstraints};
 use crate::project::roots::lock_file::{adopt_terraform_locks, lock_file_to_read, read_locks_with};
@@ -155,7 +155,7 @@ impl IncompleteUnits {
 
     /// Their number and the first reason; `None` if there are none.
     fn describe(&self) -> Option<String> {
-        let (file, part) = (self.files.first()?.display(), self.parts.first()?);
+        let (file, part) = (self.files.first()?.user_display(), self.parts.first()?);
         let units = pluralize(self.files.len(), "Terragrunt unit");
         Some(format!("{units} that cannot be read completely; in `{file}`, cannot compute {part}"))
     }

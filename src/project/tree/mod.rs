@@ -5,7 +5,9 @@
 
 mod dependency;
 mod invert;
+mod report;
 mod resolve;
 
 pub(crate) use dependency::{Dependency, RootTree};
-pub(crate) use resolve::{TreeRequest, resolve_trees};
+pub(crate) use report::TreeReport;
+pub(crate) use resolve::{TreeRequest, tree};

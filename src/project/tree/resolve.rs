@@ -1,14 +1,13 @@
 //! Reads the graphs of root modules and selects versions, without changing any of their files.
 
-use std::path::PathBuf;
-
+use crate::context::{Purpose, RunContext};
 use crate::diagnostic::{Diagnostic, ExitCode, Scope, hint};
 use crate::project::candidates::ReleaseLists;
-use crate::project::resolve::{ModuleFiles, ResolveOptions, Resolver};
-use crate::project::roots::{DependencyScope, RootContext};
+use crate::project::resolve::{ModuleFiles, ResolveOptions, ResolvedRoot, Resolver};
+use crate::project::roots::{DependencyScope, RootContext, RootModules, SearchMode};
 use crate::project::tree::dependency::{ProviderVersions, RootTree, all_dependencies};
 use crate::project::tree::invert::dependencies_on;
-use crate::provider::ProviderFetcher;
+use crate::project::tree::report::TreeReport;
 
 /// The verb in errors.
 const VERB: &str = "resolve";
@@ -16,37 +15,51 @@ const VERB: &str = "resolve";
 /// The input of `tree`.
 #[derive(Debug)]
 pub(crate) struct TreeRequest<'s> {
-    pub roots: Vec<RootContext<'s>>,
     /// The address of `--invert`, as the user wrote it. Its default host depends on the root module.
     pub target: Option<&'s str>,
     /// How many levels to keep, counted from the root module or from the target.
     pub depth: usize,
-    pub jobs: usize,
-    /// Directory for the module packages that are read.
-    pub temp_dir: PathBuf,
 }
 
-/// The trees of the root modules as far as they can be resolved, and the failures. With a target,
-/// root modules that do not require it are left out.
-pub(crate) async fn resolve_trees(
-    fetcher: &ProviderFetcher<'_>,
+/// Resolves the run's root modules, and fails only if there is none. With a target, root modules
+/// that do not require it are left out.
+pub(crate) async fn tree(
+    context: &RunContext<'_>,
     request: &TreeRequest<'_>,
-) -> (Vec<RootTree>, Vec<Diagnostic>) {
+) -> Result<TreeReport, Diagnostic> {
+    if request.target.is_some() {
+        context.note_configured_mirror();
+    }
+
+    let found = RootModules::find(context, SearchMode::Lenient, Purpose::Resolve).await?;
+    let roots = found.with_sources(context);
+
+    let reporter = context.reporter();
+    let cache = context.writable_cache();
+    let temp_dir = context.temp_dir();
     let options = ResolveOptions {
         verb: "read",
         scope: DependencyScope::All,
         files: ModuleFiles::PackagesOrInstalled,
-        cache: fetcher.cache,
-        reporter: fetcher.reporter,
-        jobs: request.jobs,
-        temp_dir: &request.temp_dir,
+        cache: cache.as_ref(),
+        reporter: &*reporter,
+        jobs: context.settings.jobs,
+        temp_dir: &temp_dir,
     };
-    let results = Resolver::new(&request.roots, options).resolve_locked(&request.roots).await;
+    let results = Box::pin(Resolver::new(&roots, options).resolve_locked(&roots)).await;
 
+    Ok(Box::pin(build_trees(&roots, results, request)).await)
+}
+
+async fn build_trees(
+    roots: &[RootContext<'_>],
+    results: Vec<Result<ResolvedRoot, Diagnostic>>,
+    request: &TreeRequest<'_>,
+) -> TreeReport {
     let lists = ReleaseLists::default();
     let mut trees = Vec::new();
     let mut failures = Vec::new();
-    for (root, result) in request.roots.iter().zip(results) {
+    for (root, result) in roots.iter().zip(results) {
         let in_root = |error: Diagnostic| error.in_root(VERB, root.name.as_deref());
         let resolved = match result {
             Ok(resolved) => resolved,
@@ -73,10 +86,12 @@ pub(crate) async fn resolve_trees(
             trees.push(RootTree { name: root.name.clone(), graph, dependencies });
         }
     }
+
     if trees.is_empty() && failures.is_empty() {
-        failures.extend(request.target.map(|address| not_required(address, &request.roots)));
+        failures.extend(request.target.map(|address| not_required(address, roots)));
     }
-    (trees, failures)
+
+    TreeReport { trees, inverted_depth: request.target.and(Some(request.depth)), failures }
 }
 
 fn not_required(address: &str, roots: &[RootContext<'_>]) -> Diagnostic {

@@ -22,9 +22,9 @@ pub(crate) struct VersionChange {
 }
 
 /// What else is known about a change.
-pub(crate) struct ChangeDetails<'r> {
-    /// One of the root modules, for its sources.
-    root: &'r RootContext<'r>,
+pub(crate) struct ChangeDetails {
+    /// The index of one of the root modules, for its sources.
+    index: usize,
     /// Empty if the run has only one root module.
     pub(crate) roots: BTreeSet<String>,
     pub(crate) released: Option<Timestamp>,
@@ -34,26 +34,29 @@ pub(crate) struct ChangeDetails<'r> {
 
 /// The changes in all root modules; each appears once.
 #[derive(Default)]
-pub(crate) struct VersionChanges<'r>(pub(crate) BTreeMap<VersionChange, ChangeDetails<'r>>);
+pub(crate) struct VersionChanges(pub(crate) BTreeMap<VersionChange, ChangeDetails>);
 
-impl<'r> VersionChanges<'r> {
-    /// Adds the difference between two resolutions of `root`.
+impl VersionChanges {
+    /// Adds the difference between two resolutions of `root`, which has this `index` in the run.
     pub(super) fn add(
         &mut self,
-        root: &'r RootContext<'r>,
+        index: usize,
+        root: &RootContext<'_>,
         before: ResolvedReleases,
         after: ResolvedReleases,
     ) {
         for change in difference(before, after) {
-            let new = ChangeDetails { root, roots: BTreeSet::new(), released: None, signers: None };
+            let new =
+                ChangeDetails { index, roots: BTreeSet::new(), released: None, signers: None };
             self.0.entry(change).or_insert(new).roots.extend(root.name.clone());
         }
     }
 
     /// Asks the sources for release dates and signers. What they cannot tell stays unknown.
-    pub(crate) async fn look_up_details(&mut self, jobs: usize) {
+    pub(super) async fn look_up_details(&mut self, roots: &[RootContext<'_>], jobs: usize) {
         let lookups = stream::iter(&mut self.0).map(async |(change, details)| {
-            if let Err(error) = details.look_up(change).await {
+            let root = &roots[details.index];
+            if let Err(error) = details.look_up(root, change).await {
                 tracing::warn!("the summary lacks details of `{}`: {error}", change.package);
             }
         });
@@ -79,11 +82,15 @@ fn difference(mut before: ResolvedReleases, after: ResolvedReleases) -> Vec<Vers
     changes
 }
 
-impl ChangeDetails<'_> {
-    async fn look_up(&mut self, change: &VersionChange) -> Result<(), Diagnostic> {
+impl ChangeDetails {
+    async fn look_up(
+        &mut self,
+        root: &RootContext<'_>,
+        change: &VersionChange,
+    ) -> Result<(), Diagnostic> {
         let Some(new) = &change.new else { return Ok(()) };
 
-        let resolver = self.root.module_resolver;
+        let resolver = root.module_resolver;
         if let (Package::Module(addr), Some(registry)) = (&change.package, &resolver.registry)
             && resolver.mirror.is_none()
         {
@@ -91,10 +98,11 @@ impl ChangeDetails<'_> {
         }
 
         if let (Package::Provider(addr), Some(new)) = (&change.package, new.provider_version()) {
-            self.released = self.root.source.release_date(addr, new).await?;
+            self.released = root.source.release_date(addr, new).await?;
 
             if let Some(old) = change.old.as_ref().and_then(Release::provider_version) {
-                let signers = [self.signer(addr, old).await?, self.signer(addr, new).await?];
+                let signers =
+                    [Self::signer(root, addr, old).await?, Self::signer(root, addr, new).await?];
                 self.signers = (signers[0] != signers[1]).then_some(signers);
             }
         }
@@ -103,14 +111,14 @@ impl ChangeDetails<'_> {
 
     /// The id of the key that has signed a release.
     async fn signer(
-        &self,
+        root: &RootContext<'_>,
         addr: &ProviderAddr,
         version: &Version,
     ) -> Result<Option<String>, Diagnostic> {
-        let Some(platform) = self.root.platforms.first().cloned() else { return Ok(None) };
+        let Some(platform) = root.platforms.first().cloned() else { return Ok(None) };
         let id = PackageId { addr: addr.clone(), version: version.clone(), platform };
 
-        let meta = self.root.source.package_meta(&id).await?;
+        let meta = root.source.package_meta(&id).await?;
         Ok(match meta.shasums().map(|shasums| shasums.verified.verdict()) {
             Some(Verdict::Signed { key_id, .. }) => Some(key_id),
             Some(Verdict::Checksum | Verdict::Unauthenticated) | None => None,

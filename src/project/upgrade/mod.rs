@@ -4,8 +4,10 @@
 //! the configuration and the lock files. `changes` compares the resolutions before and after.
 
 mod changes;
+mod report;
 mod run;
 mod write;
 
 pub(crate) use changes::{ChangeDetails, VersionChange, VersionChanges};
-pub(crate) use run::{UpgradeReport, upgrade_roots};
+pub(crate) use report::UpgradeReport;
+pub(crate) use run::{UpgradeOptions, upgrade};

@@ -1,36 +1,78 @@
 //! `upgrade`: plans, resolves and hashes first, and writes last.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
 use futures_util::FutureExt;
 
+use crate::context::{Purpose, RunContext};
 use crate::diagnostic::Diagnostic;
-use crate::project::candidates::{Candidates, EditedFile, Planner, UpgradeRequest};
+use crate::project::candidates::{Planner, UpgradeGoals, UpgradeRequest};
 use crate::project::lock::{LockOptions, LockPlan, hash_providers};
 use crate::project::resolve::{ModuleFiles, UnusedEntries};
-use crate::project::roots::{RootsSummary, warn_about_lost_platforms};
+use crate::project::roots::{
+    RootModules, RootsSummary, SearchMode, find_other_roots, warn_about_lost_platforms,
+};
 use crate::project::upgrade::changes::VersionChanges;
+use crate::project::upgrade::report::UpgradeReport;
 use crate::project::upgrade::write::write_upgrade;
 use crate::provider::ProviderFetcher;
 use crate::report::{Summary, WriteMode};
 
-/// What an upgrade has changed, or would change.
-pub(crate) struct UpgradeReport<'r> {
-    pub(crate) roots: RootsSummary,
-    pub(crate) files: Vec<EditedFile>,
-    pub(crate) changes: VersionChanges<'r>,
-    /// The rows that `outdated` would have shown.
-    pub(crate) candidates: Vec<Candidates>,
+/// The input of `upgrade`.
+#[derive(Debug)]
+pub(crate) struct UpgradeOptions {
+    pub(crate) goals: UpgradeGoals,
+    pub(crate) lock: LockOptions,
+    /// Whether to look up the release dates and signers of the new versions.
+    pub(crate) needs_details: bool,
 }
 
-/// Upgrades the root modules of `request`, and locks them with its options.
+/// Upgrades the run's root modules, and locks them.
 ///
 /// Fails, with nothing changed, if no root module has a dependency that the user names, or if a
 /// configuration file cannot be written. Other failures are in the report.
-pub(crate) async fn upgrade_roots<'r>(
+pub(crate) async fn upgrade(
+    context: &RunContext<'_>,
+    options: UpgradeOptions,
+) -> Result<UpgradeReport, Diagnostic> {
+    context.note_configured_mirror();
+
+    let mode = SearchMode::strict_if(options.lock.is_check);
+    let found = RootModules::find(context, mode, Purpose::Resolve).await?;
+    let roots = found.with_sources(context);
+    let request = UpgradeRequest {
+        roots: &roots,
+        goals: options.goals,
+        options: options.lock,
+        find_other_roots: &|| find_other_roots(context, &roots),
+    };
+
+    let reporter = context.reporter();
+    let cache = context.writable_cache();
+    let fetcher = found.fetcher(&*reporter, cache.as_ref());
+
+    let writes = request.options.write_mode == WriteMode::Write;
+    let marks = writes.then(|| found.mark_unfinished(context));
+    let result = Box::pin(upgrade_roots(&fetcher, &request, &context.dir)).await;
+
+    let is_partial = result.as_ref().is_ok_and(|report| report.roots.exit_code().is_some());
+    if !is_partial && let Some(marks) = marks {
+        marks.remove();
+    }
+
+    let mut report = result?;
+    if options.needs_details {
+        report.changes.look_up_details(&roots, context.settings.jobs).await;
+    }
+    Ok(report)
+}
+
+async fn upgrade_roots(
     fetcher: &ProviderFetcher<'_>,
-    request: &UpgradeRequest<'r>,
-) -> Result<UpgradeReport<'r>, Diagnostic> {
+    request: &UpgradeRequest<'_>,
+    dir: &Path,
+) -> Result<UpgradeReport, Diagnostic> {
     let mut planner = Planner::new(fetcher, request, ModuleFiles::Packages).await?;
     let mut locks = loop {
         planner.plan().await;
@@ -53,7 +95,12 @@ pub(crate) async fn upgrade_roots<'r>(
     for (index, (root, plan)) in request.roots.iter().zip(&planner.roots).enumerate() {
         let mut summary = Summary::default();
         if let Some(lock) = locks.remove(&index) {
-            changes.add(root, plan.current_releases(), plan.releases_in(&lock.state.resolved));
+            changes.add(
+                index,
+                root,
+                plan.current_releases(),
+                plan.releases_in(&lock.state.resolved),
+            );
             summary = lock.into_summary();
 
             if let Some(minimum) = plan.raised_tool_minimum() {
@@ -67,7 +114,16 @@ pub(crate) async fn upgrade_roots<'r>(
     }
 
     let roots = RootsSummary::new("upgrade", request.roots, results);
-    Ok(UpgradeReport { roots, files, changes, candidates })
+    let LockOptions { write_mode, is_check, .. } = request.options;
+    Ok(UpgradeReport {
+        roots,
+        files,
+        dir: dir.to_owned(),
+        changes,
+        candidates,
+        write_mode,
+        is_check,
+    })
 }
 
 /// The new locks of the planned root modules, by index. A dry run hashes no providers. `None` if

@@ -3,7 +3,7 @@
 //! An interruption waits until all are written. After a kill in between, the old lock entries still
 //! fix the major versions, so the same command chooses the same releases and finishes (promise 10).
 
-use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use crate::fs;
 use crate::fs::RootedPath;
 use crate::hcl::MAX_CONFIG_BYTES;
@@ -35,7 +35,7 @@ pub(super) async fn write_upgrade(
 fn restore(files: &[EditedFile]) {
     for file in files {
         if let Err(error) = replace(file, &file.new, &file.old) {
-            tracing::warn!("`{}` stays edited: {error}", file.path.display());
+            tracing::warn!("`{}` stays edited: {error}", file.path.user_display());
         }
     }
 }
@@ -46,7 +46,7 @@ fn replace(file: &EditedFile, from: &str, to: &str) -> Result<(), Diagnostic> {
         return Ok(());
     }
     if current != from.as_bytes() {
-        let message = format!("`{}` was changed during the upgrade", file.path.display());
+        let message = format!("`{}` was changed during the upgrade", file.path.user_display());
         return Err(ExitCode::Local.error(message).hint("check the file, then run again"));
     }
 

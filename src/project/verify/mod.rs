@@ -1,5 +1,6 @@
 //! `verify` for root modules.
 //!
+//! `run` has the steps, `targets` finds the lock files, and `repair` is `--fix`.
 //! `installed` and `modules` compare lock files with the installed providers and modules.
 //! `registry`, `registry_hashes` and `registry_modules` compare them with the published packages.
 //! `lock_file`, `lock_file_set` and `results` also serve the checks against a mirror, which are in
@@ -12,10 +13,13 @@ mod modules;
 mod registry;
 mod registry_hashes;
 mod registry_modules;
+mod repair;
 mod results;
+mod run;
+mod targets;
 
-pub(crate) use installed::{VerifyInstalledRequest, verify_installed};
 pub(crate) use lock_file::{LockFileLocation, ParsedLockFile, comparable_hashes, format_hashes};
 pub(crate) use lock_file_set::{LockFileSet, PackageLocks, VerifyLocksRequest};
-pub(crate) use registry::{PublishedProviders, VerifyPublishedRequest, verify_published};
 pub(crate) use results::{VerifyResults, finding_kind};
+pub(crate) use run::{VerifyTarget, hashing_jobs, locks_request, verify};
+pub(crate) use targets::find_lock_files;

@@ -19,7 +19,7 @@ use futures_util::{StreamExt, stream};
 use crate::address::{CallKey, ModuleSource};
 use crate::archive::hash_module;
 use crate::configuration::{RootModule, TreeModule, UnresolvedCall};
-use crate::diagnostic::{Classify, Diagnostic, ExitCode, with_causes};
+use crate::diagnostic::{Classify, Diagnostic, ExitCode, UserDisplay, with_causes};
 use crate::fs::run_blocking;
 use crate::lockfile::{LockFileError, LockedModule, ModuleLock};
 use crate::module::{
@@ -239,7 +239,7 @@ impl CallCheck<'_> {
         match self.finder.find(package, self.locked, self.call).await {
             Ok(changes) if changes.is_harmless() => {
                 if changes.has_added_files() {
-                    let dir = package.strip_prefix(".").unwrap_or(package).display();
+                    let dir = package.strip_prefix(".").unwrap_or(package).user_display();
                     self.reporter.note(&format!(
                         "note: `{dir}` has files that are not in its package: {changes}"
                     ));

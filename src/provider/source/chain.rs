@@ -13,7 +13,7 @@ use futures_util::future::{BoxFuture, FutureExt};
 use jiff::Timestamp;
 
 use crate::address::{PackageId, ProviderAddr};
-use crate::diagnostic::{Diagnostic, ExitCode, hint};
+use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay, hint};
 use crate::package::TrustSource;
 use crate::provider::source::error::SourceError;
 use crate::provider::source::filesystem_mirror::{AcceptedLayouts, FilesystemMirrorSource};
@@ -234,7 +234,7 @@ async fn check_local_mirrors(dirs: &[PathBuf], addr: &ProviderAddr) -> FilterDec
         if mirror.has_provider(addr).await {
             return FilterDecision {
                 is_served: false,
-                reason: format!("the implied local mirror `{}` has it", dir.display()),
+                reason: format!("the implied local mirror `{}` has it", dir.user_display()),
             };
         }
     }

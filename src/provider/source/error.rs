@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use crate::address::PackageId;
-use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode};
+use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode, UserDisplay};
 use crate::fs::DiskError;
 use crate::registry::ProviderRegistryError;
 
@@ -37,7 +37,7 @@ pub enum SourceError {
 impl SourceError {
     /// The error for a package that the mirror in `dir` has only as a directory.
     pub fn only_unpacked(id: &PackageId, dir: &Path) -> Self {
-        let dir = dir.display();
+        let dir = dir.user_display();
         ExitCode::NotFound
             .error(format!(
                 "the directory `{dir}` has {id} only unpacked, but the archive is needed"

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use futures_util::future::{BoxFuture, FutureExt};
 
 use crate::address::{PackageId, ProviderAddr, parse_packed_name};
-use crate::diagnostic::{ExitCode, hint};
+use crate::diagnostic::{ExitCode, UserDisplay, hint};
 use crate::fs::{ReadRoot, run_blocking};
 use crate::package::TrustSource;
 use crate::provider::source::error::SourceError;
@@ -66,10 +66,13 @@ impl FilesystemMirrorSource {
     async fn versions(&self, addr: &ProviderAddr) -> Result<Arc<AvailableVersions>, SourceError> {
         let packages = self.packages(addr).await?;
         if packages.is_empty() {
-            let message = format!("the directory `{}` does not have `{addr}`", self.root.display());
-            return Err(SourceError::NotFound(ExitCode::NotFound.error(message).hint(
-                "packages are expected at `HOST/NAMESPACE/TYPE/terraform-provider-TYPE_VERSION_OS_ARCH.zip` or `HOST/NAMESPACE/TYPE/VERSION/OS_ARCH/`",
-            )));
+            let message =
+                format!("the directory `{}` does not have `{addr}`", self.root.user_display());
+            let add = hint!("add it with ", ["mirror", addr, "--to", self.root.user_display()]);
+            let layout = "packages are expected at `HOST/NAMESPACE/TYPE/terraform-provider-TYPE_VERSION_OS_ARCH.zip` or `HOST/NAMESPACE/TYPE/VERSION/OS_ARCH/`";
+
+            let error = ExitCode::NotFound.error(message).hint(add).hint(layout);
+            return Err(SourceError::NotFound(error));
         }
         Ok(Arc::new(packages.into_iter().map(|it| (it.version, it.platform)).collect()))
     }
@@ -83,7 +86,7 @@ impl FilesystemMirrorSource {
             packages.iter().filter(is_requested).map(|package| package.layout.clone()).collect();
         let Some(first) = layouts.first() else {
             let error = ExitCode::NotFound
-                .error(format!("the directory `{}` does not have {id}", self.root.display()))
+                .error(format!("the directory `{}` does not have {id}", self.root.user_display()))
                 .hint(hint!("list the available versions with ", ["versions", id.addr]));
             if packages.iter().any(|package| package.version == id.version) {
                 return Err(SourceError::NoPlatform(error));

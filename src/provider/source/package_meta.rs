@@ -10,7 +10,7 @@ use jiff::Timestamp;
 use url::Url;
 
 use crate::address::{PackageId, Platform, Tool};
-use crate::diagnostic::Diagnostic;
+use crate::diagnostic::{Diagnostic, UserDisplay};
 use crate::fs::TempFile;
 use crate::hash::{HashScheme, PackageHash, Sha256Digest};
 use crate::package::{
@@ -50,7 +50,7 @@ impl fmt::Display for PackageLocation {
         match self {
             Self::Url(url) => RedactedUrl::new(url).fmt(f),
             Self::Stored(archive) => fmt::Display::fmt(archive, f),
-            Self::Archive(path) | Self::Directory(path) => path.display().fmt(f),
+            Self::Archive(path) | Self::Directory(path) => path.user_display().fmt(f),
         }
     }
 }

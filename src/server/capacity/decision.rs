@@ -99,7 +99,7 @@ impl Protection {
 
 impl Shortage {
     pub(in crate::server) const REMEDY: &'static str =
-        "raise `--max-size`, or remove packages with `provender prune`";
+        "raise `--max-size`, or remove packages with `provender mirror prune`";
 }
 
 impl fmt::Display for Shortage {

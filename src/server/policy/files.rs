@@ -4,10 +4,10 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use crate::diagnostic::Diagnostic;
-use crate::mirror::trust::{SignerFiles, TrustPolicy};
+use crate::mirror::trust::TrustPolicy;
 use crate::server::policy::Rules;
 use crate::settings::{LoadedProjectFile, ProjectSettings};
-use crate::signature::KnownSignersFile;
+use crate::signature::{KnownSignersFile, SignerFiles};
 
 /// Where the rules come from.
 #[derive(Debug)]

@@ -38,7 +38,7 @@ impl ClientSettings {
 
         let mut lines = vec!["# These providers are not signed:\n".to_owned()];
         lines.extend(self.unsigned.iter().map(|addr| format!("#   {addr}\n")));
-        lines.push(format!("# If `init` refuses one, run `provender install --from {url}`.\n"));
+        lines.push(format!("# If `init` refuses one, run `provender install --mirror {url}`.\n"));
 
         // A network mirror needs https (facts/providers 8.1).
         if url.is_https() {
@@ -69,7 +69,7 @@ fn direct_host_comment(host: &Hostname, offers: &str, url: &BaseUrl) -> String {
     format!(
         "# {host} {offers} other services, such as remote state or login.\n\
          # Redirecting it would hide them, so `init` asks it directly, with your own token.\n\
-         # To take its packages from the mirror, run `provender install --from {url}`.\n\
+         # To take its packages from the mirror, run `provender install --mirror {url}`.\n\
          # If you need none of those services, get this file with `?include={host}`\n\
          # (`--include` for `provender mirror settings`).\n"
     )

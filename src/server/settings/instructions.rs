@@ -65,7 +65,7 @@ impl ClientSetup<'_> {
             "`provender` needs no settings"
         };
 
-        SetupStep { title, commands: format!("provender install --from {}", self.url) }
+        SetupStep { title, commands: format!("provender install --mirror {}", self.url) }
     }
 
     /// The steps as plain text. The clients of a server that `pulls` usually reach git hosts

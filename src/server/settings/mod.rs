@@ -4,6 +4,7 @@
 //! - `cli_config` is the file for the tools, and `git_config` the optional one for git.
 //! - `credentials` adds a client's tokens to them, and `serve` hands them out.
 //! - `instructions` has the commands that install them.
+//! - `web_server` has those for a mirror behind another server, such as `nginx`.
 
 mod base_url;
 mod cli_config;
@@ -12,6 +13,7 @@ mod git_config;
 mod instructions;
 mod nginx;
 pub(super) mod serve;
+mod web_server;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,6 +22,7 @@ use futures_util::TryStreamExt as _;
 pub(crate) use base_url::BaseUrl;
 pub(crate) use instructions::ClientSetup;
 pub(super) use instructions::SetupStep;
+pub(crate) use web_server::{SettingsKind, SettingsReport, SettingsRequest, mirror_settings};
 
 use crate::address::{Hostname, ProviderAddr, Tool};
 use crate::diagnostic::Diagnostic;

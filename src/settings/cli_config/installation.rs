@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use url::Url;
 
 use crate::address::{ProviderAddr, ProviderPattern, RepositoryTemplate};
+use crate::diagnostic::UserDisplay;
 use crate::secret::RedactedUrl;
 use crate::settings::cli_config::setting::SettingLocation;
 
@@ -119,7 +120,7 @@ impl fmt::Display for InstallationMethodKind {
         match self {
             Self::Direct => f.write_str("`direct`"),
             Self::FilesystemMirror { path } => {
-                write!(f, "`filesystem_mirror` of `{}`", path.display())
+                write!(f, "`filesystem_mirror` of `{}`", path.user_display())
             }
             Self::NetworkMirror { url, .. } => {
                 write!(f, "`network_mirror` of `{}`", RedactedUrl::new(url))

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::path::PathBuf;
 
-use crate::diagnostic::Position;
+use crate::diagnostic::{Position, UserDisplay};
 use crate::hcl::v1::Value;
 use crate::secret::Secret;
 
@@ -17,7 +17,7 @@ pub struct SettingLocation {
 
 impl fmt::Display for SettingLocation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}:{}", self.file.display(), self.position.line)
+        write!(f, "{}:{}", self.file.user_display(), self.position.line)
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use crate::diagnostic::Position;
+use crate::diagnostic::{Position, UserDisplay};
 use crate::settings::cli_config::arguments::IgnoredSetting;
 use crate::settings::cli_config::installation_problem::InstallationProblem;
 
@@ -17,7 +17,7 @@ pub struct CliConfigWarning {
 
 impl std::fmt::Display for CliConfigWarning {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{}", self.file.display())?;
+        write!(f, "{}", self.file.user_display())?;
         if let Some(position) = self.position {
             write!(f, ":{position}")?;
         }
@@ -44,7 +44,7 @@ pub enum CliConfigProblem {
         reason: String,
     },
     /// The setting remains in effect.
-    #[error("the plugin cache directory `{path}` does not exist")]
+    #[error("the plugin cache directory `{}` does not exist", path.user_display())]
     CacheDirectoryMissing {
         /// The path after expansion.
         path: String,

@@ -17,7 +17,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use crate::fs::{LinkedFile, ReadRoot};
 use crate::settings::checkout::find_repository_root;
 use crate::settings::project_file::file::{PROJECT_FILE_NAME, ProjectFile};
@@ -98,8 +98,8 @@ fn warn_about_ignored_mirror(outer: &ProjectSettings, nested: &LoadedProjectFile
     {
         tracing::warn!(
             "ignoring `mirror` in `{}`, because `{}` sets it",
-            nested.path.display(),
-            file.display()
+            nested.path.user_display(),
+            file.user_display()
         );
     }
 }
@@ -131,7 +131,7 @@ impl LoadedProjectFile {
 
     fn read_in_repository(path: &Path, repository_root: &Path) -> Result<Self, Diagnostic> {
         let unreadable = |cause| {
-            let message = format!("cannot read the project file `{}`", path.display());
+            let message = format!("cannot read the project file `{}`", path.user_display());
             ExitCode::Local.error(message).caused_by(&cause)
         };
         let file = ReadRoot::for_checkout(repository_root).read_following_links(path, MAX_BYTES);
@@ -139,7 +139,7 @@ impl LoadedProjectFile {
         match (Self::parse(path.to_owned(), &bytes), outside) {
             // The problems would quote the file (promise 5).
             (Err(_), Some(cause)) => Err(ExitCode::Usage
-                .error(format!("the project file `{}` is invalid", path.display()))
+                .error(format!("the project file `{}` is invalid", path.user_display()))
                 .caused_by(&cause)
                 .hint("to see its problems, pass the target of the link with `--config FILE`")),
             (parsed, _) => parsed,
@@ -148,10 +148,10 @@ impl LoadedProjectFile {
 
     fn parse(path: PathBuf, bytes: &[u8]) -> Result<Self, Diagnostic> {
         let text = String::from_utf8_lossy(bytes);
-        match ProjectFile::parse(&text, &path.display().to_string()) {
+        match ProjectFile::parse(&text, &path.user_display().to_string()) {
             Ok(file) => Ok(Self { path, file }),
             Err(error) => {
-                let message = format!("cannot use the project file `{}`", path.display());
+                let message = format!("cannot use the project file `{}`", path.user_display());
                 let error = Diagnostic::from(error.without_snippets_if(path.is_symlink()));
                 Err(error.context(message).with_exit_code(ExitCode::Usage))
             }

@@ -4,7 +4,6 @@
 //! its `allow` and `deny` blocks, and `age_rules` its `min_age` and `not_after`. `nested`
 //! combines the files of a directory and its parents.
 
-mod age;
 mod age_rules;
 mod blocked_release;
 mod file;
@@ -15,7 +14,6 @@ mod release_pattern;
 mod release_rules;
 mod suggestion;
 
-pub(crate) use age::parse_age;
 pub(crate) use age_rules::AgeLimit;
 pub(crate) use blocked_release::{BlockReason, BlockedRelease, format_utc_minute};
 pub(crate) use file::PROJECT_FILE_NAME;

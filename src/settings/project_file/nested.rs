@@ -111,7 +111,7 @@ mod tests {
 
     use super::*;
     use crate::address::ProviderAddr;
-    use crate::settings::project_file::age::parse_age;
+    use crate::settings::duration::parse_duration;
     use crate::settings::project_file::release_rules::RuleAction;
     use crate::version::Version;
 
@@ -169,7 +169,7 @@ mod tests {
             (ALLOW, late, Some("7d"), true),
         ] {
             let settings = settings(&[outer, nested]);
-            let rules = settings.rules(option.map(|age| parse_age(age).unwrap()), &settings);
+            let rules = settings.rules(option.map(|age| parse_duration(age).unwrap()), &settings);
 
             assert_eq!(accepts(&rules), expected, "{outer:?} {nested:?} {option:?}");
         }

@@ -19,7 +19,7 @@ use crate::address::{
 };
 use crate::diagnostic::Classify;
 use crate::hcl::{Attribute, Block, HclDecoder, HclFileError, HclMessage, read_hcl_file};
-use crate::settings::project_file::age::parse_age;
+use crate::settings::duration::parse_duration;
 use crate::settings::project_file::file::{MirrorEntry, ProjectFile};
 use crate::settings::project_file::release_pattern::ReleasePattern;
 use crate::settings::project_file::release_rules::{ReleaseRules, Rule, RuleAction};
@@ -106,7 +106,7 @@ impl Reader<'_> {
                 }
             }
             "mirror" => file.mirror = problems.decode_value(argument, read_mirror),
-            "min_age" => rules.age.min_age = problems.decode_value(argument, parse_age),
+            "min_age" => rules.age.min_age = problems.decode_value(argument, parse_duration),
             "not_after" => rules.age.not_after = problems.decode_value(argument, read_timestamp),
             name if BLOCKS.contains(&name) => {
                 let text = format!("`{name}` is a block; write `{name} \"ADDRESS\" {{}}`");
@@ -195,7 +195,7 @@ impl Reader<'_> {
                 "versions" => arguments.constraints = problems.decode_value(argument, parse),
                 "latest" => arguments.count = problems.decode_value(argument, read_count),
                 "per" => arguments.per = problems.decode_value(argument, read_grouping),
-                "min_age" => arguments.min_age = problems.decode_value(argument, parse_age),
+                "min_age" => arguments.min_age = problems.decode_value(argument, parse_duration),
                 name => problems.add(
                     argument.offset,
                     unknown_name_message("argument", name, &PACKAGE_ARGUMENTS),

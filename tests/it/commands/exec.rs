@@ -69,6 +69,19 @@ fn flags_of_init_decide_what_is_installed() {
 }
 
 #[test]
+fn no_mirror_reaches_the_shim() {
+    let mut fixture = fixture();
+    fixture.root([("acme/net", "")]);
+    fixture.cx.env("PROVENDER_MIRROR", "missing");
+    exec(&fixture, "terraform init").expect_code(1);
+
+    let outcome = exec(&fixture, "--no-mirror terraform init").expect_code(0);
+
+    assert_eq!(outcome.stdout, "init\n");
+    assert!(fixture.cx.read(".terraform.lock.hcl").contains("\"2.0.0\""));
+}
+
+#[test]
 fn from_module_is_copied_first_so_that_the_policy_applies() {
     let fixture = fixture();
     fixture.root_in("template", [("acme/net", "1.0.0")]);
@@ -122,7 +135,8 @@ fn mirror_is_found_from_any_directory_unless_the_call_has_a_plugin_dir() {
     ] {
         fixture.root_in(dir, [("acme/net", "")]);
         let script = format!("cd {dir} && terraform init {flag}");
-        let outcome = fixture.run(["exec", "--from", "mirror", "sh", "-c", &script]).expect_code(0);
+        let outcome =
+            fixture.run(["exec", "--mirror", "mirror", "sh", "-c", &script]).expect_code(0);
         assert_eq!(outcome.stdout, format!("init {passed}\n"));
         assert!(fixture.cx.read(&format!("{dir}/.terraform.lock.hcl")).contains(version));
     }
@@ -177,12 +191,12 @@ fn variables_of_the_call_select_the_source() {
 }
 
 #[test]
-fn stand_in_files_work_alone_and_behind_a_wrapper() {
+fn shim_files_work_alone_and_behind_a_wrapper() {
     let mut fixture = fixture();
     fixture.root([("acme/net", "")]);
-    exec(&fixture, "--stand-ins .").expect_code(1);
+    exec(&fixture, "--shims .").expect_code(1);
     for _ in 0..2 {
-        exec(&fixture, "--stand-ins files").expect_code(0);
+        exec(&fixture, "--shims files").expect_code(0);
     }
     // Like the shim of a version manager, it runs the next `terraform` on `PATH`.
     let wrapper = "[ -z \"$AGAIN\" ] || exit 9\nAGAIN=1 PATH=${PATH#*:} exec terraform \"$@\"";
@@ -206,7 +220,7 @@ fn errors_stop_the_tool_if_it_would_ignore_a_restriction() {
     fixture.root_in("good", [("acme/net", "")]);
 
     for (option, name) in [
-        ("--from=mirror", "the mirror"),
+        ("--mirror=mirror", "the mirror"),
         ("--offline", "`--offline`"),
         ("--min-age=7d", "the release policy"),
     ] {
@@ -315,9 +329,9 @@ fn bypassing_the_shims_causes_a_warning() {
     };
 
     let script = format!("terraform -version; '{}' init", real.display());
-    assert!(stderr(&fixture, &script).contains("--stand-ins DIR"));
+    assert!(stderr(&fixture, &script).contains("--shims DIR"));
 
-    exec(&fixture, "--stand-ins files").expect_code(0);
+    exec(&fixture, "--shims files").expect_code(0);
     for program in ["terraform", "files/terraform"] {
         fixture.cx.env("TERRAGRUNT_TFPATH", program);
         assert_eq!(stderr(&fixture, "$TERRAGRUNT_TFPATH plan"), "");
@@ -352,7 +366,7 @@ fn init_gets_the_locked_commit_of_a_branch_that_has_moved() {
     let net = modules.repository("net");
     net.commit([("main.tf", "# one")], "v1");
     modules.root("a", [("x", &net.url)]);
-    modules.fixture.run(["--no-cache", "-C", "a", "lock"]).expect_code(0);
+    modules.fixture.run(["-C", "a", "lock", "--no-cache"]).expect_code(0);
 
     net.commit([("main.tf", "# two")], "v2");
     exec(&modules.fixture, "terraform -chdir=a init -upgrade").expect_code(0);

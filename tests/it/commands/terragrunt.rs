@@ -104,7 +104,7 @@ fn registry_source_is_locked_mirrored_and_cached() {
     ] {
         run(&fixture, arguments).expect_code(0);
     }
-    let mirrored = fixture.run(["list", "--mirror", "mirror"]).expect_code(0).stdout;
+    let mirrored = fixture.run(["mirror", "list", "--mirror", "mirror"]).expect_code(0).stdout;
     for address in ["acme/far/any", "acme/net", "acme/dns"] {
         assert!(mirrored.contains(address), "{mirrored}");
     }
@@ -150,7 +150,7 @@ fn lock_file_stands_in_for_what_cannot_be_computed() {
     "#);
     assert_eq!(fixture.cx.read(LOCK), before);
     run(&fixture, &["mirror", "--root", ".", "--to", "../mirror"]).expect_code(0);
-    assert!(fixture.run(["list", "--mirror", "mirror"]).stdout.contains("1.1.0"));
+    assert!(fixture.run(["mirror", "list", "--mirror", "mirror"]).stdout.contains("1.1.0"));
 }
 
 #[test]
@@ -189,7 +189,7 @@ fn source_that_needs_a_variable_is_neither_passed_over_nor_believed() {
     assert!(stderr.contains("cannot compute the source"), "{stderr}");
     assert!(stderr.contains("hint: add `--allow-env FAR`"), "{stderr}");
     assert!(!mirror().stderr.contains("not mirrored"));
-    assert!(fixture.run(["list", "--mirror", "mirror"]).stdout.contains("acme/far/any"));
+    assert!(fixture.run(["mirror", "list", "--mirror", "mirror"]).stdout.contains("acme/far/any"));
 }
 
 #[test]

@@ -93,15 +93,15 @@ impl Fixture {
     /// The standard fixture with one short timeout, for a test of that timeout.
     pub(super) fn with_timeout(variable: &str, seconds: u32) -> Self {
         let mut fixture = Self::standard();
-        fixture.cx.env(variable, seconds.to_string());
+        let unit = if variable == STALL_TIMEOUT { "s" } else { "" };
+        fixture.cx.env(variable, format!("{seconds}{unit}"));
         fixture
     }
 
     /// Sets timeouts that a slow machine does not reach.
     pub(super) fn reset_timeouts(&mut self) {
-        for variable in [REQUEST_TIMEOUT, STALL_TIMEOUT] {
-            self.cx.env(variable, TIME.as_secs().to_string());
-        }
+        self.cx.env(REQUEST_TIMEOUT, TIME.as_secs().to_string());
+        self.cx.env(STALL_TIMEOUT, format!("{}s", TIME.as_secs()));
     }
 
     /// Runs `mirror` for the provider.

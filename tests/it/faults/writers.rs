@@ -63,9 +63,11 @@ fn fill(fixture: &Fixture, mirror: &str) {
     let name = |(version, platform): (String, &str)| format!("{version} {platform}");
     let expected = (0..writers()).map(own_package);
     let expected = expected.flat_map(|it| [name((SHARED.to_owned(), it.1)), name(it)]);
-    let report = fixture.cx.run(["verify", "--mirror", mirror, "--json"]).expect_code(0).json();
+    let report =
+        fixture.cx.run(["mirror", "verify", "--mirror", mirror, "--json"]).expect_code(0).result();
     assert_eq!(report["findings"], serde_json::json!([]));
-    let listing = fixture.cx.run(["list", "--mirror", mirror, "--json"]).expect_code(0).json();
+    let listing =
+        fixture.cx.run(["mirror", "list", "--mirror", mirror, "--json"]).expect_code(0).result();
     let packages = listing["packages"].as_array().expect("a list of packages").iter();
     let (providers, modules): (Vec<_>, Vec<_>) = packages.partition(|it| it["kind"] == "provider");
     assert_eq!(modules.len(), 3, "{modules:?}");
@@ -73,7 +75,10 @@ fn fill(fixture: &Fixture, mirror: &str) {
     let listed: BTreeSet<_> = listed.map(|it| it.replace('"', "")).collect();
     assert_eq!(listed, expected.collect());
     fixture.registry.clear_requests();
-    fixture.cx.run(["install", "-C", "root", "--from", &absolute(fixture, mirror)]).expect_code(0);
+    fixture
+        .cx
+        .run(["install", "-C", "root", "--mirror", &absolute(fixture, mirror)])
+        .expect_code(0);
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 
@@ -111,7 +116,7 @@ fn stalled_download_does_not_block_other_writers() {
     assert!(!stalled.has_exited());
     fixture.registry.resume_stalled();
     stalled.wait().expect_code(0);
-    fixture.cx.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    fixture.cx.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
 
 #[test]
@@ -130,7 +135,7 @@ fn slower_run_does_not_replace_the_module_of_a_faster_one() {
     fixture.registry.resume_stalled();
     slower.wait().expect_code(10);
     assert_eq!(fs::read(&path).unwrap(), first);
-    fixture.cx.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    fixture.cx.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
 
 /// Runs `verify` beside a writer that has not yet stored the file `name`, and does so once `verify`
@@ -141,7 +146,8 @@ fn verify_beside_writer(fixture: &Fixture, name: &str, more: &[&str]) -> Outcome
     let lock = fs::File::open(mirror.join("catalogs/.lock-writers")).unwrap();
     lock.lock_shared().unwrap();
     fs::rename(&path, &aside).unwrap();
-    let verify = fixture.cx.spawn_interactive(["verify", "--mirror", "mirror"].iter().chain(more));
+    let verify =
+        fixture.cx.spawn_interactive(["mirror", "verify", "--mirror", "mirror"].iter().chain(more));
     verify.wait_for_line(|line| line.contains("waiting for another process"));
     fs::rename(&aside, &path).unwrap();
     drop(lock);

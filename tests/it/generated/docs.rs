@@ -30,7 +30,7 @@ const FOREIGN: [&str; 18] = [
     "--test",
 ];
 
-fn package() -> &'static Path {
+pub(super) fn package() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
@@ -38,7 +38,7 @@ fn read(page: &Path) -> String {
     fs::read_to_string(page).unwrap()
 }
 
-fn pages() -> Vec<PathBuf> {
+pub(super) fn pages() -> Vec<PathBuf> {
     let mut pages = vec![package().join("README.md"), package().join("SECURITY.md")];
     for dir in ["docs", "docs/facts", "docs/reference"] {
         let entries = fs::read_dir(package().join(dir)).unwrap().map(|entry| entry.unwrap().path());
@@ -138,7 +138,7 @@ fn the_recording_shows_commands_that_exist() {
 
 #[test]
 fn hidden_options_stay_out_of_the_manual() {
-    let hidden = options(&command(), Arg::is_hide_set);
+    let hidden = &options(&command(), Arg::is_hide_set) - &visible_options(&command());
     let man = Path::new(env!("CARGO_MANIFEST_DIR")).join("man");
     for entry in fs::read_dir(man).unwrap() {
         let page = fs::read_to_string(entry.unwrap().path()).unwrap().replace("\\-", "-");

@@ -1,9 +1,10 @@
 //! Man pages, completions and `docs/reference` are generated from the clap definition.
 //!
 //! `PROVENDER_UPDATE=1 cargo test --test it generated::` writes them; otherwise the tests compare
-//! them. Hand-written pages are checked for dead links and for options that do not exist.
+//! them. Hand-written pages are checked for dead links, unknown options and invalid commands.
 
 mod citations;
+mod command_lines;
 mod committed;
 mod docs;
 mod manual;

@@ -47,7 +47,7 @@ fn commands() -> String {
         page.extend(verbs(verb).map(|part| with_options(part, "###")));
     }
     let global = options(&command, Arg::is_global_set);
-    page + "\n## Options of every command\n" + &markdown(&global)
+    page + "\n## Global options\n" + &markdown(&global)
 }
 
 fn with_options(command: &Command, level: &str) -> String {

@@ -33,7 +33,7 @@ fn filled() -> Fixture {
 /// The names of the mirror's files, and what `verify` says about their contents.
 fn result(fixture: &Fixture) -> Vec<String> {
     let mut lines = permanent_files(&fixture.path("mirror"));
-    let verified = fixture.cx.run(["verify", "--mirror=mirror"]);
+    let verified = fixture.cx.run(["mirror", "verify", "--mirror=mirror"]);
     lines.push(verified.expect_code(0).stdout);
     lines
 }
@@ -59,7 +59,7 @@ fn killed_import_stays_usable_and_the_next_run_completes_it() {
     let connected = filled();
     let exported = connected.cx.run(words("mirror export update.tar --mirror=mirror"));
     let digest = exported.expect_code(0).stdout;
-    let mut arguments = words(&format!("mirror import --to=mirror --digest={}", digest.trim()));
+    let mut arguments = words(&format!("mirror import --mirror=mirror --digest={}", digest.trim()));
     arguments.push(connected.path("update.tar").display().to_string());
     campaign(arguments, &|_| ()).run_in(connected.fork());
 }
@@ -75,7 +75,7 @@ fn killed_prune_stays_usable_and_the_next_run_completes_it() {
             .write("main.tf", format!("terraform {{\n  required_providers {{\n{net}\n}}\n}}\n"));
     };
     let arguments =
-        words("prune --mirror=mirror --recursive --wanted-within=0d --grace=0d --apply");
+        words("mirror prune --mirror=mirror --recursive --unused-for=0d --grace=0d --yes");
     let only_net = |fixture: &Fixture| {
         let lines = result(fixture);
         let is_package =

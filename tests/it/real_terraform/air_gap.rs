@@ -131,7 +131,7 @@ impl Delivery {
 
     fn apply_after_install(&self, far: &TestContext, mirror: &str, dir: &str, tool: &RealTool) {
         self.check_out(far, dir);
-        far.run(["--tool", tool.name, "-C", dir, "install", "--from", mirror]).expect_code(0);
+        far.run(["--tool", tool.name, "-C", dir, "install", "--mirror", mirror]).expect_code(0);
         assert_applies(far, dir, tool);
     }
 

@@ -66,7 +66,7 @@ fn init_from_module_needs_only_the_mirror() {
 }
 
 #[test]
-fn terragrunt_takes_its_source_from_the_server_and_the_rest_from_the_stand_in() {
+fn terragrunt_takes_its_source_from_the_server_and_the_rest_from_the_shim() {
     let Some(terragrunt) = programs::find("terragrunt") else { return };
     let Some(tool) = terraform::all().into_iter().next() else { return };
     let mut fixture = behind_mirror(&tool);

@@ -80,7 +80,7 @@ fn assert_pulls_through(tool: &RealTool) {
             MirrorServer::from_command(host.command(serve.map(|it| it.replace("mirror", "empty"))));
         let client = context();
         client.write("main.tf", &root);
-        client.run(["--tool", tool.name, "install", "--from", &empty.url]).expect_code(0);
+        client.run(["--tool", tool.name, "install", "--mirror", &empty.url]).expect_code(0);
         assert_eq!(downloads(), 2);
     }
 
@@ -88,7 +88,7 @@ fn assert_pulls_through(tool: &RealTool) {
     drop((server, registry, git));
     let server = MirrorServer::from_command(host.command(serve));
     assert_eq!(init_through(&server, tool, &root), direct);
-    host.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    host.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
 
 #[test]

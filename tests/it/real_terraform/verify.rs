@@ -6,10 +6,12 @@ use crate::support::TestRegistry;
 
 use super::fixture::{FOREIGN, Fixture, HOST, IDN_HOST, current_platform, provider};
 
-/// Kind and version of each problem that a run finds.
+/// Kind and version of each problem that `verify` finds, or with `--mirror`, `mirror verify`.
 fn problems(fixture: &Fixture, arguments: &[&str]) -> Vec<String> {
-    let outcome = fixture.context.run([&["verify", "--json"], arguments].concat());
-    let document: Value = serde_json::from_str(&outcome.stdout).unwrap();
+    let command: &[&str] =
+        if arguments.contains(&"--mirror") { &["mirror", "verify"] } else { &["verify"] };
+    let document = fixture.context.run([command, &["--json"], arguments].concat()).result();
+
     let findings = document["findings"].as_array().unwrap();
     let word = |finding: &Value, name: &str| finding[name].as_str().unwrap_or("-").to_owned();
     let told = findings.iter().map(|it| format!("{} {}", word(it, "kind"), word(it, "version")));
@@ -45,7 +47,6 @@ fn installs_locks_and_mirrors_of_terraform_are_healthy() {
     for arguments in [
         &["--chdir", "a"][..],
         &["--mirror", "mirror"],
-        &["--mirror", "mirror", "--quick"],
         &[&["--lock", lock, "--mirror", "mirror"], &of_both[..]].concat(),
         &[&["--lock", lock, "--registry"], &of_both[..]].concat(),
     ] {
@@ -61,7 +62,7 @@ fn installs_locks_and_mirrors_of_terraform_are_healthy() {
     // It writes its own documents, with fewer hashes.
     let changed = problems(&fixture, &["--mirror", "mirror"]);
     assert!(changed.iter().all(|it| it.starts_with("wrong-index ")), "{changed:?}");
-    fixture.provender(&["verify", "--mirror", "mirror", "--fix"]);
+    fixture.provender(&["mirror", "verify", "--mirror", "mirror", "--fix"]);
     assert_eq!(problems(&fixture, &["--mirror", "mirror"]), [""; 0]);
 }
 

@@ -199,7 +199,7 @@ impl Transcript {
         let (_, outcome) = self.0.last().unwrap();
         let document: Value = serde_json::from_str(&outcome.stdout).unwrap();
 
-        document[field].as_array().cloned().unwrap_or_default()
+        document["result"][field].as_array().cloned().unwrap_or_default()
     }
 
     pub(super) fn append(&mut self, other: Self) {

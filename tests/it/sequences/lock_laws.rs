@@ -38,7 +38,7 @@ pub(super) fn configured_mirror_replaces_the_registry(
 
     let clone = transition.fixture.clone_on_new_machine(root);
     clone.context.write("provender.hcl", "mirror = \"mirror\"\n");
-    let mut transcript = clone.provender(root, "--no-cache mirror --root .");
+    let mut transcript = clone.provender(root, "mirror --no-cache --root .");
 
     registry.clear_requests();
     transcript.append(install_in_every_way(&clone, root));
@@ -54,7 +54,7 @@ pub(super) fn configured_mirror_replaces_the_registry(
 fn install_in_every_way(clone: &Checkout, root: Root) -> Transcript {
     let mut transcript = clone.exec(root, READONLY_INIT);
 
-    for arguments in ["--no-cache install --locked", "--no-cache install --upgrade"] {
+    for arguments in ["install --no-cache --locked", "install --no-cache --upgrade"] {
         clone.replace_by_clone(root);
         transcript.append(clone.provender(root, arguments));
     }

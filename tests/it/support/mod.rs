@@ -57,6 +57,8 @@ pub mod serve;
 pub mod server;
 pub mod signing;
 pub mod state;
+#[cfg(target_os = "linux")]
+pub mod terminal;
 pub mod terraform;
 pub mod tls;
 pub mod tree;

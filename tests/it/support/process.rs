@@ -36,6 +36,26 @@ impl Outcome {
         serde_json::from_str(&self.stdout)
             .unwrap_or_else(|error| panic!("no JSON on stdout: {error}\n{self}"))
     }
+
+    /// The `result` of the JSON envelope on standard output.
+    pub fn result(&self) -> serde_json::Value {
+        self.envelope_field("result")
+    }
+
+    /// The `errors` of the JSON envelope on standard output, an array.
+    pub fn errors(&self) -> serde_json::Value {
+        self.envelope_field("errors")
+    }
+
+    /// The `warnings` of the JSON envelope on standard output, an array.
+    pub fn warnings(&self) -> serde_json::Value {
+        self.envelope_field("warnings")
+    }
+
+    fn envelope_field(&self, name: &str) -> serde_json::Value {
+        let field = self.json().get(name).cloned();
+        field.unwrap_or_else(|| panic!("no `{name}` in the JSON envelope\n{self}"))
+    }
 }
 
 impl fmt::Display for Outcome {

@@ -1,28 +1,106 @@
-//! `provender mirror` and its subcommands.
+//! `provender mirror` and its subcommands. `args` has the options that several of them share.
 
+mod add;
+mod address;
 mod args;
+mod copy;
 mod export;
 mod import;
+mod list;
+mod prune;
 mod receipt;
-mod run;
 mod settings;
-mod targets;
+mod verify;
 
-pub(crate) use args::{MirrorArgs, MissingPlatform};
-pub(crate) use targets::{MirrorTargets, TargetArgs};
+use clap::{Args, Subcommand};
 
-use crate::cli::commands::mirror::args::MirrorCommand;
-use crate::cli::session::Session;
-use crate::diagnostic::{Diagnostic, ExitCode};
+pub(crate) use address::mirror_address_hint;
+
+use crate::cli::output::AnyReport;
+use crate::cli::session::{CommandOptions, Session};
+use crate::diagnostic::Diagnostic;
+
+#[derive(Debug, Args)]
+#[command(args_conflicts_with_subcommands = true, disable_help_subcommand = true)]
+pub struct MirrorArgs {
+    #[command(subcommand)]
+    command: Option<MirrorCommand>,
+
+    #[command(flatten)]
+    add: add::AddArgs,
+}
+
+#[derive(Debug, Subcommand)]
+enum MirrorCommand {
+    /// List the providers and modules in a mirror
+    ///
+    /// Reads only the catalogs. Use `mirror verify` to check the packages.
+    List(list::ListArgs),
+    /// Verify a mirror, or check that it has what lock files need
+    ///
+    /// Checks every package against its catalog and the publisher's signature, and every index file
+    /// against the catalog. Asks no registry, and changes nothing without `--fix`.
+    ///
+    /// With `--lock`, `--root` or `--recursive`, checks instead that the mirror has every locked
+    /// provider for each platform, with a locked hash. This also works for the https URL of a network
+    /// mirror.
+    Verify(verify::VerifyArgs),
+    /// Remove unused versions from a mirror
+    ///
+    /// Keeps what was requested in the last 90 days, for whichever repository, and what the project
+    /// file, the root modules and the `--lock` files need. Shows the rest and asks before it removes
+    /// them; without a terminal, it needs `--yes`.
+    ///
+    /// A removed version is no longer listed, but its files stay for two weeks. Until then, mirroring
+    /// it again needs no download.
+    Prune(prune::PruneArgs),
+    /// Copy everything from one mirror to another
+    ///
+    /// Verifies each package on the way, and removes nothing from the destination.
+    Copy(copy::CopyArgs),
+    /// Write the contents of a mirror into one file, to carry it across an air gap
+    Export(export::ExportArgs),
+    /// Verify an exported file, and add its contents to a mirror
+    Import(import::ImportArgs),
+    /// Write a list of what a mirror has, for `export --since`
+    Receipt(receipt::ReceiptArgs),
+    /// Print the settings for clients of a mirror on a web server
+    Settings(settings::SettingsArgs),
+}
 
 impl MirrorArgs {
-    pub(crate) async fn run(&self, session: &Session<'_>) -> Result<Option<ExitCode>, Diagnostic> {
-        match &self.command {
-            None => Box::pin(run::run(self, session)).await,
-            Some(MirrorCommand::Receipt(args)) => args.run(session).await,
-            Some(MirrorCommand::Export(args)) => Box::pin(args.run(session)).await,
-            Some(MirrorCommand::Import(args)) => Box::pin(args.run(session)).await,
-            Some(MirrorCommand::Settings(args)) => args.run(session).await,
+    /// The part of the command that configures the session.
+    pub(crate) fn options(&self) -> CommandOptions<'_> {
+        let Some(command) = &self.command else {
+            return self.add.options();
+        };
+
+        match command {
+            MirrorCommand::Verify(args) => args.options(),
+            MirrorCommand::Prune(args) => args.options(),
+            MirrorCommand::Copy(args) => args.options(),
+            MirrorCommand::Import(args) => args.options(),
+            MirrorCommand::List(_)
+            | MirrorCommand::Export(_)
+            | MirrorCommand::Receipt(_)
+            | MirrorCommand::Settings(_) => CommandOptions::default(),
+        }
+    }
+
+    pub(crate) async fn run(&self, session: &Session<'_>) -> Result<AnyReport, Diagnostic> {
+        let Some(command) = &self.command else {
+            return self.add.run(session).await.map(AnyReport::new);
+        };
+
+        match command {
+            MirrorCommand::List(args) => args.run(session).await.map(AnyReport::new),
+            MirrorCommand::Verify(args) => args.run(session).await.map(AnyReport::new),
+            MirrorCommand::Prune(args) => args.run(session).await.map(AnyReport::new),
+            MirrorCommand::Copy(args) => args.run(session).await.map(AnyReport::new),
+            MirrorCommand::Export(args) => args.run(session).await.map(AnyReport::new),
+            MirrorCommand::Import(args) => args.run(session).await.map(AnyReport::new),
+            MirrorCommand::Receipt(args) => args.run(session).await.map(AnyReport::new),
+            MirrorCommand::Settings(args) => args.run(session).await.map(AnyReport::new),
         }
     }
 }

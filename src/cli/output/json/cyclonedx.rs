@@ -4,24 +4,45 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::Serialize;
+use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 use url::Url;
 
 use crate::address::{
     CallKey, ModuleSource, PackageDir, ProviderAddr, RemoteModule, Tool, escape_component,
 };
+use crate::cli::output::{Printer, Report};
+use crate::diagnostic::Diagnostic;
 use crate::hash::{CommitId, PackageIdentity, Sha256Digest};
 use crate::lockfile::{LockedModule, ModuleLock};
-use crate::project::{Inventory, UsedProvider};
+use crate::project::{Inventory, InventoryReport, UsedProvider};
 
 /// The `bom-ref` of what the document describes.
 const SUBJECT: &str = "subject";
 
+impl Serialize for InventoryReport {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        Sbom::new(&self.inventories).to_json().serialize(serializer)
+    }
+}
+
+impl Report for InventoryReport {
+    /// The document is the only form of this report.
+    fn print_text(&self, printer: &Printer) {
+        if self.failures.is_empty() {
+            printer.json(self);
+        }
+    }
+
+    fn errors(&self) -> Vec<Diagnostic> {
+        self.failures.clone()
+    }
+}
+
 /// The components of root modules and their dependencies, by `bom-ref`. Root modules share the
 /// component of a package.
 #[derive(Debug, Default)]
-pub(crate) struct Sbom {
+struct Sbom {
     components: BTreeMap<String, Component>,
     dependencies: BTreeMap<String, BTreeSet<String>>,
     /// The components that may have further dependencies.
@@ -61,7 +82,7 @@ struct Property {
 
 impl Sbom {
     /// The document for these root modules. One without a name is itself the subject.
-    pub(crate) fn new(inventories: &[Inventory]) -> Self {
+    fn new(inventories: &[Inventory]) -> Self {
         let mut sbom = Self::default();
         for inventory in inventories {
             sbom.add_root(inventory);
@@ -116,7 +137,7 @@ impl Sbom {
         self.components.insert(component.id.clone(), component);
     }
 
-    pub(crate) fn to_json(&self) -> Value {
+    fn to_json(&self) -> Value {
         let tool = json!({"type": "application", "name": "provender", "version": env!("CARGO_PKG_VERSION")});
         let dependencies =
             self.dependencies.iter().map(|(id, on)| json!({"ref": id, "dependsOn": on}));

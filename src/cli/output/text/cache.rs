@@ -1,23 +1,63 @@
 //! The text output of the `cache` commands: entries, totals, findings.
 
-use std::path::Path;
-
-use crate::cache::{CacheContents, CacheFinding, CachedModule, CachedProvider};
+use crate::cache::{
+    CacheFinding, CacheGcReport, CacheListing, CacheTotals, CacheVerifyReport, CachedModule,
+    CachedProvider,
+};
 use crate::cli::output::lines::Lines;
 use crate::cli::output::progress::describe_verdict;
 use crate::cli::output::table::Table;
 use crate::cli::output::text::source_order::SourceSortKey;
-use crate::cli::output::{format_bytes, pluralize};
+use crate::cli::output::text::summary::plan_lines;
+use crate::cli::output::{Printer, Report, format_bytes, pluralize};
+use crate::diagnostic::{Diagnostic, UserDisplay as _};
+use crate::report::WriteMode;
 
-/// Tables of all cached packages. Empty if there are none.
-pub(crate) fn cache_lines(contents: &CacheContents) -> Lines {
-    let mut lines = provider_lines(&contents.archives);
-    lines.extend(cached_module_lines(&contents.modules));
-    lines
+impl Report for CacheListing {
+    fn print_text(&self, printer: &Printer) {
+        printer.output(provider_lines(&self.contents.archives));
+        printer.output(cached_module_lines(&self.contents.modules));
+        printer.output(cache_totals(&self.cache));
+    }
+}
+
+impl Report for CacheVerifyReport {
+    fn print_text(&self, printer: &Printer) {
+        if self.findings.is_empty() {
+            printer.output(format!("no problems found: {}", cache_totals(&self.cache)));
+        } else {
+            printer.output(self.findings.iter().map(cache_finding_line).collect::<Lines>());
+        }
+    }
+
+    fn errors(&self) -> Vec<Diagnostic> {
+        self.failure.iter().cloned().collect()
+    }
+}
+
+impl Report for CacheGcReport {
+    fn print_text(&self, printer: &Printer) {
+        let is_dry_run = self.write_mode == WriteMode::DryRun;
+        if is_dry_run {
+            if !self.summary.packages.is_empty() {
+                printer.output(plan_lines(&self.summary));
+            }
+            printer.output(cached_module_lines(&self.removed.modules));
+        }
+
+        self.summary.print_summary(printer);
+
+        let label = if is_dry_run { "would remain" } else { "remaining" };
+        printer.note(&format!("{label}: {}", cache_totals(&self.cache)));
+    }
+
+    fn errors(&self) -> Vec<Diagnostic> {
+        self.failure.iter().cloned().collect()
+    }
 }
 
 /// A table of the cached module packages. Empty if there are none.
-pub(crate) fn cached_module_lines(modules: &[CachedModule]) -> Lines {
+fn cached_module_lines(modules: &[CachedModule]) -> Lines {
     if modules.is_empty() {
         return Lines::default();
     }
@@ -57,28 +97,25 @@ fn provider_lines(entries: &[CachedProvider]) -> Lines {
 }
 
 /// The size and the location of the cache.
-pub(crate) fn cache_totals(dir: &Path, contents: &CacheContents) -> String {
-    let CacheContents { archives, modules } = contents;
-    let packed = archives.iter().map(|entry| entry.archive_bytes).sum();
-    let files = archives.iter().map(|entry| entry.unpacked_bytes).sum();
-    let modules_suffix = if modules.is_empty() {
+fn cache_totals(totals: &CacheTotals) -> String {
+    let modules_suffix = if totals.modules.is_empty() {
         String::new()
     } else {
-        let files = modules.iter().map(|module| module.bytes).sum();
-        let count = pluralize(modules.len(), "module package");
-        format!(", {count} ({})", format_bytes(files))
+        let count = pluralize(totals.modules.len(), "module package");
+        format!(", {count} ({})", format_bytes(totals.module_bytes))
     };
+
     format!(
         "{} ({}, unpacked {}){modules_suffix} in `{}`",
-        pluralize(archives.len(), "archive"),
-        format_bytes(packed),
-        format_bytes(files),
-        dir.display()
+        pluralize(totals.archives, "archive"),
+        format_bytes(totals.archive_bytes),
+        format_bytes(totals.unpacked_bytes),
+        totals.directory.user_display()
     )
 }
 
 /// One line for a problem, with the actual and the expected value.
-pub(crate) fn cache_finding_line(finding: &CacheFinding) -> String {
+fn cache_finding_line(finding: &CacheFinding) -> String {
     let packages = finding.packages.iter().map(ToString::to_string);
     let module = finding.module.iter().map(|source| format!("`{source}`"));
     let packages: Vec<String> = packages.chain(module).collect();
@@ -92,7 +129,7 @@ pub(crate) fn cache_finding_line(finding: &CacheFinding) -> String {
     format!(
         "{}: `{}`{subject} {got}, expected `{}`",
         finding.kind(),
-        damage.path.display(),
+        damage.path.user_display(),
         damage.expected
     )
 }

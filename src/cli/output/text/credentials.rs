@@ -1,95 +1,44 @@
-//! Shows logins and credentials as text and in the JSON document, but never a token.
+//! The text output of `login`, `logout` and `auth`. It never has a token.
 
-use std::time::{SystemTime, UNIX_EPOCH};
+use crate::cli::output::{Lines, Printer, Report, Table};
+use crate::credentials::HELPER_NAME;
+use crate::diagnostic::UserDisplay as _;
+use crate::login::{AuthStatus, HostStatus, InstalledHelper, LoginOutcome, LogoutOutcome};
 
-use serde::Serialize;
-
-use crate::cli::output::lines::Lines;
-use crate::cli::output::table::Table;
-use crate::credentials::CredentialsSource;
-use crate::login::{HostStatus, LoginOutcome, LogoutOutcome};
-
-/// An element of `credentials` in the JSON document.
-#[derive(Debug, Serialize)]
-pub struct CredentialsRow {
-    host: String,
-    /// `variable`, `file`, `helper`, or null.
-    source: Option<&'static str>,
-    /// The name of the variable or helper, or the file with its line.
-    location: Option<String>,
-    has_token: bool,
-    /// Seconds since 1970.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    expires_at: Option<u64>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    account: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    failure: Option<String>,
+impl Report for LoginOutcome {
+    fn print_text(&self, printer: &Printer) {
+        printer.output(login_lines(self));
+    }
 }
 
-impl CredentialsRow {
-    pub fn from_status(status: &HostStatus) -> Self {
-        Self {
-            host: status.host.to_string(),
-            source: status.source.as_ref().map(source_kind),
-            location: status.source.as_ref().map(source_location),
-            has_token: status.has_token,
-            expires_at: None,
-            account: None,
-            failure: status.failure.as_ref().map(ToString::to_string),
+impl Report for LogoutOutcome {
+    fn print_text(&self, printer: &Printer) {
+        printer.output(logout_lines(self));
+    }
+}
+
+impl Report for AuthStatus {
+    fn print_text(&self, printer: &Printer) {
+        printer.output(status_lines(&self.credentials));
+    }
+}
+
+impl Report for InstalledHelper {
+    fn print_text(&self, printer: &Printer) {
+        printer.note(&format!("installed as `{}`", self.path.user_display()));
+
+        if let Some(location) = &self.configured_in {
+            printer.note(&format!("`{location}` uses it already"));
+            return;
         }
-    }
 
-    pub fn from_login(outcome: &LoginOutcome) -> Self {
-        let (source, location) = match &outcome.storage {
-            crate::credentials::TokenStorage::File(path) => ("file", path.display().to_string()),
-            crate::credentials::TokenStorage::Helper(helper) => {
-                ("helper", helper.name().to_owned())
-            }
-        };
-        let now = SystemTime::now().duration_since(UNIX_EPOCH);
-        let now = now.map_or(0, |since| since.as_secs());
-        Self {
-            host: outcome.host.to_string(),
-            source: Some(source),
-            location: Some(location),
-            has_token: true,
-            expires_at: outcome.expires_in.map(|seconds| now.saturating_add(seconds)),
-            account: outcome.account.clone(),
-            failure: None,
-        }
-    }
-
-    /// The source that still provides a token after a logout.
-    pub fn from_logout(outcome: &LogoutOutcome) -> Self {
-        Self {
-            host: outcome.host.to_string(),
-            source: outcome.remaining.as_ref().map(source_kind),
-            location: outcome.remaining.as_ref().map(source_location),
-            has_token: outcome.remaining.is_some(),
-            expires_at: None,
-            account: None,
-            failure: None,
-        }
+        let file = self.config_file.as_ref().map(|file| format!(" (`{}`)", file.user_display()));
+        printer.note(&format!("add this to the CLI configuration{}:", file.unwrap_or_default()));
+        printer.output(format!("credentials_helper \"{HELPER_NAME}\" {{}}"));
     }
 }
 
-fn source_kind(source: &CredentialsSource) -> &'static str {
-    match source {
-        CredentialsSource::Variable(_) => "variable",
-        CredentialsSource::File(_) => "file",
-        CredentialsSource::Helper(_) => "helper",
-    }
-}
-
-fn source_location(source: &CredentialsSource) -> String {
-    match source {
-        CredentialsSource::Variable(name) | CredentialsSource::Helper(name) => name.clone(),
-        CredentialsSource::File(location) => location.to_string(),
-    }
-}
-
-pub(crate) fn login_lines(outcome: &LoginOutcome) -> Lines {
+fn login_lines(outcome: &LoginOutcome) -> Lines {
     let account = outcome.account.as_ref();
     let account = account.map_or_else(String::new, |name| format!(" as `{name}`"));
     let mut lines = Lines::from(format!(
@@ -106,7 +55,7 @@ pub(crate) fn login_lines(outcome: &LoginOutcome) -> Lines {
     lines
 }
 
-pub(crate) fn logout_lines(outcome: &LogoutOutcome) -> Lines {
+fn logout_lines(outcome: &LogoutOutcome) -> Lines {
     let host = &outcome.host;
     let mut lines = Lines::from(match &outcome.removed_from {
         Some(storage) => {
@@ -122,7 +71,7 @@ pub(crate) fn logout_lines(outcome: &LogoutOutcome) -> Lines {
     lines
 }
 
-pub(crate) fn status_lines(statuses: &[HostStatus]) -> Lines {
+fn status_lines(statuses: &[HostStatus]) -> Lines {
     if statuses.is_empty() {
         return "no credentials are configured".into();
     }

@@ -13,7 +13,11 @@ use crate::cli::output::lines::Lines;
 use crate::cli::output::table::Table;
 use crate::cli::output::text::summary::{module_count, package_ids};
 use crate::cli::output::wrap::message_lines;
-use crate::cli::output::{format_bytes, format_list, pluralize};
+use crate::cli::output::{
+    Printer, Report, Verbosity, format_bytes, format_list, pluralize, stdout_width,
+};
+use crate::diagnostic::Diagnostic;
+use crate::diagnostic::UserDisplay;
 use crate::report::{Action, Finding, Summary, VerifiedAgainst, VerifyReport};
 use crate::signature::Verdict;
 
@@ -22,11 +26,26 @@ const INDENT: &str = "    ";
 /// Findings that differ only in their root module and their module call. Never empty.
 struct FindingGroup<'f>(Vec<&'f Finding>);
 
-/// All problems, and the summary line. `width` is the width of the terminal, if stdout is one.
-pub(crate) fn verification_lines(verification: &VerifyReport, width: Option<usize>) -> Lines {
-    let mut lines = finding_lines(&verification.findings, width);
-    lines.extend(message_lines("", &verification_line(verification), width));
-    lines
+impl Report for VerifyReport {
+    fn print_text(&self, printer: &Printer) {
+        let findings: Vec<Finding> = if printer.verbosity() >= Verbosity::Verbose {
+            self.findings.clone()
+        } else {
+            self.specific_findings().cloned().collect()
+        };
+        if self.has_nothing_installed && findings.is_empty() {
+            return;
+        }
+
+        let width = stdout_width();
+        let mut lines = finding_lines(&findings, width);
+        lines.extend(message_lines("", &verification_line(self), width));
+        printer.output(lines);
+    }
+
+    fn errors(&self) -> Vec<Diagnostic> {
+        Self::errors(self)
+    }
 }
 
 /// Lists all problems. Empty if there are none.
@@ -98,15 +117,16 @@ fn verification_line(verification: &VerifyReport) -> String {
     if modules > 0 {
         parts.push(pluralize(modules, "module"));
     }
-    let remaining = verification.remaining().count();
-    let fixed = verification.findings.len() - remaining;
+    let remaining = verification.specific_findings().filter(|finding| !finding.fixed).count();
+    let fixed = verification.findings.iter().filter(|finding| finding.fixed).count();
     if fixed > 0 {
         parts.push(format!("fixed {}", pluralize(fixed, "problem")));
     }
     if remaining > 0 {
         parts.push(pluralize(remaining, "problem"));
     }
-    let failures = ErrorReport::deduplicate(summary.errors()).len();
+    let failures = ErrorReport::deduplicate(summary.errors()).len()
+        + usize::from(verification.has_nothing_installed);
     if failures > 0 {
         parts.push(pluralize(failures, "failure"));
     }
@@ -190,7 +210,7 @@ impl FindingGroup<'_> {
         let first = self.0[0];
         let details = [
             ("module: ", self.list(|it| it.subject.module_key().cloned())),
-            ("path: ", self.list(|it| Some(path_in_root(it)?.display().to_string()))),
+            ("path: ", self.list(|it| Some(path_in_root(it)?.user_display().to_string()))),
             ("got: ", first.actual.clone()),
             ("expected: ", first.expected.clone()),
             ("", first.explanation.clone()),

@@ -121,7 +121,7 @@ impl Group {
         for (index, path) in paths.iter().enumerate() {
             for (level, step) in path.iter().enumerate() {
                 let line = Location::new(&step.location.file, step.location.line).to_string();
-                self.locations.entry((index, level)).or_default().insert(abbreviate(&line));
+                self.locations.entry((index, level)).or_default().insert(line);
             }
         }
     }

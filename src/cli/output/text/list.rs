@@ -4,34 +4,52 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::address::short_source;
 use crate::cli::output::abbreviation::is_verbose;
-use crate::cli::output::json::ListedRow;
 use crate::cli::output::lines::Lines;
 use crate::cli::output::table::Table;
 use crate::cli::output::text::source_order::SourceSortKey;
-use crate::cli::output::{format_list, format_roots};
-use crate::configuration::ClassifiedDirectory;
+use crate::cli::output::{Printer, Report, format_list, format_roots};
+use crate::diagnostic::Diagnostic;
+use crate::project::{ListReport, ListedDirectory, ListedPackage};
 use crate::version::VersionSortKey;
 
-/// The packages of one root module, or of several if the rows name them.
-pub(crate) fn package_lines(rows: &[ListedRow]) -> Lines {
-    match rows.first() {
-        None => Lines::from("nothing is locked or installed"),
-        Some(first) if first.root.is_some() => shared_table(rows).render(),
-        Some(_) => call_table(rows).render(),
+impl Report for ListReport {
+    fn print_text(&self, printer: &Printer) {
+        let is_recursive = !self.directories.is_empty();
+        let packages = match self.listed.first() {
+            Some(first) if first.root.is_some() => Some(shared_table(&self.listed).render()),
+            Some(_) => Some(call_table(&self.listed).render()),
+            None if !self.failures.is_empty() => None,
+            None if is_recursive => Some(Lines::from("nothing is locked or installed")),
+            None => Some(Lines::from(
+                "nothing is locked or installed here; `--recursive` includes subdirectories",
+            )),
+        };
+        let directories = is_recursive.then(|| directory_lines(&self.directories));
+
+        for (index, section) in packages.into_iter().chain(directories).enumerate() {
+            if index > 0 {
+                printer.output("");
+            }
+            printer.output(section);
+        }
+    }
+
+    fn errors(&self) -> Vec<Diagnostic> {
+        self.failures.clone()
     }
 }
 
 /// What each directory was taken for, and why.
-pub(crate) fn directory_lines(directories: &[ClassifiedDirectory]) -> Lines {
+fn directory_lines(directories: &[ListedDirectory]) -> Lines {
     let mut table = Table::new(&["directory", "role", "reason"]);
-    for ClassifiedDirectory { name, role } in directories {
-        table.add_row(vec![name.clone(), role.name().to_owned(), role.to_string()]);
+    for row in directories {
+        table.add_row(vec![row.directory.clone(), row.role.to_owned(), row.reason.clone()]);
     }
     table.render()
 }
 
 /// One row for each provider and module call.
-fn call_table(rows: &[ListedRow]) -> Table {
+fn call_table(rows: &[ListedPackage]) -> Table {
     let mut table = Table::new(&["address", "locked", "installed", "module"]);
     for row in rows {
         table.add_row(package_cells(row).into_iter().chain(row.key.clone()).collect());
@@ -40,7 +58,7 @@ fn call_table(rows: &[ListedRow]) -> Table {
 }
 
 /// One row for each package, with its root modules, and with `-v` the names of its calls.
-fn shared_table(rows: &[ListedRow]) -> Table {
+fn shared_table(rows: &[ListedPackage]) -> Table {
     let mut groups: BTreeMap<_, [BTreeSet<String>; 2]> = BTreeMap::new();
     for row in rows {
         let versions = row.locked.iter().chain(&row.installed);
@@ -64,8 +82,13 @@ fn shared_table(rows: &[ListedRow]) -> Table {
 }
 
 /// The address, and the locked and installed versions.
-fn package_cells(row: &ListedRow) -> [String; 3] {
-    let or_dash = |text: String| if text.is_empty() { "-".to_owned() } else { text };
-    let locked = or_dash(row.locked.clone().unwrap_or_default());
-    [short_source(&row.address), locked, or_dash(format_list(&row.installed))]
+fn package_cells(row: &ListedPackage) -> [String; 3] {
+    let cell = |is_present: bool, versions: &[String]| match (is_present, versions) {
+        (false, _) => "-".to_owned(),
+        (true, []) => "yes".to_owned(),
+        (true, _) => format_list(versions),
+    };
+
+    let locked = cell(row.is_locked, row.locked.as_slice());
+    [short_source(&row.address), locked, cell(row.is_installed, &row.installed)]
 }

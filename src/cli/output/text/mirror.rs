@@ -1,21 +1,164 @@
-//! The entries of a mirror as tables, for `list --mirror` and `prune`.
+//! The reports and the questions of `mirror` and its subcommands.
 
+use futures_util::future::BoxFuture;
 use jiff::tz::Offset;
 
 use crate::address::short_source;
 use crate::cli::output::lines::Lines;
 use crate::cli::output::progress::describe_verdict;
 use crate::cli::output::table::Table;
+use crate::cli::output::text::summary::{SummaryFormat, plan_lines};
 use crate::cli::output::wrap::message_lines;
-use crate::cli::output::{format_bytes, format_list, stdout_width};
-use crate::mirror::Status;
-use crate::mirror::list::ListedEntry;
+use crate::cli::output::{
+    Printer, Report, TerminalDialog, format_bytes, format_list, pluralize, stdout_width,
+};
+use crate::diagnostic::Diagnostic;
+use crate::fs::run_blocking;
+use crate::hash::Sha256Digest;
+use crate::login::LoginDialog;
+use crate::mirror::list::{ListedEntry, Listing};
+use crate::mirror::{ExportReport, PruneReport, ReceiptReport, Status, UpdateReport};
+use crate::server::SettingsReport;
+
+impl Report for UpdateReport {
+    fn print_text(&self, printer: &Printer) {
+        if self.dry_run {
+            printer.output(plan_lines(&self.summary));
+        }
+    }
+
+    fn print_summary(&self, printer: &Printer) {
+        printer.summary(SummaryFormat::Packages.lines(&self.summary));
+    }
+
+    fn errors(&self) -> Vec<Diagnostic> {
+        self.summary.errors().chain(&self.difference).cloned().collect()
+    }
+}
+
+impl Report for Listing {
+    fn print_text(&self, printer: &Printer) {
+        printer.output(mirror_lines(&self.entries));
+    }
+}
+
+impl Report for PruneReport {
+    fn print_text(&self, printer: &Printer) {
+        let Listing { entries, summary } = &self.listing;
+        if entries.is_empty() {
+            return printer.summary(SummaryFormat::Packages.lines(summary));
+        }
+
+        if self.dry_run {
+            printer.output(prune_lines(entries));
+        } else if !self.was_shown {
+            printer.summary(prune_lines(entries));
+        }
+
+        let deleted = entries.iter().filter(|entry| !entry.status.is_listed()).count();
+        if deleted < entries.len() {
+            printer.summary(SummaryFormat::Packages.lines(summary));
+        }
+        if deleted > 0 {
+            let verb = if self.dry_run { "would delete" } else { "deleted" };
+            let versions = pluralize(deleted, "version");
+            printer.summary(format!("{verb} the files of {versions} pruned earlier"));
+        }
+
+        if self.dry_run && self.empties_mirror {
+            printer.note("note: nothing would remain in the mirror, so this needs `--allow-empty`");
+        }
+    }
+
+    fn errors(&self) -> Vec<Diagnostic> {
+        self.difference.iter().cloned().collect()
+    }
+}
+
+impl Report for ExportReport {
+    /// Standard output has only the digest, for scripts.
+    fn print_text(&self, printer: &Printer) {
+        let Self { file, contents } = self;
+        if !contents.denied.is_empty() {
+            let denied = format_list(&contents.denied);
+            printer.note(&format!("left out what the other mirror denies: {denied}"));
+        }
+
+        let Some(digest) = &contents.digest else {
+            return printer.note(&format!("nothing new; `{file}` was not written"));
+        };
+
+        let packages = pluralize(contents.provider_packages, "package");
+        let counts = match (contents.provider_packages, contents.modules) {
+            (_, 0) => packages,
+            (0, modules) => pluralize(modules, "module"),
+            (_, modules) => format!("{packages} and {}", pluralize(modules, "module")),
+        };
+        printer.note(&format!("wrote `{file}` with {counts} ({})", format_bytes(contents.bytes)));
+        printer.output(digest.as_str());
+    }
+}
+
+impl Report for ReceiptReport {
+    fn print_text(&self, printer: &Printer) {
+        if let Some(receipt) = &self.receipt {
+            printer.document(&receipt.render());
+        }
+
+        if let Some(file) = &self.file {
+            let packages = pluralize(self.packages, "package");
+            printer.summary(format!("wrote `{file}`, which lists {packages}"));
+        }
+    }
+}
+
+impl Report for SettingsReport {
+    fn print_text(&self, printer: &Printer) {
+        printer.output(self.content.lines().collect::<Lines>());
+
+        if self.has_repositories {
+            printer.note(
+                "a web server cannot serve the mirror's git repositories to git; use `provender \
+                 serve` or `provender install --mirror URL`",
+            );
+        }
+    }
+}
+
+/// Shows what `mirror prune` is about to remove, also with `--quiet` and `--json`, and asks.
+pub(crate) fn confirm_prune(
+    printer: &Printer,
+    entries: &[ListedEntry],
+) -> BoxFuture<'static, bool> {
+    printer.prompt_details(&prune_lines(entries));
+
+    let versions = pluralize(entries.len(), "version");
+    confirm(printer, format!("Remove {versions} from the mirror? [y/N]"))
+}
+
+/// Asks whether an export has the expected digest.
+pub(crate) fn confirm_digest(printer: &Printer, digest: Sha256Digest) -> BoxFuture<'static, bool> {
+    confirm(
+        printer,
+        format!("Did `mirror export` print sha256:{digest}? Enter `yes` to import it:"),
+    )
+}
+
+/// The end of input counts as "no".
+fn confirm(printer: &Printer, question: String) -> BoxFuture<'static, bool> {
+    let dialog = TerminalDialog::new(printer.clone());
+
+    Box::pin(async move {
+        let input = run_blocking(move || dialog.prompt(&question)).await;
+        input.is_ok_and(|input| matches!(input.trim().to_lowercase().as_str(), "y" | "yes"))
+    })
+}
 
 /// One line for each entry that clients see, then a sentence for each of the others.
-pub(crate) fn mirror_lines(entries: &[ListedEntry]) -> Lines {
+fn mirror_lines(entries: &[ListedEntry]) -> Lines {
     let (listed, unlisted): (Vec<_>, Vec<_>) = entries.iter().partition(|it| it.status.is_listed());
     let headers = ["address", "version", "platforms", "size", "verified as", "signed"];
-    let mut table = Table::new(&[&headers[..], &["wanted", "by"]].concat());
+    let mut table = Table::new(&[&headers[..], &["requested", "by"]].concat());
     for entry in listed {
         let verdict = entry.verdict.as_ref().map(describe_verdict);
         let signed = entry.signed.map(|time| Offset::UTC.to_datetime(time).date());
@@ -29,8 +172,8 @@ pub(crate) fn mirror_lines(entries: &[ListedEntry]) -> Lines {
 }
 
 /// One line for each entry that `prune` removes from the index files, or whose files it deletes.
-pub(crate) fn prune_lines(entries: &[ListedEntry]) -> Lines {
-    let headers = ["action", "address", "version", "platforms", "size", "wanted", "by"];
+fn prune_lines(entries: &[ListedEntry]) -> Lines {
+    let headers = ["action", "address", "version", "platforms", "size", "requested", "by"];
     let mut table = Table::new(&headers);
     for entry in entries {
         let action = [if entry.status.is_listed() { "remove" } else { "delete" }.to_owned()];

@@ -7,23 +7,42 @@ use crate::cli::output::abbreviation::is_verbose;
 use crate::cli::output::lines::Lines;
 use crate::cli::output::table::Table;
 use crate::cli::output::wrap::message_lines;
-use crate::cli::output::{format_list, format_roots, pluralize, stdout_width};
+use crate::cli::output::{Printer, Report, format_list, format_roots, pluralize, stdout_width};
+use crate::diagnostic::Diagnostic;
 use crate::project::{Candidates, HeldBack, Obstacle, OutdatedReport, Release};
 
 /// How many reasons are shown for one release without `-v`.
 const MAX_REASONS: usize = 3;
 
+impl Report for OutdatedReport {
+    fn print_text(&self, printer: &Printer) {
+        // If errors left nothing to compare, they are enough.
+        let has_versions =
+            self.rows.iter().any(|row| row.newest.is_some() || row.allowed.is_some());
+        if !has_versions && !self.failures.is_empty() {
+            return;
+        }
+
+        let is_recursive = self.rows.iter().any(|row| row.root.is_some());
+        printer.output(OutdatedTable { shows_all: self.shows_all, is_recursive }.render(self));
+    }
+
+    fn errors(&self) -> Vec<Diagnostic> {
+        self.failures.clone()
+    }
+}
+
 /// Which rows to show, and how.
-pub(crate) struct OutdatedTable {
+struct OutdatedTable {
     /// Whether to show what is up to date or not checked, too.
-    pub(crate) shows_all: bool,
+    shows_all: bool,
     /// Whether the run may have several root modules, which are then counted. With `-v`, they and
     /// their module calls are named.
-    pub(crate) is_recursive: bool,
+    is_recursive: bool,
 }
 
 impl OutdatedTable {
-    pub(crate) fn render(&self, report: &OutdatedReport) -> Lines {
+    fn render(&self, report: &OutdatedReport) -> Lines {
         let visible: Vec<_> = report.rows.iter().filter(|row| self.shows(row)).collect();
         let mut text = if visible.is_empty() { Lines::default() } else { self.table(&visible) };
 
@@ -100,7 +119,7 @@ fn roots_cell(rows: &[&Candidates]) -> String {
 
 /// A sentence for each release that is held back, and each reason. Releases that are too new have
 /// had a warning.
-pub(crate) fn held_back_lines(rows: &[Candidates]) -> Vec<String> {
+pub(super) fn held_back_lines(rows: &[Candidates]) -> Vec<String> {
     let mut grouped: BTreeMap<_, BTreeMap<&String, BTreeSet<String>>> = BTreeMap::new();
     for row in rows {
         if let Some(HeldBack { release, obstacle: Obstacle::Other(reason) }) = &row.held_back {
@@ -163,7 +182,7 @@ fn summary_line(rows: &[Candidates]) -> String {
 }
 
 /// Counts the module calls that are not compared with anything, by reason.
-pub(crate) fn unchecked_lines(rows: &[Candidates], unknown_sources: usize) -> Vec<String> {
+pub(super) fn unchecked_lines(rows: &[Candidates], unknown_sources: usize) -> Vec<String> {
     let mut counts = BTreeMap::from([("the source cannot be computed", unknown_sources)]);
     for reason in rows.iter().filter_map(|row| row.unchecked) {
         *counts.entry(reason).or_default() += 1;

@@ -1,7 +1,7 @@
 //! The summary of a run, and the plan of a dry run.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Instant;
+use std::time::Duration;
 
 use crate::address::PackageId;
 use crate::cli::output::error_report::ErrorReport;
@@ -15,12 +15,11 @@ use crate::project::{RootOutcome, RootsSummary};
 use crate::report::{Action, Summary};
 
 /// What a command counts in its summary.
-#[derive(Debug, Clone, Copy, Default)]
+#[derive(Debug, Clone, Copy)]
 pub(crate) enum SummaryFormat {
-    /// `install`: providers, and the time since its start.
-    Providers { since: Instant },
+    /// `install`: providers, and how long it took.
+    Providers { duration: Duration },
     /// Other commands: packages and their sizes.
-    #[default]
     Packages,
 }
 
@@ -46,8 +45,12 @@ impl SummaryFormat {
         lines
     }
 
-    /// The summary of a run over several root modules, with `-v` after one for each.
+    /// The summary of a run over root modules. With `-v`, each of several has a line before it.
     pub(crate) fn roots_lines(self, tree: &RootsSummary, verbosity: Verbosity) -> Lines {
+        if let Some(only) = tree.only() {
+            return self.lines(only);
+        }
+
         let line = |root: &RootOutcome| {
             format!("`{}`: {}", root.name, join_parts(&self.parts(&[&root.summary])))
         };
@@ -77,8 +80,8 @@ impl SummaryFormat {
         };
         let location = self.roots_suffix(roots, action);
         match self {
-            Self::Providers { since } => {
-                format!("{location} in {:.1} s", since.elapsed().as_secs_f64())
+            Self::Providers { duration } => {
+                format!("{location} in {:.1} s", duration.as_secs_f64())
             }
             Self::Packages => location,
         }

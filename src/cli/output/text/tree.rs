@@ -5,7 +5,29 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::address::short_source;
 use crate::cli::output::abbreviation::abbreviate;
 use crate::cli::output::lines::Lines;
-use crate::project::{Dependency, RootTree};
+use crate::cli::output::text::inverted_tree::inverted_tree_lines;
+use crate::cli::output::text::mermaid::mermaid_lines;
+use crate::cli::output::{Format, Printer, Report};
+use crate::diagnostic::Diagnostic;
+use crate::project::{Dependency, RootTree, TreeReport};
+
+impl Report for TreeReport {
+    fn print_text(&self, printer: &Printer) {
+        printer.output(match self.inverted_depth {
+            Some(depth) => inverted_tree_lines(&self.trees, depth),
+            None => tree_lines(&self.trees),
+        });
+    }
+
+    /// Mermaid is the only other format of `tree`.
+    fn print_as(&self, _: Format, printer: &Printer) {
+        printer.output(mermaid_lines(&self.trees));
+    }
+
+    fn errors(&self) -> Vec<Diagnostic> {
+        self.failures.clone()
+    }
+}
 
 /// A line of a tree, and the lines below it.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -27,7 +49,7 @@ impl Node {
 type DependenciesByModule<'t> = BTreeMap<&'t str, &'t [Dependency]>;
 
 /// Each root module with what it requires.
-pub(crate) fn tree_lines(trees: &[RootTree]) -> Lines {
+fn tree_lines(trees: &[RootTree]) -> Lines {
     draw(trees.iter().map(|tree| {
         let groups = tree.dependencies.chunk_by(|a, b| a.required_by == b.required_by);
         let by_module = groups.map(|group| (group[0].required_by.as_str(), group)).collect();

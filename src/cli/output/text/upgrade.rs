@@ -7,12 +7,87 @@ use similar::TextDiff;
 
 use crate::cli::output::lines::{Lines, sanitize_line};
 use crate::cli::output::printer::Printer;
-use crate::cli::output::{format_list, pluralize};
-use crate::project::{ChangeDetails, EditedFile, VersionChange, VersionChanges};
+use crate::cli::output::text::outdated::{held_back_lines, unchecked_lines};
+use crate::cli::output::{Format, Report, format_list, pluralize};
+use crate::diagnostic::Diagnostic;
+use crate::project::{ChangeDetails, EditedFile, UpgradeReport, VersionChange, VersionChanges};
 use crate::report::WriteMode;
 
+impl Report for UpgradeReport {
+    fn print_text(&self, printer: &Printer) {
+        print_obstacles(self, printer);
+
+        match self.write_mode {
+            WriteMode::Write => {
+                for line in result_lines(self) {
+                    printer.summary(line);
+                }
+                self.roots.print_text(printer);
+            }
+            WriteMode::DryRun => {
+                note_result(self, printer);
+                for file in &self.files {
+                    print_diff(printer, file, &self.dir);
+                }
+            }
+        }
+    }
+
+    fn print_summary(&self, printer: &Printer) {
+        if self.write_mode == WriteMode::Write {
+            self.roots.print_summary(printer);
+        }
+    }
+
+    /// Markdown is the only other format of `upgrade`.
+    fn print_as(&self, _: Format, printer: &Printer) {
+        print_obstacles(self, printer);
+        note_result(self, printer);
+        printer.output(markdown_lines(&self.changes));
+    }
+
+    fn errors(&self) -> Vec<Diagnostic> {
+        self.roots.errors().into_iter().chain(self.check_error()).collect()
+    }
+}
+
+/// Says what is held back, and what is not checked.
+fn print_obstacles(report: &UpgradeReport, printer: &Printer) {
+    for line in held_back_lines(&report.candidates) {
+        tracing::warn!("{line}");
+    }
+
+    for line in unchecked_lines(&report.candidates, 0) {
+        printer.note(&format!("note: {line}"));
+    }
+}
+
+/// Prints the result on stderr, so that stdout has only the table or the diff.
+fn note_result(report: &UpgradeReport, printer: &Printer) {
+    for line in result_lines(report) {
+        printer.note(&line);
+    }
+}
+
+/// The changed versions and the edited files.
+fn result_lines(report: &UpgradeReport) -> Vec<String> {
+    let mut lines = Vec::from_iter(change_lines(&report.changes, report.write_mode));
+    if lines.is_empty() {
+        lines.push("no version changes".to_owned());
+    }
+
+    let verb = match report.write_mode {
+        WriteMode::Write => "edited",
+        WriteMode::DryRun => "would edit",
+    };
+    for file in &report.files {
+        lines.push(format!("{verb} `{}`", file.path_from(&report.dir)));
+    }
+    lines
+}
+
 /// One line for each change.
-pub(crate) fn change_lines(changes: &VersionChanges<'_>, write_mode: WriteMode) -> Lines {
+fn change_lines(changes: &VersionChanges, write_mode: WriteMode) -> Lines {
     let [upgrade, add, remove] = match write_mode {
         WriteMode::Write => ["upgraded", "added", "removed"],
         WriteMode::DryRun => ["would upgrade", "would add", "would remove"],
@@ -34,8 +109,8 @@ pub(crate) fn change_lines(changes: &VersionChanges<'_>, write_mode: WriteMode) 
 }
 
 /// A table of the changes; nothing if there are none.
-pub(crate) fn markdown_lines(changes: &VersionChanges<'_>) -> Lines {
-    let row = |(change, details): (&VersionChange, &ChangeDetails<'_>)| {
+fn markdown_lines(changes: &VersionChanges) -> Lines {
+    let row = |(change, details): (&VersionChange, &ChangeDetails)| {
         let days = |released| Timestamp::now().duration_since(released).as_hours() / 24;
         let days = details.released.and_then(|released| usize::try_from(days(released)).ok());
         let signer = |key: &Option<String>| key.as_deref().map_or("unsigned".to_owned(), code);
@@ -65,7 +140,7 @@ fn code(text: &str) -> String {
 
 /// Prints a unified diff with the file's path relative to `dir`. It has no context lines, since
 /// the arguments beside a version may be secrets (promise 5).
-pub(crate) fn print_diff(printer: &Printer, file: &EditedFile, dir: &Path) {
+fn print_diff(printer: &Printer, file: &EditedFile, dir: &Path) {
     let path = sanitize_line(&file.path_from(dir));
     // `Lines` would escape these prefixes.
     printer.document(&format!("--- a/{path}\n+++ b/{path}\n"));

@@ -1,80 +1,27 @@
-//! Where a mirror is in an OCI registry: `oci://REGISTRY/PREFIX`.
+//! Which repository of an OCI mirror holds the packages of a catalog.
 
-use std::fmt;
-use std::str::FromStr;
-
-use crate::address::{OciNameError, OciRepository, RepositoryTemplate};
+use crate::address::{OciNameError, OciRepository};
 use crate::hash::Sha256Digest;
 use crate::mirror::catalog::CatalogId;
-use crate::secret::redact_url;
+use crate::oci::OciMirrorLocation;
 
-const SCHEME: &str = "oci://";
-/// The last part of the name of the repository with all catalogs.
-const CATALOGS: &str = "provender";
-
-/// The repositories of a mirror. Providers are in `PREFIX/HOSTNAME/NAMESPACE/TYPE`, unless the URL
-/// is a template such as `oci://registry.example/corp/${namespace}/${type}/${hostname}`.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct OciMirrorLocation {
-    /// As the user wrote it.
-    text: String,
-    catalogs: OciRepository,
-    template: RepositoryTemplate,
-}
-
-impl OciMirrorLocation {
-    /// The template for `oci_mirror` blocks.
-    pub(crate) fn template(&self) -> &RepositoryTemplate {
-        &self.template
-    }
-
-    pub(super) fn catalogs(&self) -> &OciRepository {
-        &self.catalogs
-    }
-
-    /// The repository with the packages of a catalog. An address that registries do not allow as a
-    /// name, such as one with upper-case letters, gets a digest instead.
-    pub(super) fn repository(&self, id: &CatalogId) -> Result<OciRepository, OciNameError> {
-        let prefix = self.catalogs.name().strip_suffix(CATALOGS).unwrap_or_default();
-        let named = match id {
-            CatalogId::Provider(addr) => self.template.repository(addr),
-            CatalogId::Module(_) | CatalogId::Repository(_) | CatalogId::Archive(_) => {
-                self.catalogs.with_name(&format!("{prefix}{id}"))
-            }
-        };
-        named.or_else(|_| {
-            let digest = Sha256Digest::compute(id.to_string().as_bytes());
-            self.catalogs.with_name(&format!("{prefix}other/{digest}"))
-        })
-    }
-}
-
-impl FromStr for OciMirrorLocation {
-    type Err = OciNameError;
-
-    fn from_str(text: &str) -> Result<Self, OciNameError> {
-        let invalid = || OciNameError::NotARepository(redact_url(text));
-        let text = text.strip_suffix('/').unwrap_or(text);
-        let location = text.strip_prefix(SCHEME).ok_or_else(invalid)?;
-        let (template, prefix) = match location.split_once("${") {
-            Some((start, _)) => {
-                (location.to_owned(), start.rsplit_once('/').ok_or_else(invalid)?.0)
-            }
-            None => (format!("{location}/${{hostname}}/${{namespace}}/${{type}}"), location),
-        };
-        let catalogs = format!("{prefix}/{CATALOGS}").parse()?;
-        let template = RepositoryTemplate::parse(&template, false)?;
-        if !template.is_unambiguous() {
-            return Err(OciNameError::AmbiguousTemplate(text.to_owned()));
+/// An address that registries do not allow as a name, such as one with upper-case letters, gets a
+/// digest instead.
+pub(super) fn package_repository(
+    location: &OciMirrorLocation,
+    id: &CatalogId,
+) -> Result<OciRepository, OciNameError> {
+    let named = match id {
+        CatalogId::Provider(addr) => location.template().repository(addr),
+        CatalogId::Module(_) | CatalogId::Repository(_) | CatalogId::Archive(_) => {
+            location.repository(&id.to_string())
         }
-        Ok(Self { text: text.to_owned(), catalogs, template })
-    }
-}
+    };
 
-impl fmt::Display for OciMirrorLocation {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.text)
-    }
+    named.or_else(|_| {
+        let digest = Sha256Digest::compute(id.to_string().as_bytes());
+        location.repository(&format!("other/{digest}"))
+    })
 }
 
 #[cfg(test)]
@@ -93,21 +40,8 @@ mod tests {
             ("oci://r.example/m", "providers/h.example:8443/acme/net", "m/other/"),
         ] {
             let location: OciMirrorLocation = url.parse().unwrap();
-            let repository = location.repository(&id.parse().unwrap()).unwrap();
+            let repository = package_repository(&location, &id.parse().unwrap()).unwrap();
             assert!(repository.name().starts_with(expected), "{id}: {repository}");
-        }
-    }
-
-    #[test]
-    fn ambiguous_or_incomplete_urls_are_refused() {
-        for url in [
-            "oci://",
-            "oci://r.example/Upper",
-            "oci://${hostname}/${namespace}/${type}",
-            "oci://r.example/${hostname}/${type}",
-            "oci://r.example/${hostname}/${namespace}-${type}",
-        ] {
-            assert!(url.parse::<OciMirrorLocation>().is_err(), "{url}");
         }
     }
 }

@@ -24,8 +24,6 @@ use futures_util::future::BoxFuture;
 use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
 use tokio::sync::Mutex;
 
-pub(crate) use location::OciMirrorLocation;
-
 use crate::address::OciRepository;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs::{LocalCopy, RootedPath, TempFile};
@@ -35,12 +33,12 @@ use crate::mirror::backend::oci::tags::{
     CATALOG_PREFIX, catalog_tag, package_manifest, package_tag,
 };
 use crate::mirror::backend::{
-    ByteStream, MAX_CONCURRENT_REQUESTS, MirrorRead, MirrorWrite, Revision, old_format_error,
+    ByteStream, MAX_CONCURRENT_REQUESTS, MirrorRead, MirrorWrite, Revision,
 };
 use crate::mirror::catalog::{Catalog, CatalogId};
 use crate::mirror::layout::{MirrorPath, PackageFile};
 use crate::mirror::plan::{IndexCheck, MirrorPlan};
-use crate::oci::OciClient;
+use crate::oci::{OciClient, OciMirrorLocation};
 
 #[derive(Debug)]
 pub(crate) struct OciBackend {
@@ -78,7 +76,7 @@ impl OciBackend {
     }
 
     fn packages(&self, id: &CatalogId) -> Result<Repository<'_>, Diagnostic> {
-        Ok(self.repository(self.location.repository(id)?))
+        Ok(self.repository(location::package_repository(&self.location, id)?))
     }
 }
 
@@ -125,7 +123,7 @@ impl MirrorRead for OciBackend {
             let Some((layer, _)) = repository.layer(&tag).await? else {
                 return Err(ExitCode::NotFound
                     .error(format!("`{}:{tag}` does not exist", repository.name))
-                    .hint("to restore it, run `provender verify --mirror MIRROR --fix`"));
+                    .hint("to restore it, run `provender mirror verify --mirror MIRROR --fix`"));
             };
             let download = self.scratch.new_download()?;
             self.client
@@ -139,9 +137,7 @@ impl MirrorRead for OciBackend {
 impl MirrorWrite for OciBackend {
     fn check(&self) -> BoxFuture<'_, Result<(), Diagnostic>> {
         Box::pin(async move {
-            if self.catalogs().tags().await?.iter().any(|tag| tag.starts_with("wanted__")) {
-                return Err(old_format_error(&self.location()));
-            }
+            self.catalogs().tags().await?;
             Ok(())
         })
     }

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::diagnostic::UserDisplay;
 use crate::project::candidates::choice::Choice;
 use crate::project::candidates::dependency::Access;
 use crate::project::candidates::files::TextSpan;
@@ -87,7 +88,7 @@ fn move_constraints(choice: &mut Choice, shared: &BTreeSet<TextSpan>, release: O
         let spans = choice.constraints[index].spans();
         let Some(spans) = spans.filter(|spans| shared.contains(&spans.version)) else { continue };
 
-        let file = spans.version.file.display();
+        let file = spans.version.file.user_display();
         let reason = format!("another root module or call that uses `{file}` does not take it");
 
         if let Some(release) = release {

@@ -6,7 +6,7 @@ use std::rc::Rc;
 
 use crate::address::{CallKey, ModuleSource, ProviderAddr};
 use crate::configuration::{DeclaredProvider, DependencyGraph, GraphCall, RootModule};
-use crate::diagnostic::Location;
+use crate::diagnostic::{Location, UserDisplay};
 use crate::fs::normalize_path;
 use crate::lockfile::LockedModule;
 use crate::module::{GitModule, find_lock_entry};
@@ -261,7 +261,7 @@ impl DraftReader<'_> {
             return Err(format!(
                 "its version is in `generate \"{}\"` in `{}`; edit it there, then run `provender upgrade` again",
                 generated.name.escape_debug(),
-                generated.declared_in.display()
+                generated.declared_in.user_display()
             ));
         }
 

@@ -169,7 +169,7 @@ allow "a/b@" {}
         "2: `terrafrom` is neither `terraform` nor `tofu`",
         "3: `linux` is not a platform; expected OS_ARCH, e.g. `linux_amd64`",
         "4: expected a list in `exclude`, found a single value",
-        "5: expected an age, e.g. `30d`, `2h` or `30m`",
+        "5: expected a whole number with a unit, e.g. `30s`, `10m`, `2h` or `7d`",
         "6: expected a day or a time in `not_after`, e.g. `2026-12-01` or `2026-12-01T12:00:00Z`",
         "7: unknown block `dney`; did you mean `deny`?",
         "8: `x` is not a version constraint: `x` has a wildcard instead of a number",

@@ -73,10 +73,10 @@ fn gc_keeps_modules_while_another_process_reads_them() {
 
     let reader = fs::File::open(fixture.cx.cache().join("v1/locks/module-readers.lock")).unwrap();
     reader.lock_shared().unwrap();
-    fixture.run(["cache", "gc", "--max-size", "0"]).expect_code(0);
+    fixture.run(["cache", "gc", "--max-size", "0B"]).expect_code(0);
     assert!(package.exists());
 
     reader.unlock().unwrap();
-    fixture.run(["cache", "gc", "--max-size", "0"]).expect_code(0);
+    fixture.run(["cache", "gc", "--max-size", "0B"]).expect_code(0);
     assert!(!package.exists());
 }

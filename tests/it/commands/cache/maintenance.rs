@@ -33,7 +33,7 @@ fn set_last_used(fixture: &Fixture, version: &str, days: u32) {
 
 fn versions(fixture: &Fixture) -> Vec<String> {
     let packages =
-        fixture.run(["cache", "info", "--json"]).expect_code(0).json()["packages"].clone();
+        fixture.run(["cache", "info", "--json"]).expect_code(0).result()["packages"].clone();
     let packages = packages.as_array().unwrap().iter();
     packages.map(|it| it["version"].as_str().unwrap().to_owned()).collect()
 }
@@ -51,8 +51,7 @@ fn info_lists_packages_and_sizes() {
     3 archives (4.1 KiB, unpacked 3.1 KiB) in `[TEMP]/cache`
     --- stderr
     ");
-    let json = fixture.run(["cache", "info", "--json"]).expect_code(0).json();
-    assert_eq!(json["command"], "cache info");
+    let json = fixture.run(["cache", "info", "--json"]).expect_code(0).result();
     assert_eq!(json["cache"]["archives"], 3);
     assert_eq!(json["packages"][0]["address"], format!("{HOST}/acme/net"));
     assert_eq!(json["packages"][0]["verdict"], "signed");
@@ -68,7 +67,7 @@ fn empty_and_absent_caches_are_no_failure() {
     --- stderr
     ");
     fixture.run(["cache", "verify"]).expect_code(0);
-    fixture.run(["cache", "gc", "--max-size", "0"]).expect_code(0);
+    fixture.run(["cache", "gc", "--max-size", "0B"]).expect_code(0);
     assert_eq!(tree::names(&fixture.cx.cache()), [""; 0]);
     fixture.run(["cache", "info", "--no-cache"]).expect_code(2);
 }
@@ -112,12 +111,13 @@ fn findings_as_json() {
     let (archive, _) = fixture.cached("1.0.0");
     fs::write(&archive, "tampered").unwrap();
     fs::remove_file(fixture.cached("2.0.0").0).unwrap();
-    let json = fixture.run(["cache", "verify", "--json"]).expect_code(10).json();
+    let outcome = fixture.run(["cache", "verify", "--json"]).expect_code(10);
+    let json = outcome.result();
     let kinds = json["findings"].as_array().unwrap().iter();
     let mut kinds: Vec<_> = kinds.map(|it| it["kind"].as_str().unwrap()).collect();
     kinds.sort_unstable();
     assert_eq!(kinds, ["mismatch", "missing"]);
-    assert_eq!(json["error"]["exit_code"], 10);
+    assert_eq!(outcome.errors()[0]["exit_code"], 10);
 }
 
 #[test]
@@ -130,7 +130,7 @@ fn missing_archive_alone_is_a_difference() {
 #[test]
 fn gc_by_age_deletes_what_was_not_used() {
     let fixture = with_filled_cache();
-    let dry = fixture.run(["cache", "gc", "--unused-for", "25", "--dry-run"]);
+    let dry = fixture.run(["cache", "gc", "--unused-for", "25d", "--dry-run"]);
     assert_snapshot!(dry, @"
     code: 0
     --- stdout
@@ -141,7 +141,7 @@ fn gc_by_age_deletes_what_was_not_used() {
     would remain: 2 archives (2.7 KiB, unpacked 2.0 KiB) in `[TEMP]/cache`
     ");
     assert_eq!(versions(&fixture), ["1.0.0", "1.1.0", "2.0.0"]);
-    fixture.run(["cache", "gc", "--unused-for", "25"]).expect_code(0);
+    fixture.run(["cache", "gc", "--unused-for", "25d"]).expect_code(0);
     assert_eq!(versions(&fixture), ["1.1.0", "2.0.0"]);
     let (archive, unpacked) = fixture.cached("1.0.0");
     assert!(!archive.exists() && !unpacked.exists());
@@ -149,11 +149,25 @@ fn gc_by_age_deletes_what_was_not_used() {
 }
 
 #[test]
+fn gc_check_fails_if_a_package_would_be_deleted() {
+    let fixture = with_filled_cache();
+    fixture.run(["cache", "gc", "--check", "--max-size", "1GiB"]).expect_code(0);
+
+    let outcome = fixture.run(["cache", "gc", "--check", "--unused-for", "25d", "--json"]);
+    let outcome = outcome.expect_code(11);
+
+    assert_eq!(outcome.json()["command"], "cache gc");
+    assert_eq!(outcome.result()["packages"][0]["action"], "would_remove");
+    assert_eq!(outcome.errors()[0]["message"], "1 cached package would be deleted");
+    assert_eq!(versions(&fixture), ["1.0.0", "1.1.0", "2.0.0"]);
+}
+
+#[test]
 fn using_an_entry_updates_its_last_use() {
     let fixture = with_filled_cache();
     fixture.uninstall_in("1.0.0");
     fixture.install_in("1.0.0", ["--offline"]).expect_code(0);
-    fixture.run(["cache", "gc", "--unused-for", "10"]).expect_code(0);
+    fixture.run(["cache", "gc", "--unused-for", "10d"]).expect_code(0);
     assert_eq!(versions(&fixture), ["1.0.0", "2.0.0"]);
 }
 
@@ -161,13 +175,13 @@ fn using_an_entry_updates_its_last_use() {
 fn gc_by_size_deletes_the_least_recently_used_first() {
     let fixture = with_filled_cache();
     let outcome = fixture.run(["cache", "gc", "--max-size", "5KiB", "--json"]);
-    let json = outcome.expect_code(0).json();
+    let json = outcome.expect_code(0).result();
     assert_eq!(json["packages"][0]["action"], "removed");
     assert_eq!(json["packages"][0]["version"], "1.0.0");
     assert_eq!(json["summary"]["removed"], 1);
     assert_eq!(json["cache"]["archives"], 2);
     assert_eq!(versions(&fixture), ["1.1.0", "2.0.0"]);
-    fixture.run(["cache", "gc", "--max-size", "0"]).expect_code(0);
+    fixture.run(["cache", "gc", "--max-size", "0B"]).expect_code(0);
     assert_eq!(versions(&fixture), [""; 0]);
     // Only names of locks and directories are left.
     let names = tree::names(&fixture.cx.cache());

@@ -236,7 +236,7 @@ fn with_filled_cache() -> ModuleFixture {
 #[test]
 fn info_lists_packages_of_modules() {
     let fixture = with_filled_cache();
-    let json = fixture.fixture.run(["cache", "info", "--json"]).expect_code(0).json();
+    let json = fixture.fixture.run(["cache", "info", "--json"]).expect_code(0).result();
     assert_eq!(json["cache"]["archives"], 0);
     assert_eq!(json["cache"]["modules"].as_array().unwrap().len(), 2);
     assert_eq!(json["packages"][0]["kind"], "module");
@@ -275,12 +275,12 @@ fn gc_deletes_packages_of_modules_by_age_and_size() {
     let fixture = with_filled_cache();
     let gc =
         |arguments: [&str; 2]| fixture.fixture.run(["cache", "gc", arguments[0], arguments[1]]);
-    let outcome = fixture.fixture.run(["cache", "gc", "--unused-for", "10", "--dry-run"]);
+    let outcome = fixture.fixture.run(["cache", "gc", "--unused-for", "10d", "--dry-run"]);
     let outcome = outcome.expect_code(0);
     assert!(outcome.stdout.contains("http://[HOST]/a.zip?token="), "{outcome}");
     assert!(outcome.stdout.contains("would remove 1 module"), "{outcome}");
-    shows_line(&gc(["--unused-for", "10"]).expect_code(0).stdout, "removed 1 module");
-    shows_line(&gc(["--max-size", "0"]).expect_code(0).stdout, "removed 1 module");
+    shows_line(&gc(["--unused-for", "10d"]).expect_code(0).stdout, "removed 1 module");
+    shows_line(&gc(["--max-size", "0B"]).expect_code(0).stdout, "removed 1 module");
     assert_snapshot!(fixture.fixture.run(["cache", "info"]), @"
     code: 0
     --- stdout

@@ -79,7 +79,7 @@ fn other_commands_name_what_is_missing() {
     fixture.run(["versions", &address, "--offline"]).expect_code(12);
     fixture.mirror([&address, "--offline"]).expect_code(12);
     let outcome = fixture.run(["--offline", "--json", "install", &address, "--dir", "d"]);
-    let error = &outcome.expect_code(12).json()["error"];
+    let error = &outcome.expect_code(12).errors()[0];
     assert_eq!(error["kind"], "not_found");
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }

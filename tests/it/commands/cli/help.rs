@@ -15,11 +15,16 @@ fn short_help_fits_a_screen_and_long_help_has_everything() {
 fn check_help(fixture: &Fixture, command: &Command, path: &[&str]) {
     let help = |option| fixture.cx.run([path, &[option]].concat()).expect_code(0).stdout;
     let (short, long) = (help("-h"), help("--help"));
-    assert!(short.lines().count() <= 40, "{short}");
+    let max_lines = if path.is_empty() { 55 } else { 42 };
+    assert!(short.lines().count() <= max_lines, "{short}");
     assert!(short.lines().all(|line| line.chars().count() <= 100), "{short}");
-    let (_, example) = short.split_once("Example:\n").unwrap_or_else(|| panic!("{short}"));
-    let parsed = Cli::command().try_get_matches_from(example.split_whitespace());
-    assert!(parsed.is_ok(), "{example}{}", parsed.unwrap_err());
+
+    let (_, examples) = short.split_once("\nExample").unwrap_or_else(|| panic!("{short}"));
+    for example in examples.lines().skip(1) {
+        let parsed = Cli::command().try_get_matches_from(example.split_whitespace());
+        assert!(parsed.is_ok(), "{example}{}", parsed.unwrap_err());
+    }
+
     let options = command.get_arguments().filter(|arg| !arg.is_hide_set());
     for option in options.filter_map(clap::Arg::get_long) {
         assert!(long.contains(&format!("--{option}")), "`--{option}` is missing:\n{long}");

@@ -1,21 +1,8 @@
-//! A hint names the real cause, and never the command that just failed.
+//! A hint names the real cause.
 
 use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::commands::install::modules::{call, file};
 use crate::support::archive::zip;
-
-#[test]
-fn hint_does_not_advise_the_failed_command() {
-    let fixture = Fixture::standard();
-    fixture.root([("acme/net", "")]);
-    fixture.cx.write(".terraform.lock.hcl", "<<<<<<< HEAD\n");
-    for command in ["install", "--tool terraform install -j1 --json"] {
-        let outcome = fixture.cx.run(command.split(' ')).expect_code(1);
-        assert!(outcome.to_string().contains("then run this command again"), "{outcome}");
-    }
-    let outcome = fixture.run(["list"]).expect_code(1);
-    assert!(outcome.stderr.contains("then run `provender install`"), "{outcome}");
-}
 
 #[test]
 fn provider_without_a_source_is_explained() {

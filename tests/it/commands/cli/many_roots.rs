@@ -121,3 +121,40 @@ fn no_line_is_wider_than_the_terminal() {
         assert!(shown.lines().count() > 2 && shown.lines().all(fits), "{command}:\n{shown}");
     }
 }
+
+#[test]
+fn each_command_uses_only_the_named_root_modules() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+    fixture.root_in("named", [("acme/net", "1.0.0")]);
+    fixture.root_in("other", [("acme/gone", "")]);
+
+    for command in ["lock", "install", "verify", "list", "tree", "outdated", "upgrade"] {
+        let mut arguments = vec![command, "--root", ".", "--root", "named", "--json"];
+        if !matches!(command, "list" | "tree") {
+            arguments.extend(["--platform", LINUX]);
+        }
+
+        let result = fixture.cx.run(arguments).expect_code(0).result().to_string();
+
+        for root in [r#""root":".""#, r#""root":"named""#] {
+            assert!(result.contains(root), "{command}: {result}");
+        }
+    }
+}
+
+#[test]
+fn json_has_the_error_of_each_root_module() {
+    let fixture = Fixture::standard();
+    fixture.cx.write("a/.terraform.lock.hcl", "provider {");
+    fixture.cx.write("b/.terraform.lock.hcl", "provider \"x\" {}");
+    for dir in ["a", "b"] {
+        fixture.root_in(dir, [("acme/net", "")]);
+    }
+
+    for command in ["lock", "install", "list", "tree", "outdated", "upgrade"] {
+        let outcome = fixture.cx.run([command, "-r", "--json"]).expect_code(1);
+
+        assert_eq!(outcome.errors().as_array().unwrap().len(), 2, "{outcome}");
+    }
+}

@@ -2,8 +2,11 @@
 
 mod errors;
 mod help;
+mod hinted_commands;
 mod hints;
+mod json;
 mod many_roots;
+mod options;
 mod other_tools;
 mod output;
 #[cfg(unix)]

@@ -1,4 +1,4 @@
-//! Command lines as typed for `terraform` and other programs.
+//! Command lines as typed for `terraform`.
 
 use insta::assert_snapshot;
 
@@ -52,16 +52,8 @@ fn providers_commands_need_installed_modules() {
 }
 
 #[test]
-fn command_of_another_tool_gets_a_hint() {
+fn option_with_one_hyphen_gets_a_hint() {
     let fixture = Fixture::standard();
-    assert_snapshot!(fixture.run(["init", "-backend=false"]), @"
-    code: 2
-    --- stdout
-    --- stderr
-    error: unrecognized subcommand 'init'
-
-    hint: run `provender install`; the pre-commit hook `terraform_providers_lock` does not need `init` with `--hook-config=--mode=always-regenerate-lockfile`
-    ");
     assert_snapshot!(fixture.run(["install", "-upgrade"]), @"
     code: 2
     --- stdout

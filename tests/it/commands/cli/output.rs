@@ -21,20 +21,22 @@ fn mirror_as_json() {
         json!({
             "format_version": "1.0",
             "command": "mirror",
-            "packages": [{
-                "kind": "provider",
-                "address": NET,
-                "version": "2.0.0",
-                "platform": LINUX,
-                "action": "mirrored",
-                "verdict": "signed",
-                "signed_by": "[KEY]",
-                "size": size,
-            }],
-            "summary": {
-                "installed": 0, "mirrored": 1, "kept": 0, "lock": 0, "locked": 0, "fetch": 0, "skipped": 0,
-                "removed": 0, "remove": 0, "verified": 0, "failed": 0, "bytes": size,
+            "result": {
+                "dry_run": false,
+                "packages": [{
+                    "kind": "provider",
+                    "address": NET,
+                    "version": "2.0.0",
+                    "platform": LINUX,
+                    "action": "mirrored",
+                    "verdict": "signed",
+                    "signed_by": "[KEY]",
+                    "size": size,
+                }],
+                "summary": { "mirrored": 1, "failed": 0, "bytes": size },
             },
+            "warnings": [],
+            "errors": [],
         })
     );
 }
@@ -45,20 +47,23 @@ fn install_as_json() {
     fixture.root([("acme/net", "1.0.0")]);
     let document = fixture.install(["--json"]).expect_code(0).json();
     assert_eq!(document["command"], "install");
-    assert_eq!(document["packages"][0]["action"], "installed");
-    assert_eq!(document["packages"][0]["verdict"], "signed");
-    assert_eq!(document["summary"]["installed"], 1);
+    assert_eq!(document["result"]["packages"][0]["action"], "installed");
+    assert_eq!(document["result"]["packages"][0]["verdict"], "signed");
+    assert_eq!(document["result"]["summary"]["installed"], 1);
     let document = fixture.install(["--json"]).expect_code(0).json();
-    assert_eq!(document["packages"][0]["action"], "kept");
-    assert_eq!(document["summary"]["kept"], 1);
+    assert_eq!(document["result"]["packages"][0]["action"], "kept");
+    assert_eq!(document["result"]["summary"]["kept"], 1);
 }
 
 #[test]
 fn dry_run_as_json() {
     let document = Fixture::standard().mirror(["--json", "--dry-run", NET]).expect_code(0).json();
-    assert_eq!(document["packages"][0]["action"], "fetch");
-    assert!(document["packages"][0]["size"].as_u64().is_some_and(|size| size > 0), "{document}");
-    assert_eq!(document["summary"]["fetch"], 1);
+    assert_eq!(document["result"]["packages"][0]["action"], "would_fetch");
+    assert!(
+        document["result"]["packages"][0]["size"].as_u64().is_some_and(|size| size > 0),
+        "{document}"
+    );
+    assert_eq!(document["result"]["summary"]["would_fetch"], 1);
 }
 
 #[test]
@@ -70,17 +75,20 @@ fn partial_failure_as_json_has_packages_and_error() {
     let [bad, good] = addresses;
     let outcome = fixture.mirror(["--json", bad, good]).expect_code(10);
     let document = outcome.json();
-    let actions: Vec<_> = document["packages"]
+    let actions: Vec<_> = document["result"]["packages"]
         .as_array()
         .unwrap()
         .iter()
         .map(|package| package["action"].as_str().unwrap())
         .collect();
     assert_eq!(actions, ["failed", "mirrored"]);
-    assert_eq!(document["error"]["kind"], "verification");
-    assert_eq!(document["error"]["exit_code"], 10);
-    assert_eq!(document["packages"][0]["error"], document["error"]);
-    assert_eq!(document["summary"]["failed"], 1);
+    assert_eq!(document["errors"][0]["kind"], "verification");
+    assert_eq!(document["errors"][0]["exit_code"], 10);
+    assert_eq!(
+        document["result"]["packages"][0]["error"]["message"],
+        document["errors"][0]["message"]
+    );
+    assert_eq!(document["result"]["summary"]["failed"], 1);
 }
 
 #[test]
@@ -97,10 +105,10 @@ fn errors_as_json() {
         let document = outcome.json();
         assert_eq!(document["format_version"], "1.0", "{outcome}");
         assert_eq!(document["command"], arguments[0]);
-        assert_eq!(document["error"]["kind"], kind);
-        assert_eq!(document["error"]["exit_code"], code);
+        assert_eq!(document["errors"][0]["kind"], kind);
+        assert_eq!(document["errors"][0]["exit_code"], code);
         for member in ["message", "causes", "hints"] {
-            assert!(!document["error"][member].is_null(), "{outcome}");
+            assert!(!document["errors"][0][member].is_null(), "{outcome}");
         }
         assert!(!outcome.stderr.contains("error:"), "{outcome}");
     }
@@ -111,10 +119,10 @@ fn usage_errors_as_json() {
     let fixture = Fixture::standard();
     let outcome = fixture.run(["versions", "--json"]).expect_code(2);
     let document = outcome.json();
-    assert_eq!(document["error"]["kind"], "usage");
-    assert_eq!(document["error"]["exit_code"], 2);
+    assert_eq!(document["errors"][0]["kind"], "usage");
+    assert_eq!(document["errors"][0]["exit_code"], 2);
     let message = "the following required arguments were not provided: <ADDRESS>";
-    assert_eq!(document["error"]["message"], message);
+    assert_eq!(document["errors"][0]["message"], message);
     assert_eq!(outcome.stderr, "");
     let help = fixture.run(["--json", "--help"]).expect_code(0);
     assert!(help.stdout.contains("Usage:"), "{help}");

@@ -129,7 +129,7 @@ fn platforms_are_those_of_the_file_unless_an_option_names_them() {
     fixture.run(["lock"]).expect_code(0);
     assert_eq!(hashes(&fixture), 2);
     fixture.run(["mirror", "--to", "mirror", "--platform", LINUX, NET]).expect_code(0);
-    let lock = ["verify", "--mirror", "mirror", "--lock", ".terraform.lock.hcl"];
+    let lock = ["mirror", "verify", "--mirror", "mirror", "--lock", ".terraform.lock.hcl"];
     fixture.run(["mirror", "--to", "mirror", "--lock", ".terraform.lock.hcl"]).expect_code(0);
     assert_eq!(
         mirrored_archives(&fixture, "net"),
@@ -154,7 +154,7 @@ fn excluded_directories_are_relative_to_the_file() {
     let roots = |arguments: &[&str]| {
         let usual = ["outdated", "--recursive", "--json"];
         let outcome = fixture.cx.run(usual.iter().chain(arguments)).expect_code(0);
-        outcome.json()["outdated"].as_array().unwrap().len()
+        outcome.result()["outdated"].as_array().unwrap().len()
     };
     assert_eq!(roots(&[]), 1);
     assert_eq!(roots(&["-C", "infra"]), 1);
@@ -202,9 +202,9 @@ fn mirror_without_a_project_file_needs_arguments() {
     code: 2
     --- stdout
     --- stderr
-    error: the following required arguments were not provided: <ADDRESS|--root <DIR>...|--recursive|--lock <FILE>...>
+    error: nothing to mirror is specified
 
-    hint: name what to mirror, or describe it in `provender.hcl`
+    hint: pass an address such as `hashicorp/aws`, `--root DIR`, `--recursive` or `--lock FILE`, or list packages in `provender.hcl`
     ");
 }
 

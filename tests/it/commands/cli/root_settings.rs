@@ -90,7 +90,7 @@ fn mirror_serves_each_root_module_with_its_own_settings() {
     fixture.registry.clear_requests();
 
     fixture.run(["lock", "--recursive"]).expect_code(0);
-    fixture.run(["verify", "--recursive", "--mirror"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--recursive"]).expect_code(0);
 
     assert!(lock_file(&fixture, "app").contains("\"1.1.0\""));
     assert!(lock_file(&fixture, "team/db").contains("\"1.0.0\""));
@@ -153,7 +153,7 @@ fn recursive_setting_leaves_other_targets_alone() {
     fixture.run(["providers", "lock"]).expect_code(0);
     fixture.install([NET, "--dir", "plugins"]).expect_code(0);
     fixture.mirror([NET]).expect_code(0);
-    fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
     fixture.run(["verify", "--registry", "--lock", ".terraform.lock.hcl"]).expect_code(0);
 
     assert_eq!(fixture.downloads("acme/net", "1.1.0"), 0);

@@ -12,8 +12,7 @@ fn explain(fixture: &Fixture, code: i32) -> Value {
     let address = format!("{HOST}/acme/net");
     let outcome =
         fixture.run(["explain", &address, "--platform", LINUX, "--json"]).expect_code(code);
-    let document: Value = serde_json::from_str(&outcome.stdout).expect("a JSON document");
-    document["explanation"].clone()
+    outcome.result()
 }
 
 #[test]
@@ -46,7 +45,7 @@ fn every_hop_of_discovery_is_shown() {
     let address = format!("{}/acme/net", fixture.registry.host());
     let outcome = fixture.run(["explain", &address, "--platform", LINUX, "--json"]).expect_code(0);
     let document: Value = serde_json::from_str(&outcome.stdout).expect("a JSON document");
-    let host = &document["explanation"]["hosts"][0];
+    let host = &document["result"]["hosts"][0];
     let url = |path: &str| format!("https://localhost:[PORT]{path}");
     assert_eq!(host["discovery"], json!([url(paths::DISCOVERY), url(moved)]));
     assert_eq!(host["registry"], json!(url(paths::PROVIDERS)));

@@ -27,7 +27,7 @@ fn root_module_shows_what_is_locked_and_installed() {
     b          root  has a lock file
     --- stderr
     ");
-    let document = fixture.run(["list", "--json", "-C", "a"]).expect_code(0).json();
+    let document = fixture.run(["list", "--json", "-C", "a"]).expect_code(0).result();
     assert_eq!(document["listed"][0]["locked"], "1.0.0");
     assert_eq!(document["listed"][0]["installed"][0], "1.0.0");
     assert_snapshot!(fixture.run(["list"]), @"
@@ -119,9 +119,9 @@ fn mirror_shows_what_needs_each_version() {
     fixture.cx.write("provender.hcl", format!("provider \"{net}\" {{ versions = \"2.0.0\" }}\n"));
     fs::remove_dir_all(fixture.cx.work_dir().join("envs")).unwrap();
     fixture.mirror([]).expect_code(0);
-    fixture.run(["mirror", "--from", "mirror", "--to", "far"]).expect_code(0);
+    fixture.run(["mirror", "copy", "--from", "mirror", "--to", "far"]).expect_code(0);
     for mirror in ["mirror", "far"] {
-        let outcome = fixture.run(["list", "--mirror", mirror]).expect_code(0);
+        let outcome = fixture.run(["mirror", "list", "--mirror", mirror]).expect_code(0);
         let lines: Vec<&str> = outcome.stdout.lines().skip(1).collect();
         let names = [
             "place/envs/a, place/envs/b",
@@ -131,8 +131,9 @@ fn mirror_shows_what_needs_each_version() {
         assert_eq!(lines.len(), names.len(), "{outcome}");
         assert!(lines.iter().zip(names).all(|(line, name)| line.ends_with(name)), "{outcome}");
     }
-    let document = fixture.run(["list", "--json", "--mirror", "mirror"]).expect_code(0).json();
-    assert_eq!(document["mirrored"][2]["wanted_by"], json!(["place/provender.hcl"]));
+    let document =
+        fixture.run(["mirror", "list", "--json", "--mirror", "mirror"]).expect_code(0).result();
+    assert_eq!(document["entries"][2]["required_by"], json!(["place/provender.hcl"]));
 }
 
 #[test]
@@ -142,7 +143,7 @@ fn mirror_shows_versions_platforms_sizes_and_signers() {
     let older = format!("{address}@1.0.0");
     fixture.mirror(["--platform", "darwin_arm64", address]).expect_code(0);
     fixture.mirror([older.as_str()]).expect_code(0);
-    let mut outcome = fixture.run(["list", "--mirror", "mirror"]);
+    let mut outcome = fixture.run(["mirror", "list", "--mirror", "mirror"]);
     let is_date = |word: &&str| word.len() == 10 && word.starts_with("20");
     let dates: BTreeSet<String> =
         outcome.stdout.split_whitespace().filter(is_date).map(str::to_owned).collect();
@@ -152,19 +153,20 @@ fn mirror_shows_versions_platforms_sizes_and_signers() {
     assert_snapshot!(outcome, @"
     code: 0
     --- stdout
-    address                         version  platforms                  size     verified as                 signed      wanted      by
+    address                         version  platforms                  size     verified as                 signed      requested   by
     registry.example.test/acme/net  1.0.0    linux_amd64                1.3 KiB  signed by [KEY]  2026-12-24  2026-12-24
     registry.example.test/acme/net  2.0.0    darwin_arm64, linux_amd64  2.7 KiB  signed by [KEY]  2026-12-24  2026-12-24
     --- stderr
     ");
-    let document = fixture.run(["list", "--json", "--mirror", "mirror"]).expect_code(0).json();
+    let document =
+        fixture.run(["mirror", "list", "--json", "--mirror", "mirror"]).expect_code(0).result();
     assert_eq!(document["packages"].as_array().unwrap().len(), 3);
-    let [older, newer] = [0, 1].map(|at| &document["mirrored"][at]);
+    let [older, newer] = [0, 1].map(|at| &document["entries"][at]);
     assert_eq!((&older["version"], &newer["version"]), (&json!("1.0.0"), &json!("2.0.0")));
-    assert!(older["signed"].is_string() && newer["wanted"].is_string(), "{document}");
+    assert!(older["signed"].is_string() && newer["requested"].is_string(), "{document}");
     fixture.cx.write("other/file", "");
-    fixture.run(["list", "--mirror", "other"]).expect_code(1);
-    fixture.run(["list", "--mirror", "nowhere"]).expect_code(1);
+    fixture.run(["mirror", "list", "--mirror", "other"]).expect_code(1);
+    fixture.run(["mirror", "list", "--mirror", "nowhere"]).expect_code(1);
 }
 
 #[test]
@@ -190,4 +192,11 @@ fn recursive_list_groups_spellings_sorts_tags_and_survives_a_broken_lock_file() 
     ");
     assert!(outcome.stderr.starts_with("error: cannot list the root module `a`"), "{outcome}");
     assert_eq!(outcome.code, fixture.run(["list", "-C", "a"]).code);
+
+    let result = fixture.run(["list", "--root", "b", "--json"]).expect_code(0).result();
+    let expected = json!([{
+        "kind": "module", "address": "git::https://h.test/vpc?ref=v1.10.0", "key": "m", "root": "b",
+        "is_locked": true, "is_installed": false, "locked": null, "installed": [],
+    }]);
+    assert_eq!(result, json!({ "listed": expected }));
 }

@@ -91,7 +91,7 @@ fn root_modules_are_distinguished_and_a_provider_is_requested_once() {
     fixture.root_in("c", [("acme/gone", "")]);
     fixture.backend_in("c");
     let outcome = fixture.run(["outdated", "--recursive", "--json"]).expect_code(12);
-    let document = outcome.json();
+    let document = outcome.result();
     let row = |root: &str, constraints: &str, locked: &str, allowed: &str| {
         json!({
             "kind": "provider", "address": format!("{HOST}/acme/net"), "root": root, "current": locked,
@@ -102,7 +102,7 @@ fn root_modules_are_distinguished_and_a_provider_is_requested_once() {
     let expected = [row("a", "< 2.0.0", "1.0.0", "1.1.0"), row("b", "", "2.0.0", "2.0.0")];
     assert_eq!(document["outdated"].as_array().unwrap()[1..], expected);
     assert_eq!(document["outdated"][0]["held_back"]["reason"], "its versions cannot be listed");
-    assert_eq!(document["error"]["kind"], "not_found");
+    assert_eq!(outcome.errors()[0]["kind"], "not_found");
     let lines = fixture.registry.request_lines();
     assert_eq!(lines.iter().filter(|line| line.ends_with("acme/net/versions")).count(), 1);
 }

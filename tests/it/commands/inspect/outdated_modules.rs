@@ -115,7 +115,7 @@ fn the_module_lock_counts_before_what_is_installed() {
     assert!(outcome.stdout.contains("1.0.0    1.2.0"), "{outcome}");
     mark_installed(&fixture, ".", &[("far", "far/any", "1.2.0", String::new())]);
     let json = fixture.run(["outdated", "--check", "--json"]).expect_code(11);
-    let row = &json.json()["outdated"][0];
+    let row = &json.result()["outdated"][0];
     assert_eq!((&row["locked"], &row["current"]), (&json!("1.0.0"), &json!("1.0.0")));
     // What is installed comes from the lock with the next run.
     locked("1.2.0");
@@ -141,12 +141,12 @@ fn root_modules_share_module_requests() {
             "behind": allowed != "1.0.0",
         })
     };
-    let document = outcome.json();
+    let document = outcome.result();
     let rows = document["outdated"].as_array().unwrap();
     assert_eq!(rows[..2], [row("a", "1.0.0", "1.0.0"), row("b", ">= 1.0", "2.0.0")]);
     assert_eq!(rows[3]["kind"], "provider");
     assert_eq!(rows[3].get("key"), None::<&Value>);
-    assert!(document["error"].to_string().contains("cannot read module `gone`"), "{outcome}");
+    assert!(outcome.errors().to_string().contains("cannot read module `gone`"), "{outcome}");
     assert_eq!(requests(&fixture, "far"), 1);
 }
 

@@ -37,7 +37,7 @@ fn tags_are_compared_with_those_of_their_pattern_at_the_origin_or_in_a_mirror() 
     repository.commit([("new.tf", "")], "v1.11.0");
     fixture.requests();
     let document =
-        cx.run(["outdated", "-C", "a", "--json", "--from", "../mirror"]).expect_code(0).json();
+        cx.run(["outdated", "-C", "a", "--json", "--mirror", "../mirror"]).expect_code(0).result();
     let expected = json!({
         "kind": "module", "address": url, "key": "old", "constraints": "1.9.0",
         "locked": null, "current": "v1.9.0", "allowed": "v1.9.0", "newest": "v1.10.0",

@@ -96,7 +96,7 @@ fn inverted_tree_names_the_constraint_that_holds_a_package_back() {
         └── the root module requires it (main.tf:13)
     --- stderr
     ");
-    let json = fixture.run(["tree", "--invert", &far, "--json"]).expect_code(0).json();
+    let json = fixture.run(["tree", "--invert", &far, "--json"]).expect_code(0).result();
     let expected = json!({
         "kind": "module", "address": far, "key": "a.far", "required_by": "a",
         "constraints": "~> 1.0", "version": "1.0.0", "file": "[TEMP]/place/app/main.tf", "line": 3,
@@ -191,7 +191,7 @@ fn depth_limits_both_directions() {
     └── module `b` from `./app` requires `~> 1.0` (app/main.tf:3), which excludes 2.0.0
     ");
 
-    let json = fixture.run(["tree", "--invert", &far, "--depth", "1", "--json"]).json();
+    let json = fixture.run(["tree", "--invert", &far, "--depth", "1", "--json"]).result();
     assert_eq!(json["dependencies"].as_array().unwrap().len(), 2);
 }
 

@@ -82,11 +82,10 @@ fn escapes_of_a_registry_do_not_reach_the_terminal() {
 #[test]
 fn versions_as_json() {
     let fixture = Fixture::standard();
-    let document = fixture.run(["versions", "--json", NET]).expect_code(0).json();
-    assert_eq!(document["format_version"], "1.0");
-    assert_eq!(document["command"], "versions");
+    let document = fixture.run(["versions", "--json", NET]).expect_code(0).result();
+    assert_eq!(document["kind"], "provider");
+    assert_eq!(document["address"], NET);
     let row = serde_json::json!({
-        "address": NET,
         "version": "2.0.0",
         "protocols": ["5.0"],
         "platforms": ["darwin_arm64", "linux_amd64"],

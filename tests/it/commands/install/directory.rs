@@ -91,7 +91,7 @@ fn address_needs_a_target_directory() {
     --- stderr
     error: `./envs/dev` is a directory, not an address
 
-    hint: use `--chdir ./envs/dev` to work on the root module there, or `--root ./envs/dev` with `mirror`
+    hint: use `--root ./envs/dev` to work on the root module there
     ");
 }
 

@@ -1,4 +1,4 @@
-//! `--from MIRROR` and the `mirror` setting: providers and all modules, without their origins.
+//! `--mirror MIRROR` and the `mirror` setting: providers and all modules, without their origins.
 
 use std::fs;
 use std::path::PathBuf;
@@ -76,7 +76,7 @@ fn every_kind_of_mirror_serves_what_was_locked_at_the_origins() {
     let server = TestServer::serve_directory(&mirror_dir(&fixture));
     for from in ["mirror", &bucket_url, &oci_url, &server.url("/")] {
         disconnect(&mut fixture);
-        fixture.install(["--from", from, "--locked"]).expect_code(0);
+        fixture.install(["--mirror", from, "--locked"]).expect_code(0);
         expect_installed(&fixture);
         fixture.uninstall_in(".");
     }
@@ -90,7 +90,7 @@ fn module_lock_from_a_mirror_equals_that_from_the_origins() {
     fixture.mirror(["--root", "."]).expect_code(0);
     disconnect(&mut fixture);
     fs::remove_file(fixture.cx.work_dir().join(".provender.lock.hcl")).unwrap();
-    fixture.run(["lock", "--modules-only", "--from", "mirror"]).expect_code(0);
+    fixture.run(["lock", "--modules-only", "--mirror", "mirror"]).expect_code(0);
     assert_eq!(fixture.cx.read(".provender.lock.hcl"), expected);
 }
 
@@ -110,7 +110,7 @@ fn signed_provider_is_locked_as_from_its_registry_but_only_for_users_of_the_mirr
         assert_eq!(fixture.lock_file(), expected);
     }
     fixture.uninstall_in(".");
-    fixture.install(["--offline", "--from", "registry"]).expect_code(12);
+    fixture.install(["--offline", "--no-mirror"]).expect_code(12);
 }
 
 #[test]
@@ -119,18 +119,10 @@ fn search_for_newer_versions_says_that_it_sees_only_the_mirror() {
     fixture.mirror([format!("{HOST}/acme/net@1.0.0").as_str()]).expect_code(0);
     fixture.root([("acme/net", "~> 1.0")]);
     fixture.cx.env("PROVENDER_MIRROR", "mirror");
-    let has_note =
-        |outcome: Outcome| outcome.expect_code(0).stderr.contains("pass `--from registry`");
+    let has_note = |outcome: Outcome| outcome.expect_code(0).stderr.contains("pass `--no-mirror`");
     assert!(has_note(fixture.run(["lock", "--upgrade", "--platform", LINUX])));
     assert!(has_note(fixture.run(["outdated", "--check"])));
-    assert!(!has_note(fixture.run([
-        "lock",
-        "--upgrade",
-        "--platform",
-        LINUX,
-        "--from",
-        "registry"
-    ])));
+    assert!(!has_note(fixture.run(["lock", "--upgrade", "--platform", LINUX, "--no-mirror"])));
     assert!(fixture.lock_file().unwrap().contains("\"1.1.0\""));
 }
 
@@ -194,7 +186,7 @@ fn any_spelling_of_a_repository_is_found() {
     let host = GIT.trim_start_matches("https://");
     let source = format!("git::ssh://git@{host}/outer.git?ref=v1");
     fixture.cx.write("main.tf", call("git", &source));
-    fixture.install(["--from", "mirror"]).expect_code(0);
+    fixture.install(["--mirror", "mirror"]).expect_code(0);
     assert_eq!(fixture.cx.read(".terraform/modules/git/main.tf"), "# outer\n");
 }
 
@@ -208,7 +200,7 @@ fn origin_is_not_asked_for_what_the_mirror_lacks() {
     ];
     for source in sources {
         fixture.cx.write("main.tf", call("other", &source));
-        let outcome = fixture.install(["--from", "mirror"]).expect_code(12);
+        let outcome = fixture.install(["--mirror", "mirror"]).expect_code(12);
         assert!(outcome.stderr.contains("mirror` does not have"), "{outcome}");
     }
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
@@ -228,7 +220,7 @@ fn changed_package_of_any_kind_is_refused() {
         let mut changed = original.clone();
         changed[original.len() / 2] ^= 1;
         fs::write(&path, changed).unwrap();
-        fixture.install(["--from", "mirror", "--no-cache"]).expect_code(10);
+        fixture.install(["--mirror", "mirror", "--no-cache"]).expect_code(10);
         fs::write(&path, original).unwrap();
         drop(fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")));
     }
@@ -244,7 +236,7 @@ fn provider_that_was_replaced_along_with_its_digest_is_refused() {
         package["sha256"] = provender::hash::Sha256Digest::compute(&archive).to_string().into();
         package["size"] = archive.len().into();
     });
-    let outcome = fixture.install(["--from", "mirror"]).expect_code(10);
+    let outcome = fixture.install(["--mirror", "mirror"]).expect_code(10);
     assert!(outcome.stderr.contains("the publisher lists SHA-256"), "{outcome}");
 }
 
@@ -257,16 +249,16 @@ fn reason_for_a_denied_version_is_given_with_and_without_a_lock_file() {
     fixture.mirror([&base]).expect_code(0);
     let from = mirror_dir(&fixture).display().to_string();
     for root in ["provider", "module"] {
-        fixture.run(["-C", root, "lock", "--from", &from, "--platform", LINUX]).expect_code(0);
+        fixture.run(["-C", root, "lock", "--mirror", &from, "--platform", LINUX]).expect_code(0);
     }
     let deny = |what: &str| format!("deny \"{what}\" {{\n  reason = \"CVE-1\"\n}}\n");
     let rules = [deny(&format!("{HOST}/acme/net@1.0.0")), deny(&format!("{base}@1.1.0"))];
     fixture.cx.write("rules.hcl", rules.concat());
     fixture.mirror([&format!("{HOST}/acme/dns"), "--config", "rules.hcl"]).expect_code(0);
     for (root, lock) in [("provider", ".terraform.lock.hcl"), ("module", ".provender.lock.hcl")] {
-        let locked = fixture.install_in(root, ["--from", &from]).expect_code(12);
+        let locked = fixture.install_in(root, ["--mirror", &from]).expect_code(12);
         fs::remove_file(fixture.cx.work_dir().join(root).join(lock)).unwrap();
-        let unlocked = fixture.install_in(root, ["--from", &from]).expect_code(12);
+        let unlocked = fixture.install_in(root, ["--mirror", &from]).expect_code(12);
         for outcome in [locked, unlocked] {
             assert!(outcome.stderr.contains("is denied: CVE-1"), "{outcome}");
         }
@@ -280,7 +272,7 @@ fn directory_without_catalogs_has_only_providers() {
     fixture.mirror(["--root", "."]).expect_code(0);
     fs::remove_dir_all(mirror_dir(&fixture).join("catalogs")).unwrap();
     fixture.registry.clear_requests();
-    fixture.install(["--from", "mirror", "--no-cache"]).expect_code(0);
+    fixture.install(["--mirror", "mirror", "--no-cache"]).expect_code(0);
     assert_eq!(fixture.downloads("acme/net", "1.0.0"), 0);
     assert!(fixture.registry.request_lines().iter().any(|it| it.ends_with("module.zip")));
 }
@@ -302,7 +294,7 @@ fn archives_without_a_catalog_are_found_beside_one_and_in_buckets_and_web_server
     fixture.root([("acme/net", "")]);
     disconnect(&mut fixture);
     for from in ["mirror", &bucket.url("m"), &server.url("/")] {
-        fixture.install(["--from", from, "--no-cache", "--upgrade"]).expect_code(0);
+        fixture.install(["--mirror", from, "--no-cache", "--upgrade"]).expect_code(0);
         assert!(fixture.installed_in(".", "2.0.0", "").is_dir(), "{from}");
         fixture.uninstall_in(".");
     }

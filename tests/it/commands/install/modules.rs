@@ -63,7 +63,7 @@ fn modules_and_their_providers_are_installed() {
     kept 1 provider and 1 module in [TIME]
     --- stderr
     ");
-    let json = fixture.install(["--json", "--upgrade"]).expect_code(0).json();
+    let json = fixture.install(["--json", "--upgrade"]).expect_code(0).result();
     let modules = json["packages"].as_array().unwrap().iter();
     let of_far = modules.filter(|it| it["kind"] == "module").collect::<Vec<_>>();
     assert_eq!(of_far[0]["key"], "far");
@@ -236,7 +236,7 @@ fn versions_of_modules_are_listed_with_the_newest_first() {
     0.9.0
     --- stderr
     ");
-    let json = fixture.run(["versions", "--json", &format!("{far}@~>0")]).expect_code(0).json();
+    let json = fixture.run(["versions", "--json", &format!("{far}@~>0")]).expect_code(0).result();
     assert_eq!(json["versions"][0]["version"], "1.0.0");
     fixture.run(["versions", &format!("{far}@>=3")]).expect_code(12);
     fixture.run(["versions", "--offline", &far]).expect_code(12);

@@ -62,8 +62,8 @@ fn blocks_of_newer_releases_are_noted() {
     --- stdout
     nothing to do
     --- stderr
-    [TEMP]/place/a.tf.json:1:24: skipped a block of an unknown type
-    [TEMP]/place/main.tf:3:1: skipped a block of an unknown type
+    a.tf.json:1:24: skipped a block of an unknown type
+    main.tf:3:1: skipped a block of an unknown type
     ");
 }
 

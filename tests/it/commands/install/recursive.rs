@@ -369,7 +369,8 @@ fn each_root_module_has_the_tool_that_it_is_written_for() {
 fn json_reports_the_root_module_of_each_package() {
     let fixture = two_roots();
     fixture.cx.write("d/main.tf", "x {");
-    let document = recursive(&fixture, ["--json"]).expect_code(1).json();
+    let outcome = recursive(&fixture, ["--json"]).expect_code(1);
+    let document = outcome.result();
     let packages = document["packages"].as_array().unwrap();
     let told = |package: &serde_json::Value| {
         let member = |name: &str| package[name].as_str().unwrap().to_owned();
@@ -385,7 +386,7 @@ fn json_reports_the_root_module_of_each_package() {
     assert_eq!(document["summary"]["bytes"], size(1) + size(2), "each once");
     let roots = document["roots"].as_array().unwrap();
     let counts = roots.iter().map(|root| {
-        let count = |name: &str| root["summary"][name].as_u64().unwrap();
+        let count = |name: &str| root["summary"][name].as_u64().unwrap_or(0);
         json!([root["root"], root["tool"], count("installed"), count("failed")])
     });
     assert_eq!(
@@ -396,12 +397,12 @@ fn json_reports_the_root_module_of_each_package() {
             json!(["d", "terraform", 0, 1]),
         ]
     );
-    assert_eq!(roots[2]["errors"][0], document["error"]);
-    assert_eq!(document["error"]["message"], "cannot install the root module `d`");
+    assert_eq!(roots[2]["errors"][0]["message"], outcome.errors()[0]["message"]);
+    assert_eq!(outcome.errors()[0]["message"], "cannot install the root module `d`");
     assert_eq!(document["summary"]["installed"], 3);
     assert_eq!(document["summary"]["failed"], 1);
     // Without `--recursive` nothing is new.
-    let document = fixture.install_in("a", ["--json"]).expect_code(0).json();
+    let document = fixture.install_in("a", ["--json"]).expect_code(0).result();
     assert!(document.get("roots").is_none());
     assert!(document["packages"][0].get("root").is_none());
 }

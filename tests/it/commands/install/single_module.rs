@@ -77,7 +77,7 @@ fn the_modules_files_go_directly_into_the_directory() {
     install(&fixture, [&far("//.@2.0.0"), "--dir", "dot"]).expect_code(0);
     assert_eq!(fixture.fixture.cx.read("dot/main.tf"), "# 2.0.0\n");
     let arguments = [&far("//modules/inner@~> 1.0"), "--dir", "empty", "--json"];
-    let json = install(&fixture, arguments).expect_code(0).json();
+    let json = install(&fixture, arguments).expect_code(0).result();
     assert_eq!(names(&work.join("empty")), ["main.tf"]);
     assert_eq!(json["packages"][0]["kind"], "module");
     assert_eq!(json["packages"][0]["address"], far("//modules/inner"));

@@ -13,7 +13,7 @@ const CHANGED: &str = "has changed since it was locked";
 
 /// Runs a command without the package cache.
 fn run(fixture: &ModuleFixture, line: &str) -> Outcome {
-    fixture.fixture.cx.run(["--no-cache"].into_iter().chain(line.split_whitespace()))
+    fixture.fixture.cx.run(line.split_whitespace().chain(["--no-cache"]))
 }
 
 /// Writes and locks a root module whose call `x` has this source.
@@ -145,7 +145,7 @@ fn locked_commit_survives_a_force_push_until_the_server_drops_it() {
     net.publish();
     assert!(run(&fixture, "-C a lock").expect_code(10).stderr.contains(CHANGED));
     assert!(run(&fixture, "mirror --root a --to new").expect_code(10).stderr.contains(CHANGED));
-    assert_eq!(install(&fixture, "a", "--from ../mirror"), "# one");
+    assert_eq!(install(&fixture, "a", "--mirror ../mirror"), "# one");
 }
 
 #[test]
@@ -172,7 +172,7 @@ fn root_modules_get_their_own_commits_and_submodules() {
     for dir in dirs {
         let text = format!("# {dir}");
         assert_eq!(fixture.content(dir, "x/lib/main.tf"), text);
-        assert_eq!(install(&fixture, dir, "--from ../mirror"), text);
+        assert_eq!(install(&fixture, dir, "--mirror ../mirror"), text);
         assert_eq!(fixture.content(dir, "x/lib/main.tf"), text);
     }
     assert_eq!(fixture.requests(), [""; 0]);
@@ -189,7 +189,7 @@ fn mirror_that_is_behind_the_lock_names_the_missing_commit() {
     let newer = net.commit([("main.tf", "# two")], "v2");
     run(&fixture, "-C a lock --upgrade").expect_code(0);
 
-    let outcome = run(&fixture, "-C a install --from ../mirror").expect_code(12);
+    let outcome = run(&fixture, "-C a install --mirror ../mirror").expect_code(12);
     assert!(outcome.stderr.contains(&newer), "{outcome}");
 }
 
@@ -235,6 +235,6 @@ fn branch_behind_a_registry_or_a_redirect_keeps_the_locked_commit() {
 
         let mirror = format!("mirror --root {dir} --to mirror --allow-host {}", server.host());
         run(&fixture, &mirror).expect_code(0);
-        assert_eq!(install(&fixture, dir, "--from ../mirror"), "# one");
+        assert_eq!(install(&fixture, dir, "--mirror ../mirror"), "# one");
     }
 }

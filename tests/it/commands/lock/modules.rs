@@ -140,7 +140,7 @@ fn archive_changed_under_the_same_version_is_refused_with_both_hashes() {
     uninstall(&fixture);
     change_archive(&fixture);
     for arguments in [&["--locked"][..], &[]] {
-        let usual = ["--no-cache", "install", "--platform", LINUX];
+        let usual = ["install", "--no-cache", "--platform", LINUX];
         let outcome = fixture.cx.run(usual.iter().chain(arguments)).expect_code(10);
         for told in [
             "cannot install module `far` (main.tf:1)",

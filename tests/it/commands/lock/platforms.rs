@@ -18,7 +18,7 @@ fn fixture(dialect: Dialect) -> Fixture {
 fn lock_old(fixture: &Fixture, dir: &str, platforms: &[&str]) {
     fixture.root_in(dir, [("acme/net", "1.0.0")]);
     fixture
-        .run(["--no-cache", "-C", dir, "lock", "--platform", &platforms.join(",")])
+        .run(["-C", dir, "lock", "--no-cache", "--platform", &platforms.join(",")])
         .expect_code(0);
 
     fixture.root_in(dir, [("acme/net", "~> 1.0")]);
@@ -26,7 +26,7 @@ fn lock_old(fixture: &Fixture, dir: &str, platforms: &[&str]) {
 }
 
 fn upgrade(fixture: &Fixture) -> Outcome {
-    let arguments = ["--no-cache", "lock", "--upgrade", "--recursive", "--platform", LINUX];
+    let arguments = ["lock", "--no-cache", "--upgrade", "--recursive", "--platform", LINUX];
     fixture.run(arguments).expect_code(0)
 }
 

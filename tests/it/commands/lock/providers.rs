@@ -262,7 +262,7 @@ fn mirrors_give_the_same_lock_file_as_the_registry() {
     fixture.registry.clear_requests();
     for from in ["mirror".to_owned(), server.url("/")] {
         fs::remove_file(fixture.cx.work_dir().join(".terraform.lock.hcl")).unwrap();
-        lock(&fixture, ["--from", &from, "--no-cache"]).expect_code(0);
+        lock(&fixture, ["--mirror", &from, "--no-cache"]).expect_code(0);
         assert_eq!(fixture.lock_file(), expected);
     }
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
@@ -279,11 +279,11 @@ fn a_mirror_is_suggested_where_the_registry_cannot_be_found() {
         "host \"{HOST}\" {{\n  services = {{ \"modules.v1\" = \"https://h/\" }}\n}}\n"
     ));
     let outcome = lock(&fixture, ["--check", "--no-cache"]).expect_code(12);
-    let hint = "hint: without access to the registry, use a mirror with `--from DIR`\n";
+    let hint = "hint: without access to the registry, use a mirror with `--mirror DIR`\n";
     assert!(outcome.stderr.ends_with(hint), "{outcome}");
-    lock(&fixture, ["--check", "--no-cache", "--from", "mirror"]).expect_code(0);
+    lock(&fixture, ["--check", "--no-cache", "--mirror", "mirror"]).expect_code(0);
     let outcome = fixture.run(["install", "--no-cache"]).expect_code(12);
-    assert!(!outcome.stderr.contains("--from"), "{outcome}");
+    assert!(!outcome.stderr.contains("--mirror"), "{outcome}");
 }
 
 #[test]
@@ -315,8 +315,8 @@ fn every_root_module_is_locked_and_each_archive_is_fetched_once() {
     fixture.backend_in("r7");
     fs::remove_file(fixture.cx.work_dir().join("r7/.terraform.lock.hcl")).unwrap();
     let differing = lock(&fixture, ["--recursive", "--check", "--json"]).expect_code(11);
-    let document = differing.json();
-    assert_eq!(document["summary"]["lock"], 2);
+    let document = differing.result();
+    assert_eq!(document["summary"]["would_lock"], 2);
     let failing: Vec<_> = document["roots"]
         .as_array()
         .unwrap()
@@ -325,6 +325,21 @@ fn every_root_module_is_locked_and_each_archive_is_fetched_once() {
         .collect();
     assert_eq!(failing.len(), 1);
     assert_eq!(failing[0]["root"], "r7");
+}
+
+#[test]
+fn dry_run_shows_the_difference_that_fails_a_check() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "1.0.0")]);
+
+    let preview = lock(&fixture, ["--dry-run"]).expect_code(0);
+    let check = lock(&fixture, ["--check", "--json"]).expect_code(11);
+
+    let difference = preview.stdout.lines().next().unwrap();
+    assert_eq!(check.errors()[0]["message"], difference);
+    assert_eq!(check.result()["differences"], json!([{ "message": difference }]));
+    assert_eq!(check.result()["summary"], json!({ "would_lock": 2, "failed": 1, "bytes": 0 }));
+    assert_eq!(fixture.lock_file(), None);
 }
 
 /// A registry as OpenTofu's own, under the name `host`.

@@ -31,9 +31,9 @@ fn stack_gets_one_lock_file_in_the_format_of_terraform_stacks() {
     fixture.run(["verify", "--platform", LINUX]).expect_code(0);
 
     fixture.root_in("app", [("acme/net", "")]);
-    let outdated = fixture.run(["outdated", "--json"]).expect_code(0).json();
+    let outdated = fixture.run(["outdated", "--json"]).expect_code(0).result();
     assert_eq!(outdated["outdated"][0]["allowed"], "1.1.0");
-    let mirrored = fixture.mirror(["--recursive", "--json"]).expect_code(0).json();
+    let mirrored = fixture.mirror(["--recursive", "--json"]).expect_code(0).result();
     assert_eq!(mirrored["packages"][0]["version"], "1.0.0");
 }
 

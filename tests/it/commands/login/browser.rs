@@ -144,10 +144,10 @@ fn end_of_standard_input_does_not_end_the_wait() {
 #[test]
 fn wait_times_out() {
     let fixture = LoginFixture::new();
-    let login = fixture.cx.spawn_interactive(fixture.login_arguments(["--timeout", "1"]));
+    let login = fixture.cx.spawn_interactive(fixture.login_arguments(["--timeout", "1s"]));
     let outcome = login.wait().expect_code(4);
     assert!(outcome.stderr.contains("no response from the browser within 1 second"), "{outcome}");
-    assert!(outcome.stderr.contains("`--timeout SECONDS`"), "{outcome}");
+    assert!(outcome.stderr.contains("`--timeout DURATION`"), "{outcome}");
 }
 
 #[cfg(unix)]
@@ -191,9 +191,8 @@ fn json_reports_where_the_token_is() {
     let login = fixture.cx.spawn_interactive(fixture.login_arguments(["--json"]));
     browse(&login.wait_for_url());
     let outcome = login.wait().expect_code(0);
-    let document = outcome.json();
-    assert_eq!(document["command"], "login");
-    let row = &document["credentials"][0];
+    assert_eq!(outcome.json()["command"], "login");
+    let row = outcome.result();
     assert_eq!(row["host"], fixture.host());
     assert_eq!(row["source"], "file");
     assert_eq!(row["location"], fixture.file().to_str().unwrap());

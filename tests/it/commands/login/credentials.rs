@@ -49,7 +49,7 @@ fn status_reports_which_source_wins_and_no_token() {
     ");
     let outcome =
         fixture.run(["auth", "status", "--json", "a.example", "x.example"]).expect_code(0);
-    let document = outcome.json();
+    let document = outcome.result();
     assert_eq!(document["credentials"][0]["source"], "file");
     assert_eq!(document["credentials"][1]["has_token"], false);
     assert!(!outcome.to_string().contains("hunter2"), "{outcome}");
@@ -90,6 +90,19 @@ fn source_that_shadows_the_new_token_is_reported() {
         outcome.stderr.contains("`TF_CLI_CONFIG_FILE` is set, so the tools do not read"),
         "{outcome}"
     );
+}
+
+#[test]
+fn logout_json_names_the_removed_and_the_remaining_token() {
+    let mut fixture = LoginFixture::new();
+    let host = fixture.host();
+    fixture.write_file(&fixture.expected_file("stored"));
+    fixture.cx.env(format!("TF_TOKEN_{host}"), "other");
+
+    let result = fixture.run(["logout", &host, "--json"]).expect_code(0).result();
+
+    assert_eq!(result["removed_from"]["source"], "file");
+    assert_eq!(result["remaining"]["source"], "variable");
 }
 
 #[test]

@@ -333,7 +333,7 @@ fn helper_that_fails_is_reported_before_the_login() {
     assert!(!login.stderr.contains("unlock it"), "{login}");
     let token = fixture.run(["auth", "token", &fixture.host()]).expect_code(1);
     assert!(token.stderr.contains("error: no keyring"), "{token}");
-    let status = fixture.run(["auth", "status", "--json", &fixture.host()]).json();
+    let status = fixture.run(["auth", "status", "--json", &fixture.host()]).result();
     let failure = status["credentials"][0]["failure"].as_str().unwrap();
     assert!(failure.contains("error: no keyring"), "{failure}");
 }

@@ -1,4 +1,4 @@
-//! `mirror receipt`, `export` and `import`, and `mirror --from` without addresses.
+//! `mirror receipt`, `export` and `import`, and `mirror copy`.
 
 use std::fs;
 
@@ -30,7 +30,7 @@ fn try_export(fixture: &Fixture, from: &str, to: &str) -> Outcome {
 
 /// Imports the last export.
 pub(crate) fn import(fixture: &Fixture, digest: &str, to: &str) -> Outcome {
-    fixture.run(["mirror", "import", UPDATE, "--digest", digest, "--to", to])
+    fixture.run(["mirror", "import", UPDATE, "--digest", digest, "--mirror", to])
 }
 
 /// Exports and imports what is new. Both must succeed.
@@ -102,7 +102,7 @@ fn fill_with_modules(fixture: &Fixture) {
 }
 
 fn mirror_root(fixture: &Fixture) {
-    let arguments = ["mirror", "--to", "near", "--platform", LINUX, "--root", ".", "--check"];
+    let arguments = ["mirror", "--to", "near", "--platform", LINUX, "--root", "."];
     fixture.run(arguments).expect_code(0);
 }
 
@@ -111,7 +111,7 @@ fn installed_vpc(fixture: &Fixture) -> String {
     let cx = TestContext::new(env!("CARGO_BIN_EXE_provender"));
     cx.write("main.tf", fixture.cx.read("main.tf"));
     let far = fixture.cx.work_dir().join("far");
-    cx.run(["install", "--platform", LINUX, "--from", far.to_str().unwrap()]).expect_code(0);
+    cx.run(["install", "--platform", LINUX, "--mirror", far.to_str().unwrap()]).expect_code(0);
     cx.read(".terraform/modules/vpc/main.tf")
 }
 
@@ -154,7 +154,7 @@ fn export_has_only_what_the_receipt_lacks() {
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 
     fixture.run(import).expect_code(0);
-    fixture.run(["verify", "--mirror", "far", "--require-signature"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", "far", "--require-signature"]).expect_code(0);
 }
 
 #[test]
@@ -269,7 +269,7 @@ fn next_export_replaces_what_verify_found_damaged() {
     for name in &packages {
         flip_bit(&fixture, &format!("far/{name}"));
     }
-    fixture.run(["--offline", "verify", "--mirror", "far", "--fix"]);
+    fixture.run(["--offline", "mirror", "verify", "--mirror", "far", "--fix"]);
     transfer(&fixture, "near", "far");
     assert_eq!(count_exported_packages(&fixture), packages.len());
     assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
@@ -291,7 +291,7 @@ fn damaged_package_is_not_exported() {
     --- stderr
     error: `near/registry.example.test/acme/net/terraform-provider-net_1.1.0_linux_amd64.zip` differs from its catalog
 
-    hint: after finding the cause, run `provender verify --mirror MIRROR --fix`
+    hint: after finding the cause, run `provender mirror verify --mirror near --fix`
     ");
     assert!(fixture.names("").iter().all(|it| it.contains('/') || it == "receipt.json"));
 }
@@ -325,7 +325,7 @@ fn denial_crosses_and_only_a_later_export_lifts_it() {
         let outcome = transfer(&fixture, "near", inside);
         assert!(outcome.stdout.starts_with(&format!("`{NET}` 1.1.0 is allowed\n")), "{outcome}");
         assert_eq!(files(&fixture, inside), files(&fixture, "near"));
-        fixture.run(["verify", "--mirror", inside]).expect_code(0);
+        fixture.run(["mirror", "verify", "--mirror", inside]).expect_code(0);
     }
 }
 
@@ -348,7 +348,7 @@ fn version_that_the_air_gapped_side_denies_is_left_out() {
     fixture.cx.write("provender.hcl", format!("allow \"{NET}@1.1.0\" {{}}\n"));
     import(&fixture, &digest, "far").expect_code(0);
     assert_eq!(listed(&fixture, "far"), ["1.0.0", "1.1.0"]);
-    fixture.run(["verify", "--mirror", "far"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", "far"]).expect_code(0);
 }
 
 #[test]
@@ -358,7 +358,7 @@ fn pruned_version_comes_back_only_with_a_later_request() {
     transfer(&fixture, "near", "far");
     let older = format!("{NET}@1.0.0");
     fixture.run(["mirror", "--to", "far", "--platform", LINUX, &older]).expect_code(0);
-    fixture.run(["prune", "--mirror", "far", "--apply"]).expect_code(0);
+    fixture.run(["mirror", "prune", "--mirror", "far", "--yes"]).expect_code(0);
     assert_eq!(listed(&fixture, "far"), ["1.0.0"]);
     assert_eq!(export(&fixture, "near", "far"), None);
 
@@ -374,7 +374,7 @@ fn requests_cross_so_that_prune_keeps_what_is_in_use() {
     expire_requests(&fixture, "far");
     transfer(&fixture, "near", "far");
     assert_eq!(count_exported_packages(&fixture), 0);
-    fixture.run(["prune", "--mirror", "far", "--apply"]).expect_code(0);
+    fixture.run(["mirror", "prune", "--mirror", "far", "--yes"]).expect_code(0);
     assert_eq!(listed(&fixture, "far"), ["1.0.0", "1.1.0"]);
 }
 
@@ -400,7 +400,7 @@ fn replaced_release_needs_replace() {
     hint: if its publisher has replaced it on purpose, run again with `--replace`
     ");
     assert_eq!(files(&fixture, "far"), before);
-    let replace = ["mirror", "import", UPDATE, "--digest", &digest, "--to", "far", "--replace"];
+    let replace = ["mirror", "import", UPDATE, "--digest", &digest, "--mirror", "far", "--replace"];
     fixture.run(replace).expect_code(0);
     assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
 }
@@ -426,7 +426,7 @@ fn other_file_is_not_a_receipt() {
 fn from_without_addresses_copies_everything() {
     let fixture = scene();
     fill_with_modules(&fixture);
-    let copy = ["--offline", "mirror", "--from", "near", "--to", "far"];
+    let copy = ["--offline", "mirror", "copy", "--from", "near", "--to", "far"];
     fixture.cx.run(copy.iter().chain(&["--dry-run"])).expect_code(0);
     assert_eq!(files(&fixture, "far"), [""; 0]);
     fixture.run(copy).expect_code(0);
@@ -438,7 +438,7 @@ fn copy_can_be_limited_to_providers_and_platforms() {
     let fixture = scene();
     fill_with_modules(&fixture);
     fixture.run(["mirror", "--to", "near", "--platform", "darwin_arm64", NET]).expect_code(0);
-    let copy = ["mirror", "--from", "near", "--to", "far", "--providers-only"];
+    let copy = ["mirror", "copy", "--from", "near", "--to", "far", "--providers-only"];
     fixture.cx.run(copy.iter().chain(&["--platform", "darwin_arm64"])).expect_code(0);
     let mut packages = fixture.names("far");
     packages.retain(|name| [".zip", ".bin", ".bundle"].iter().any(|it| name.ends_with(it)));
@@ -452,7 +452,7 @@ fn copy_can_be_limited_to_providers_and_platforms() {
 fn copy_skips_a_damaged_package_and_takes_the_others() {
     let fixture = filled();
     flip_bit(&fixture, &archive("near", "1.1.0"));
-    let outcome = fixture.run(["mirror", "--from", "near", "--to", "far"]).expect_code(10);
+    let outcome = fixture.run(["mirror", "copy", "--from", "near", "--to", "far"]).expect_code(10);
     assert!(outcome.stderr.contains("differs from its catalog"), "{outcome}");
     assert_eq!(listed(&fixture, "far"), ["1.0.0"]);
 }

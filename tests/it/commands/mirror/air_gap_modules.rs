@@ -60,7 +60,7 @@ fn modules_behind_a_mirror_directory_get_a_hint() {
     );
     cx.write("main.tf", call("far", &format!("{HOST}/acme/far/any")));
     cx.write("mirror/readme", "");
-    let hint = "hint: to take modules from a mirror, pass `--from MIRROR`\n";
+    let hint = "hint: to take modules from a mirror, pass `--mirror MIRROR`\n";
     for (method, is_behind_mirror) in
         [("filesystem_mirror {\n    path = \"mirror\"\n  }", true), ("direct {}", false)]
     {
@@ -203,9 +203,9 @@ fn a_lock_holds_for_modules_that_come_straight_from_the_mirror() {
     let (fixture, _web) = mirrored();
     let far = AirGappedSide::new(&fixture);
     let from = far.mirror.to_str().unwrap();
-    far.run(&["install", "--modules-only", "--locked", "--from", from]).expect_code(0);
+    far.run(&["install", "--modules-only", "--locked", "--mirror", from]).expect_code(0);
     far.run(&["verify"]).expect_code(0);
     fs::remove_file(far.cx.work_dir().join(LOCK)).unwrap();
-    far.run(&["lock", "--modules-only", "--from", from]).expect_code(0);
+    far.run(&["lock", "--modules-only", "--mirror", from]).expect_code(0);
     assert_eq!(far.cx.read(LOCK), fixture.cx.read(&format!("root/{LOCK}")));
 }

@@ -70,7 +70,7 @@ fn kept_packages_are_reported_with_verbose() {
 }
 
 #[test]
-fn check_repairs_a_damaged_archive_of_the_right_size() {
+fn only_verify_repairs_a_damaged_archive_of_the_right_size() {
     let fixture = Fixture::standard();
     fixture.mirror([NET]).expect_code(0);
     let archive = fixture.mirrored("net").join("terraform-provider-net_2.0.0_linux_amd64.zip");
@@ -80,13 +80,8 @@ fn check_repairs_a_damaged_archive_of_the_right_size() {
     fs::write(&archive, &damaged).unwrap();
     fixture.mirror([NET]).expect_code(0);
     assert!(fs::read(&archive).unwrap() == damaged, "the size alone does not tell");
-    assert_snapshot!(fixture.mirror(["--check", NET]), @"
-    code: 0
-    --- stdout
-    mirrored 1 package (1.3 KiB)
-    --- stderr
-    mirrored `registry.example.test/acme/net` 2.0.0 for `linux_amd64` (signed, 1.3 KiB)
-    ");
+
+    fixture.run(["mirror", "verify", "--mirror", "mirror", "--fix"]).expect_code(0);
     assert!(fs::read(&archive).unwrap() == good);
 }
 
@@ -230,7 +225,7 @@ fn processes_that_fill_one_mirror_fetch_each_package_once() {
     }
     assert_eq!(fixture.downloads("acme/net", "1.0.0"), 1);
     assert_eq!(fixture.downloads("acme/dns", "2.0.0"), 1);
-    fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
 
 #[test]
@@ -250,7 +245,7 @@ fn an_archive_that_a_killed_run_has_put_there_is_not_fetched_again() {
     }
     fixture.mirror([&address]).expect_code(0);
     assert_eq!(fixture.downloads("acme/net", "1.0.0"), 1);
-    fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
 
 #[test]
@@ -270,5 +265,5 @@ fn all_packages_of_several_batches_are_listed() {
     let fixture = Fixture::with_providers([net]);
     fixture.mirror(["--all-versions", NET]).expect_code(0);
     assert_eq!(fixture.mirror_json("index.json")["versions"].as_object().unwrap().len(), 40);
-    fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }

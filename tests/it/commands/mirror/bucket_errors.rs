@@ -96,7 +96,7 @@ fn run_whose_writes_are_refused_changes_nothing_for_clients_and_the_next_finishe
         assert!(bucket.get(&index).unwrap().body == before, "{:#?}", bucket.keys());
         bucket.stop_rejecting();
         mirror(&fixture, &url, &[]).expect_code(0);
-        fixture.run(["verify", "--mirror", &url]).expect_code(0);
+        fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
     }
 }
 
@@ -123,7 +123,7 @@ fn failed_upload_leaves_no_parts_and_the_next_run_finishes() {
     bucket.server.clear_faults();
     bucket.server.fault_when(&parts, When::Nth(2), Fault::HangUp);
     mirror(&fixture, &url, &[]).expect_code(0);
-    fixture.run(["verify", "--mirror", &url]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
 }
 
 #[test]
@@ -135,9 +135,9 @@ fn credentials_that_expire_while_a_mirror_is_read_are_no_damage() {
     // The listing, the catalog and the package.
     for reads in 0..3 {
         bucket.reject_after("GET", reads, 403, "ExpiredToken");
-        let refused = fixture.install(["--from", &url, "--no-cache"]).expect_code(4);
+        let refused = fixture.install(["--mirror", &url, "--no-cache"]).expect_code(4);
         assert!(refused.stderr.contains("AWS_ACCESS_KEY_ID"), "{refused}");
     }
     bucket.stop_rejecting();
-    fixture.install(["--from", &url, "--no-cache"]).expect_code(0);
+    fixture.install(["--mirror", &url, "--no-cache"]).expect_code(0);
 }

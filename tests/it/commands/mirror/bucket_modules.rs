@@ -51,9 +51,10 @@ fn bucket_has_the_modules_that_a_directory_would_have() {
     }
     let kept = mirror(&fixture, &url, &[]).expect_code(0);
     assert!(kept.stdout.contains("and 3 modules") && kept.stdout.contains("kept"), "{kept}");
-    let list = |mirror: &str| fixture.run(["list", "--mirror", mirror]).expect_code(0).stdout;
+    let list =
+        |mirror: &str| fixture.run(["mirror", "list", "--mirror", mirror]).expect_code(0).stdout;
     assert_eq!(list(&url), list("mirror"));
-    fixture.run(["verify", "--mirror", &url]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
 }
 
 #[test]
@@ -66,10 +67,11 @@ fn modules_move_between_buckets_and_directories() {
     let [first, second] = ["first", "second"].map(|prefix| bucket.url(prefix));
     mirror(&fixture, &first, &[]).expect_code(0);
     for (from, to) in [(&*first, "copy"), ("copy", &*second), (&*second, "last")] {
-        fixture.run(["mirror", "--from", from, "--to", to]).expect_code(0);
-        fixture.run(["verify", "--mirror", to]).expect_code(0);
+        fixture.run(["mirror", "copy", "--from", from, "--to", to]).expect_code(0);
+        fixture.run(["mirror", "verify", "--mirror", to]).expect_code(0);
     }
-    let list = |mirror: &str| fixture.run(["list", "--mirror", mirror]).expect_code(0).stdout;
+    let list =
+        |mirror: &str| fixture.run(["mirror", "list", "--mirror", mirror]).expect_code(0).stdout;
     assert!(list("last").contains("/files/a.zip"), "{}", list("last"));
     assert_eq!(list("last"), list(&first));
 }
@@ -87,14 +89,14 @@ fn damaged_modules_in_a_bucket_are_reported_and_repaired() {
     bucket.put(archive, vec![0; body.len()]);
     let versions = archive.replace("1.0.0/module.zip", "versions");
     bucket.put(&versions, "{");
-    let found = fixture.run(["verify", "--mirror", &url]).expect_code(10);
+    let found = fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(10);
     for name in [".bundle", "1.0.0/module.zip", "any/versions"] {
         assert!(found.stdout.contains(name), "{found}");
     }
     fixture
-        .run(["verify", "--mirror", &url, "--fix", "--allow-host=git.example.test"])
+        .run(["mirror", "verify", "--mirror", &url, "--fix", "--allow-host=git.example.test"])
         .expect_code(0);
-    fixture.run(["verify", "--mirror", &url]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
     assert!(bucket.get(archive).unwrap().body == body);
 }
 
@@ -135,7 +137,7 @@ fn runs_that_change_one_repository_concurrently_lose_nothing() {
     for tag in ["v1", "v2", "v3"] {
         assert!(text(&bucket, &catalog).contains(&format!("refs/tags/{tag}")), "{tag}");
     }
-    fixture.run(["verify", "--mirror", &url]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
 }
 
 #[test]
@@ -171,7 +173,7 @@ fn machines_that_add_versions_concurrently_list_all_of_them() {
     for version in versions {
         assert!(listed.contains(&format!("\"{version}\"")), "{listed}");
     }
-    fixture.run(["verify", "--mirror", &url]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
 }
 
 #[test]
@@ -184,7 +186,7 @@ fn other_stores_take_modules_as_well() {
     mirror(&fixture, url, &[]).expect_code(0);
     let kept = mirror(&fixture, url, &[]).expect_code(0);
     assert!(kept.stdout.contains("kept"), "{kept}");
-    fixture.run(["verify", "--mirror", url]).expect_code(0);
-    fixture.run(["mirror", "--from", url, "--to", "copy"]).expect_code(0);
-    fixture.run(["verify", "--mirror", "copy"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", url]).expect_code(0);
+    fixture.run(["mirror", "copy", "--from", url, "--to", "copy"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", "copy"]).expect_code(0);
 }

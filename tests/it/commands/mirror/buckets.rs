@@ -66,21 +66,32 @@ pub(super) fn is_read_like_a_directory(fixture: &Fixture, url: &str) {
     mirror(fixture, url, &["--include-prereleases"]).expect_code(0);
     mirror(fixture, "mirror", &["--include-prereleases"]).expect_code(0);
     fixture.registry.clear_requests();
-    let list = |mirror: &str| fixture.run(["list", "--mirror", mirror]).expect_code(0).stdout;
+    let list =
+        |mirror: &str| fixture.run(["mirror", "list", "--mirror", mirror]).expect_code(0).stdout;
     assert_eq!(list(url), list("mirror"));
-    let verified = fixture.run(["verify", "--mirror", url, "--require-signature"]).expect_code(0);
+    let verified =
+        fixture.run(["mirror", "verify", "--mirror", url, "--require-signature"]).expect_code(0);
     assert!(verified.stdout.contains("verified 3 packages"), "{verified}");
     for version in ["1.0.0", "1.1.0+b1", "1.2.0-Beta1"] {
         fixture.root([("acme/net", version)]);
-        fixture.install(["--from", url, "--upgrade"]).expect_code(0);
+        fixture.install(["--mirror", url, "--upgrade"]).expect_code(0);
         assert!(fixture.installed_in(".", version, "LICENSE.txt").is_file(), "{version}");
     }
-    let lock = ["lock", "--from", url, "--platform", LINUX];
+    let lock = ["lock", "--mirror", url, "--platform", LINUX];
     fixture.run(lock).expect_code(0);
     fixture
-        .run(["verify", "--mirror", url, "--lock", ".terraform.lock.hcl", "--platform", LINUX])
+        .run([
+            "mirror",
+            "verify",
+            "--mirror",
+            url,
+            "--lock",
+            ".terraform.lock.hcl",
+            "--platform",
+            LINUX,
+        ])
         .expect_code(0);
-    let copy = ["mirror", "--from", url, "--to", "copy"];
+    let copy = ["mirror", "copy", "--from", url, "--to", "copy"];
     fixture.run(copy).expect_code(0);
     assert_eq!(list("copy"), list("mirror"));
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
@@ -97,13 +108,13 @@ fn damaged_bucket_is_reported_and_repaired() {
     bucket.put(&archive, vec![0; size]);
     bucket.put(&format!("{provider}/index.json"), "{}");
     bucket.put(&format!("{provider}/page.html"), "<html>");
-    let found = fixture.run(["verify", "--mirror", &url]).expect_code(10);
+    let found = fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(10);
     for name in ["index.json", "page.html", "linux_amd64.zip"] {
         let place = format!("{url}/{HOST}/acme/net");
         assert!(found.stdout.contains(name) && found.stdout.contains(&place), "{found}");
     }
-    fixture.run(["verify", "--mirror", &url, "--fix"]);
-    let left = fixture.run(["verify", "--mirror", &url]);
+    fixture.run(["mirror", "verify", "--mirror", &url, "--fix"]);
+    let left = fixture.run(["mirror", "verify", "--mirror", &url]);
     assert!(left.stdout.contains("page.html") && !left.stdout.contains("index.json"), "{left}");
 }
 
@@ -117,7 +128,7 @@ fn pruned_version_leaves_the_bucket_and_comes_back() {
     fixture.root([("acme/net", "1.1.0")]);
     fixture.cx.write("provender.hcl", "");
     fixture.run(["lock", "--platform", LINUX]).expect_code(0);
-    let prune = ["prune", "--mirror", &url, "--wanted-within", "0d", "--apply"];
+    let prune = ["mirror", "prune", "--mirror", &url, "--unused-for", "0d", "--yes"];
     let pruned = fixture.run(prune).expect_code(0);
     assert!(pruned.stdout.contains("removed 1 package"), "{pruned}");
     assert_ne!(versions(), before);
@@ -162,7 +173,7 @@ fn install_reads_only_the_catalog_and_the_package() {
     mirror(&fixture, &url, &[]).expect_code(0);
     fixture.root([("acme/net", "1.1.0")]);
     bucket.server.clear_requests();
-    fixture.install(["--from", &url, "--no-cache"]).expect_code(0);
+    fixture.install(["--mirror", &url, "--no-cache"]).expect_code(0);
     let (listings, others) = listings_and_others(&bucket);
     assert!(listings.len() == 1 && others.len() <= 3, "{listings:#?} {others:#?}");
 }
@@ -184,7 +195,7 @@ fn catalog_is_written_on_a_condition_only_if_the_store_obeys_it() {
             let is_sent = writes.iter().any(|it| it.header(condition).is_some());
             assert_eq!(is_sent, is_obeyed, "{condition}");
         }
-        let verified = fixture.run(["verify", "--mirror", &url]).expect_code(0);
+        let verified = fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
         assert!(verified.stdout.contains("verified 2 packages"), "{verified}");
     }
 }
@@ -219,7 +230,7 @@ fn terraform_installs_from_the_web_address_of_a_bucket() {
         "provider_installation {{\n  network_mirror {{\n    url = \"{web}\"\n  }}\n}}\n"
     ));
     fixture.root([("acme/net", "1.0.0+b1")]);
-    fixture.install_in(".", ["--from", &web, "--no-cache"]).expect_code(0);
+    fixture.install_in(".", ["--mirror", &web, "--no-cache"]).expect_code(0);
     fixture.uninstall_in(".");
     if let Some(outcome) = fixture.cx.terraform(["init"]) {
         outcome.expect_code(0);
@@ -231,16 +242,17 @@ fn fill_read_and_empty(fixture: &Fixture, url: &str) {
     mirror(fixture, url, &[]).expect_code(0);
     let kept = mirror(fixture, url, &[]).expect_code(0);
     assert!(kept.stdout.contains("kept 1 package"), "{kept}");
-    fixture.run(["verify", "--mirror", url, "--require-signature"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", url, "--require-signature"]).expect_code(0);
     fixture.root([("acme/net", "1.0.0")]);
-    fixture.install(["--from", url]).expect_code(0);
+    fixture.install(["--mirror", url]).expect_code(0);
     fixture.cx.write("provender.hcl", "");
     fixture.cx.write("main.tf", "");
     fs::remove_file(fixture.cx.work_dir().join(".terraform.lock.hcl")).unwrap();
-    let prune = ["prune", "--mirror", url, "--wanted-within", "0d", "--grace", "0d", "--apply"];
+    let prune =
+        ["mirror", "prune", "--mirror", url, "--unused-for", "0d", "--grace", "0d", "--yes"];
     fixture.run(prune).expect_code(1);
-    fixture.cx.run(prune.into_iter().chain(["--all"])).expect_code(0);
-    let empty = fixture.run(["list", "--mirror", url]);
+    fixture.cx.run(prune.into_iter().chain(["--allow-empty"])).expect_code(0);
+    let empty = fixture.run(["mirror", "list", "--mirror", url]);
     assert!(!empty.stdout.contains("MiB"), "{empty}");
 }
 
@@ -277,10 +289,10 @@ fn unusual_endpoint_urls_do_not_panic() {
     let (mut fixture, bucket) = fixture(["1.0.0"]);
     let url = bucket.url("mirror");
     fixture.cx.env("AWS_ENDPOINT_URL", "localhost:9000");
-    let outcome = fixture.run(["list", "--mirror", &url]).expect_code(4);
+    let outcome = fixture.run(["mirror", "list", "--mirror", &url]).expect_code(4);
     assert!(outcome.stderr.contains("`AWS_ENDPOINT_URL` is not a URL"), "{outcome}");
     // As if it were not set. Nothing answers at Amazon's address in tests.
     fixture.cx.env("AWS_ENDPOINT_URL", "");
-    let outcome = fixture.run(["--offline", "list", "--mirror", &url]);
+    let outcome = fixture.run(["--offline", "mirror", "list", "--mirror", &url]);
     assert!(outcome.code != 0 && !outcome.stderr.contains("bug"), "{outcome}");
 }

@@ -259,7 +259,7 @@ fn check_restores_documents_that_no_longer_verify() {
     ];
     for damage in damages {
         damage();
-        fixture.mirror(["--check", NET]).expect_code(0);
+        fixture.run(["mirror", "verify", "--mirror", "mirror", "--fix"]).expect_code(0);
         let now = [&signature, &sums, &index].map(|path| fs::read(path).unwrap());
         assert!(now == good);
     }
@@ -281,14 +281,14 @@ fn h1_that_a_registry_reports_is_marked_and_verify_computes_it() {
         let text = fixture.cx.read(&catalog(host));
         assert!(text.contains(&h1) && text.contains("h1_reported"), "{text}");
     }
-    fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 
     let catalog = catalog("registry.opentofu.org");
     let wrong = format!("h1:{}", STANDARD.encode([0; 32]));
     fixture.cx.write(&catalog, fixture.cx.read(&catalog).replace(&h1, &wrong));
-    let outcome = fixture.run(["verify", "--mirror", "mirror"]).expect_code(10);
+    let outcome = fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(10);
     assert!(outcome.to_string().contains("its registry reported another `h1` hash"), "{outcome}");
-    fixture.run(["verify", "--mirror", "mirror", "--fix"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", "mirror", "--fix"]).expect_code(0);
     let text = fixture.cx.read(&catalog);
     assert!(text.contains(&h1) && !text.contains("h1_reported"), "{text}");
 }

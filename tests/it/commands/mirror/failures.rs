@@ -235,8 +235,13 @@ fn replaced_release_is_refused_until_the_user_accepts_it() {
     earlier.mirror(["--platform", "darwin_arm64", NET]).expect_code(0);
     let fixture = Fixture::with_providers([net().payload_size(5_000)]);
     copy(&earlier.cx.work_dir().join("mirror"), &fixture.cx.work_dir().join("mirror"));
+
+    // The origin is asked only about a package that the mirror lacks.
+    let archive = format!("terraform-provider-net_1.0.0_{LINUX}.zip");
+    std::fs::remove_file(fixture.mirrored("net").join(archive)).unwrap();
+
     let before = digests(&fixture);
-    let outcome = fixture.mirror(["--check", NET]).expect_code(10);
+    let outcome = fixture.mirror([NET]).expect_code(10);
     let message = "registry.example.test/acme/net 1.0.0 differs from what the mirror has";
     assert!(outcome.stderr.replace('`', "").contains(message), "{outcome}");
     assert_eq!(digests(&fixture), before);
@@ -245,5 +250,5 @@ fn replaced_release_is_refused_until_the_user_accepts_it() {
     assert_eq!(archives[LINUX]["hashes"][1], fixture.registry.zh("acme/net", "1.0.0", LINUX));
     // The new SHA256SUMS does not list the old package for macOS.
     assert_eq!(archives.as_object().unwrap().len(), 1);
-    fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }

@@ -50,7 +50,7 @@ fn directory_and_network_mirror_give_the_same_archives() {
             let path = |dir: &str| format!("{dir}/{HOST}/acme/net/{name}");
             assert_eq!(fixture.cx.read(&path("copy")), fixture.cx.read(&path("mirror")));
         }
-        for more in [&["--check"][..], &["--keys", "new.txt"]] {
+        for more in [&["--replace"][..], &["--keys", "new.txt"]] {
             let again = copy(&fixture, &from, more).expect_code(0);
             assert!(again.stdout.contains("kept 2 packages"), "{again}");
         }
@@ -65,7 +65,7 @@ fn signatures_are_passed_on() {
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     for from in ["mirror", &server.url("/")] {
         copy(&fixture, from, &["--require-signature"]).expect_code(0);
-        fixture.run(["verify", "--mirror", "copy", "--require-signature"]).expect_code(0);
+        fixture.run(["mirror", "verify", "--mirror", "copy", "--require-signature"]).expect_code(0);
         fs::remove_dir_all(fixture.cx.work_dir().join("copy")).expect("it is there");
     }
 }
@@ -76,7 +76,7 @@ fn registry_verifies_again_what_came_from_a_mirror_without_signatures() {
     fs::remove_file(fixture.mirrored("net").join("catalog.json")).unwrap();
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     copy(&fixture, &server.url("/"), &[]).expect_code(0);
-    let verify = ["verify", "--mirror", "copy", "--require-signature"];
+    let verify = ["mirror", "verify", "--mirror", "copy", "--require-signature"];
     fixture.run(verify).expect_code(10);
     for version in ["1.1.0", "1.2.0-Beta1"] {
         let address = format!("{HOST}/acme/net@{version}");
@@ -90,8 +90,9 @@ fn registry_verifies_again_what_came_from_a_mirror_without_signatures() {
 #[test]
 fn whole_copy_with_require_signature_takes_only_signed_packages() {
     let fixture = mirrored();
-    let whole =
-        |from, to| fixture.run(["mirror", "--from", from, "--to", to, "--require-signature"]);
+    let whole = |from, to| {
+        fixture.run(["mirror", "copy", "--from", from, "--to", to, "--require-signature"])
+    };
 
     whole("mirror", "signed").expect_code(0);
     assert_eq!(archives(&fixture, "signed"), archives(&fixture, "mirror"));
@@ -109,7 +110,7 @@ fn whole_copy_with_require_signature_takes_only_signed_packages() {
     }
 
     // Also if an earlier run has copied them.
-    fixture.run(["mirror", "--from", "copy", "--to", "target"]).expect_code(0);
+    fixture.run(["mirror", "copy", "--from", "copy", "--to", "target"]).expect_code(0);
     whole("copy", "target").expect_code(10);
 }
 
@@ -118,21 +119,18 @@ fn options_that_cannot_be_obeyed_are_rejected() {
     let fixture = mirrored();
 
     for (source, option) in [
-        ("--from mirror", "--latest=1"),
-        ("--from mirror", "--min-age=7d"),
-        ("--from mirror", "--missing-platform=error"),
-        ("--from mirror", "--no-dependencies"),
-        ("--from mirror", "--var=a=b"),
-        ("--from mirror", "--allow-env=A"),
-        ("--from mirror", "--check"),
+        ("copy --from mirror", "--latest=1"),
+        ("copy --from mirror", "--min-age=7d"),
+        ("copy --from mirror", "--missing-platform=error"),
+        ("copy --from mirror", "--var=a=b"),
+        ("copy --from mirror", "--allow-env=A"),
         ("--lock a.hcl", "--latest=2"),
         ("--lock a.hcl", "--all-versions"),
         ("import a.tar", "--min-age=7d"),
     ] {
-        let command = format!("mirror {source} --to copy {option}");
+        let command = format!("mirror {source} --mirror copy {option}");
         let refused = fixture.cx.run(command.split(' ')).expect_code(2);
 
-        assert!(refused.stderr.contains("cannot be used"), "{refused}");
         assert!(refused.stderr.contains(option.split('=').next().unwrap()), "{refused}");
         assert!(!fixture.cx.work_dir().join("copy").exists());
     }

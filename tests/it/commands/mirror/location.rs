@@ -46,23 +46,8 @@ fn mirror_that_a_checkout_names_outside_itself_is_only_read() {
     }
     assert!(!has_mirror(&fixture, "out") && bucket.keys().is_empty());
     mirror_in_repository(&fixture, "../out", &["--config", "../provender.hcl"]).expect_code(0);
-    let listed = fixture.run(["--chdir", "repo/env", "list", "--mirror"]).expect_code(0);
+    let listed = fixture.run(["--chdir", "repo/env", "mirror", "list"]).expect_code(0);
     assert!(has_mirror(&fixture, "out") && listed.stdout.contains("acme/net"), "{listed}");
-}
-
-#[test]
-fn mirror_of_the_old_format_is_refused() {
-    let (fixture, bucket) = fixture(["1.0.0"]);
-    fixture.cx.write("old/wanted/list.json", "{}");
-    bucket.put("old/wanted/list.json", "{}");
-    for location in ["old", &bucket.url("old")] {
-        for refused in
-            [mirror(&fixture, location, &[]), fixture.run(["list", "--mirror", location])]
-        {
-            let refused = refused.expect_code(1);
-            assert!(refused.stderr.contains("format that is no longer supported"), "{refused}");
-        }
-    }
 }
 
 #[test]
@@ -73,11 +58,11 @@ fn version_with_capital_letters_is_unpacked_only_while_it_is_listed() {
     let license = dir.join(LINUX).join("LICENSE.txt");
     let original = std::fs::read(&license).unwrap();
     std::fs::write(&license, "changed").unwrap();
-    fixture.run(["verify", "--mirror", "mirror"]).expect_code(10);
-    fixture.run(["verify", "--mirror", "mirror", "--fix"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(10);
+    fixture.run(["mirror", "verify", "--mirror", "mirror", "--fix"]).expect_code(0);
     assert_eq!(std::fs::read(&license).unwrap(), original);
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@1.1.0-Beta1\" {{}}\n"));
     mirror(&fixture, "mirror", &[]).expect_code(0);
     assert!(!dir.exists());
-    fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }

@@ -1,4 +1,4 @@
-//! `mirror` and `prune`, with directories, buckets and OCI registries.
+//! `mirror` and its subcommands, with directories, buckets and OCI registries.
 
 #[cfg(unix)]
 pub(super) mod air_gap;
@@ -28,4 +28,5 @@ mod repositories;
 mod selection;
 #[cfg(unix)]
 mod storage;
+mod subcommands;
 mod without_catalog;

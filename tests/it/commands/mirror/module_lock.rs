@@ -19,7 +19,7 @@ fn locked(fixture: &Fixture, text: &str) {
 }
 
 fn mirror(fixture: &Fixture, more: &[&str]) -> Outcome {
-    let usual = ["--no-cache", "mirror", "--root", "root", "--to", "mirror"];
+    let usual = ["mirror", "--no-cache", "--root", "root", "--to", "mirror"];
     let allowed = ["--allow-host", "localhost"];
     fixture.cx.run(usual.iter().chain(&allowed).chain(more))
 }
@@ -185,7 +185,7 @@ fn verify_names_locked_modules_that_the_mirror_does_not_have() {
     locked(&fixture, &call("app", &app()));
     fixture.cx.run(["-C", "root", "lock"]).expect_code(0);
     mirror(&fixture, &[]).expect_code(0);
-    let verify = ["verify", "--lock", "root/.terraform.lock.hcl", "--mirror", "mirror"];
+    let verify = ["mirror", "verify", "--lock", "root/.terraform.lock.hcl", "--mirror", "mirror"];
     let outcome = fixture.cx.run(verify).expect_code(0);
     assert!(!outcome.stderr.contains("warning"), "{outcome}");
     fs::remove_dir_all(mirror_dir(&fixture).join(format!("modules/{HOST}/acme/base"))).unwrap();

@@ -44,7 +44,7 @@ fn allow(fixture: &Fixture) {
 }
 
 fn verify(fixture: &Fixture, mirror: &str) -> Outcome {
-    fixture.run(["verify", "--mirror", mirror])
+    fixture.run(["mirror", "verify", "--mirror", mirror])
 }
 
 #[test]
@@ -60,7 +60,7 @@ fn denied_version_disappears_until_it_is_allowed() {
     fs::remove_file(fixture.cx.work_dir().join("provender.hcl")).unwrap();
     let outcome = fixture.mirror(["--all-versions", &app()]).expect_code(12);
     assert!(outcome.stderr.contains("1.0.0 is denied: leaks keys (in this mirror)"), "{outcome}");
-    fixture.run(["verify", "--mirror", "mirror", "--fix"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", "mirror", "--fix"]).expect_code(0);
     assert_eq!(visible_versions(&fixture, "mirror"), ["0.9.0"]);
     allow(&fixture);
     fixture.registry.clear_requests();
@@ -83,12 +83,12 @@ fn denied_version_is_remembered_before_it_is_mirrored() {
 #[test]
 fn copy_of_a_mirror_gets_its_denials() {
     let fixture = mirrored();
-    fixture.run(["mirror", "--from", "mirror", "--to", "far"]).expect_code(0);
+    fixture.run(["mirror", "copy", "--from", "mirror", "--to", "far"]).expect_code(0);
     assert_eq!(visible_versions(&fixture, "far"), ["0.9.0", "1.0.0"]);
     fixture.cx.write("provender.hcl", DENY);
     fixture.mirror([NET]).expect_code(0);
     fs::remove_file(fixture.cx.work_dir().join("provender.hcl")).unwrap();
-    let outcome = fixture.run(["mirror", "--from", "mirror", "--to", "far"]).expect_code(0);
+    let outcome = fixture.run(["mirror", "copy", "--from", "mirror", "--to", "far"]).expect_code(0);
     assert!(outcome.stdout.contains(SENTENCE), "{outcome}");
     assert_eq!(visible_versions(&fixture, "far"), ["0.9.0"]);
     verify(&fixture, "far").expect_code(0);
@@ -97,7 +97,8 @@ fn copy_of_a_mirror_gets_its_denials() {
 #[test]
 fn mirror_of_modules_is_not_emptied_by_a_project_file() {
     let fixture = mirror_modules::scene();
-    fixture.mirror(["--all-versions", "--no-dependencies", &app()]).expect_code(0);
+    mirror_modules::publish(&fixture, "acme/app/any", &["0.9.0", "1.0.0"], &[file("main.tf", "")]);
+    fixture.mirror(["--all-versions", &app()]).expect_code(0);
     fixture.cx.write("provender.hcl", "deny \"registry.example.test/*/*/*\" {}\n");
     fixture.cx.write("main.tf", "terraform {}\n");
     let outcome = fixture.mirror(["--root", "."]).expect_code(1);
@@ -111,7 +112,7 @@ fn prune_keeps_the_newest_version_that_is_not_denied() {
     expire_requests(&fixture);
     fixture.cx.write("provender.hcl", DENY);
     fixture.cx.write("main.tf", call("app", &app()));
-    prune(&fixture, ["--apply"]).expect_code(0);
+    prune(&fixture, ["--yes"]).expect_code(0);
     assert_eq!(visible_versions(&fixture, "mirror"), ["0.9.0"]);
 }
 
@@ -125,7 +126,7 @@ fn prune_keeps_the_listed_version_if_a_newer_one_is_pruned() {
     let any = call("app", &app());
     for calls in [pinned("app", "0.9.0"), any.clone(), any + &pinned("new", "1.0.0")] {
         fixture.cx.write("main.tf", calls);
-        prune(&fixture, ["--recursive", "--apply"]).expect_code(0);
+        prune(&fixture, ["--recursive", "--yes"]).expect_code(0);
         assert_eq!(visible_versions(&fixture, "mirror"), ["0.9.0"]);
     }
 }
@@ -144,14 +145,14 @@ fn prune_deletes_versions_repositories_and_archives_that_nothing_calls() {
     fixture.mirror(["--root", "."]).expect_code(0);
     fixture.cx.write("main.tf", kept);
     expire_requests(&fixture);
-    let outcome = prune(&fixture, ["--recursive", "--apply", "--grace", "0d"]).expect_code(0);
+    let outcome = prune(&fixture, ["--recursive", "--yes", "--grace", "0d"]).expect_code(0);
     assert_eq!(outcome.stdout.matches("/gone").count(), 2, "{outcome}");
     assert!(!outcome.stdout.contains("/kept"), "{outcome}");
     assert_eq!(visible_versions(&fixture, "mirror"), ["1.0.0"]);
     let count = |end| fixture.names("mirror").iter().filter(|it| it.ends_with(end)).count();
     assert_eq!([".bundle", ".bin", "0.9.0/module.zip"].map(count), [1, 1, 0]);
     verify(&fixture, "mirror").expect_code(0);
-    fixture.install(["--modules-only", "--from", "mirror"]).expect_code(0);
+    fixture.install(["--modules-only", "--mirror", "mirror"]).expect_code(0);
 }
 
 #[test]
@@ -163,6 +164,6 @@ fn prune_changes_nothing_if_it_cannot_read_a_module() {
     let mut bytes = fs::read(&path).unwrap();
     bytes[40] ^= 1;
     fs::write(path, bytes).unwrap();
-    prune(&fixture, ["--apply", "--all"]).expect_code(10);
+    prune(&fixture, ["--yes", "--allow-empty"]).expect_code(10);
     assert_eq!(visible_versions(&fixture, "mirror"), ["0.9.0", "1.0.0"]);
 }

@@ -125,7 +125,7 @@ pub(super) fn install_from_mirror(fixture: &Fixture, source: &str) -> (TestConte
     let far = TestContext::new(env!("CARGO_BIN_EXE_provender"));
     far.write("main.tf", call("m", source));
     let mirror = mirror_dir(fixture);
-    let outcome = far.run(["install", "--modules-only", "--from", mirror.to_str().unwrap()]);
+    let outcome = far.run(["install", "--modules-only", "--mirror", mirror.to_str().unwrap()]);
     (far, outcome)
 }
 
@@ -181,17 +181,9 @@ fn a_module_comes_with_all_that_it_calls_and_requires() {
     );
     assert_eq!(read(&format!("{of_app}/1.0.0/download")), "{\"location\":\"./module.zip\"}");
     fixture.registry.clear_requests();
-    let json = fixture.mirror([&app(), "--json"]).expect_code(0).json();
+    let json = fixture.mirror([&app(), "--json"]).expect_code(0).result();
     assert_eq!(json["summary"]["kept"], 4);
     assert_eq!(package_requests(&fixture), [""; 0]);
-}
-
-#[test]
-fn without_dependencies_there_is_the_module_alone() {
-    let fixture = scene();
-    let outcome = fixture.mirror([&app(), "--no-dependencies"]).expect_code(0);
-    assert_eq!(outcome.stdout, "mirrored 1 module\n");
-    assert!(!mirror_dir(&fixture).join(HOST).exists());
 }
 
 #[test]
@@ -375,7 +367,7 @@ fn prune_reads_the_modules_of_the_mirror() {
     fixture.mirror([&format!("{HOST}/acme/dns")]).expect_code(0);
     expire_requests(&fixture);
     fixture.registry.clear_requests();
-    let outcome = prune(&fixture, ["--recursive", "--apply"]).expect_code(0);
+    let outcome = prune(&fixture, ["--recursive", "--yes"]).expect_code(0);
     assert!(outcome.stdout.contains("removed 1 package"), "{outcome}");
     assert!(fixture.mirrored("net").join("index.json").exists());
     assert!(!fixture.mirrored("dns").join("index.json").exists());
@@ -399,10 +391,11 @@ fn version_with_two_numbers_is_listed_once() {
 #[test]
 fn modules_of_the_mirror_are_enough_under_offline() {
     let fixture = scene();
-    fixture.cx.write("root/main.tf", call("app", &app()));
+    publish(&fixture, "acme/one/any", &["1.0.0"], &[file("main.tf", "")]);
+    fixture.cx.write("root/main.tf", call("one", &format!("{HOST}/acme/one/any")));
     fixture.mirror(["--root", "root"]).expect_code(0);
     fixture.registry.clear_requests();
-    let offline = ["--root", "root", "--offline", "--no-dependencies"];
+    let offline = ["--root", "root", "--offline"];
     let outcome = fixture.mirror(offline).expect_code(0);
     assert!(outcome.stdout.contains("1 module"), "{outcome}");
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
@@ -419,22 +412,31 @@ fn failed_first_run_reports_only_its_own_error() {
 fn a_package_that_changes_at_its_origin_is_only_taken_with_replace() {
     let fixture = scene();
     publish(&fixture, "acme/one/any", &["1.0.0"], &[]);
-    for (source, path) in [
-        (format!("{HOST}/acme/one/any"), "/v1/modules/acme/one/any/1.0.0/module.zip"),
-        (fixture.registry.url("/files/mod.zip"), "/files/mod.zip"),
+    for (source, path, suffix) in [
+        (format!("{HOST}/acme/one/any"), "/v1/modules/acme/one/any/1.0.0/module.zip", ".zip"),
+        (fixture.registry.url("/files/mod.zip"), "/files/mod.zip", ".bin"),
     ] {
         let serve = |text| fixture.registry.route(path, Reply::body(zip(&[file("main.tf", text)])));
         serve("# old");
         mirror_source(&fixture, &source, &[]).expect_code(0);
-        assert_eq!(mirror_source(&fixture, &source, &["--check"]).stdout, "kept 1 module\n");
+        assert_eq!(mirror_source(&fixture, &source, &["--replace"]).stdout, "kept 1 module\n");
         serve("# new");
         mirror_source(&fixture, &source, &[]).expect_code(0);
-        let outcome = mirror_source(&fixture, &source, &["--check"]).expect_code(10);
-        assert!(outcome.stderr.contains("differs from what the mirror has"), "{outcome}");
         assert_eq!(mirrored_file(&fixture, &source, "main.tf"), "# old");
+
+        // The origin is asked only about a package that the mirror lacks.
+        let dir = mirror_dir(&fixture);
+        let lost = fixture.cx.path("lost.zip");
+        let name = tree::names(&dir).into_iter().find(|name| name.ends_with(suffix));
+        let package = dir.join(name.unwrap());
+        fs::rename(&package, &lost).unwrap();
+        let outcome = mirror_source(&fixture, &source, &[]).expect_code(10);
+        assert!(outcome.stderr.contains("differs from what the mirror has"), "{outcome}");
+        fs::rename(&lost, &package).unwrap();
+
         mirror_source(&fixture, &source, &["--replace"]).expect_code(0);
         assert_eq!(mirrored_file(&fixture, &source, "main.tf"), "# new");
-        fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
+        fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
     }
 }
 
@@ -464,6 +466,7 @@ fn a_missing_package_is_fetched_again_and_a_damaged_one_stops_the_run() {
         let allowed = format!("--allow-host={}", fixture.registry.host());
         fixture
             .run([
+                "mirror",
                 "verify",
                 "--mirror",
                 "mirror",
@@ -505,7 +508,6 @@ fn a_page_that_redirects_is_stored_with_the_package_that_it_names() {
     let outcome = mirror_source(&fixture, &page, &[]).expect_code(0);
     assert_eq!(outcome.stdout, "mirrored 1 package (1.3 KiB) and 1 module\n");
     fixture.registry.clear_requests();
-    mirror_source(&fixture, &page, &["--offline", "--no-dependencies"]).expect_code(0);
     assert_eq!(mirrored_file(&fixture, &page, "name"), "vpc");
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }

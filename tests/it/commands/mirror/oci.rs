@@ -98,10 +98,10 @@ fn provider_of_12_mib_is_written_and_read() {
     let (url, copy) = (oci.url("m"), oci.url("copy"));
     mirror(&fixture, &url, &["--no-cache"]).expect_code(0);
     mirror(&fixture, &copy, &["--no-cache", "--from", &url]).expect_code(0);
-    fixture.run(["verify", "--no-cache", "--mirror", &copy]).expect_code(0);
+    fixture.run(["mirror", "verify", "--no-cache", "--mirror", &copy]).expect_code(0);
     fixture.root([("acme/net", "1.0.0")]);
     for command in ["lock", "install"] {
-        fixture.run([command, "--no-cache", "--from", &copy]).expect_code(0);
+        fixture.run([command, "--no-cache", "--mirror", &copy]).expect_code(0);
     }
 }
 
@@ -128,7 +128,7 @@ fn key_that_only_a_registry_of_packages_has_is_not_learned() {
     fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data-of-another-machine"));
     fixture.root([("acme/net", "1.0.0")]);
     for command in ["install", "lock"] {
-        fixture.run([command, "--no-cache", "--from", &url]).expect_code(0);
+        fixture.run([command, "--no-cache", "--mirror", &url]).expect_code(0);
         assert!(!keys.exists(), "{command}");
     }
 }
@@ -162,7 +162,7 @@ fn denied_version_loses_its_tag_and_comes_back() {
     fixture.cx.write("provender.hcl", format!("allow \"{HOST}/acme/net@1.1.0\" {{}}\n"));
     mirror(&fixture, &url, &[]).expect_code(0);
     assert_eq!(versions(), ["1.0.0", "1.1.0"]);
-    fixture.run(["verify", "--mirror", &url]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
 }
 
 #[test]
@@ -177,7 +177,7 @@ fn logins_come_from_docker_and_go_to_the_registry() {
         assert!(refused.stderr.contains("docker login"), "{refused}");
         log_in(&fixture, &oci);
         mirror(&fixture, &url, &[]).expect_code(0);
-        fixture.run(["verify", "--mirror", &url]).expect_code(0);
+        fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
     }
 }
 
@@ -202,7 +202,7 @@ fn password_goes_to_no_token_server_without_tls() {
     let plain = TestServer::builder().transport(Transport::Plain).start();
     log_in(&fixture, &oci);
     use_token_server(&oci, &plain.url("/token"));
-    let outcome = fixture.run(["verify", "--mirror", &oci.url("m")]).expect_code(4);
+    let outcome = fixture.run(["mirror", "verify", "--mirror", &oci.url("m")]).expect_code(4);
     assert!(outcome.stderr.contains("does not have an https address"), "{outcome}");
     assert_eq!(plain.connections(), 0);
 }
@@ -227,7 +227,7 @@ fn password_that_the_token_server_got_is_masked_in_errors_of_the_registry() {
     let (fixture, oci) = fixture(["1.0.0"]);
     log_in(&fixture, &oci);
     use_token_server(&oci, &oci.server.url("/token"));
-    let outcome = fixture.run(["verify", "--mirror", &oci.url("m")]);
+    let outcome = fixture.run(["mirror", "verify", "--mirror", &oci.url("m")]);
     assert!(outcome.stderr.contains("you sent *** before"), "{outcome}");
 }
 
@@ -242,7 +242,7 @@ fn large_package_is_uploaded_in_one_request_and_again_after_a_failure() {
 
     let requests = oci.server.requests();
     assert_eq!(requests.iter().filter(|request| request.body.len() > 16 << 20).count(), 2);
-    fixture.run(["verify", "--mirror", &url]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
 }
 
 #[test]
@@ -264,7 +264,7 @@ fn modules_are_packages_of_opentofu() {
     fixture.cx.write("root/main.tf", call("app", &super::modules::app()));
     let run = ["mirror", "--root", "root", "--to", &url, "--platform", LINUX];
     fixture.cx.run(run).expect_code(0);
-    fixture.run(["verify", "--mirror", &url]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
     let names = oci.repositories();
     let module = names.iter().find(|name| name.contains("m/modules/")).expect("a module");
     let image = oci.manifest(module, "latest");
@@ -282,7 +282,7 @@ fn what_others_have_pushed_is_read_and_stays() {
     oci.push_package(&repository(), "2.0.0", ("linux", "amd64"), package.to_vec());
     let url = oci.url("m");
     fixture.root([("acme/net", "2.0.0")]);
-    fixture.install(["--from", &url, "--tool", "tofu"]).expect_code(0);
+    fixture.install(["--mirror", &url, "--tool", "tofu"]).expect_code(0);
     let lock = fixture.cx.read(".terraform.lock.hcl");
     assert!(lock.contains("h1:") && lock.contains("zh:"), "`tofu` needs both: {lock}");
     for _ in 0..2 {
@@ -327,7 +327,7 @@ fn version_is_hidden_even_if_the_registry_forbids_deleting() {
     for _ in 0..2 {
         mirror(&fixture, &url, &[]);
         assert_eq!(platforms(&oci, "1.1.0"), [""; 0]);
-        fixture.run(["verify", "--mirror", &url]).expect_code(0);
+        fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
     }
     fixture.cx.write("provender.hcl", format!("allow \"{HOST}/acme/net@1.1.0\" {{}}\n"));
     mirror(&fixture, &url, &[]).expect_code(0);
@@ -344,7 +344,10 @@ fn login_of_one_registry_goes_to_no_other_with_the_same_repository() {
     let inner = call("inner", &format!("oci://{}/{repository}", evil.server.host()));
     super::modules::publish(&fixture, "acme/outer/any", &["1.0.0"], &[file("main.tf", &inner)]);
     let address = format!("{HOST}/acme/outer/any");
-    fixture.run(["mirror", &address, "--no-dependencies", "--to", &corp.url("m")]).expect_code(0);
+
+    // Stores `outer`, and fails for `inner`.
+    fixture.run(["mirror", &address, "--tool", "tofu", "--to", &corp.url("m")]).expect_code(13);
+
     fixture
         .cx
         .write("main.tf", call("outer", &format!("oci://{}/{repository}", corp.server.host())));
@@ -364,9 +367,9 @@ fn package_that_the_registry_has_lost_is_fetched_again() {
     let layers = image["layers"].as_array().unwrap();
     let package = layers.iter().find(|it| it["mediaType"] == "archive/zip").unwrap();
     oci.remove_blob(&repository(), package["digest"].as_str().unwrap());
-    fixture.run(["verify", "--mirror", &url]).expect_code(10);
-    mirror(&fixture, &url, &["--check"]).expect_code(0);
-    fixture.run(["verify", "--mirror", &url]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(10);
+    fixture.run(["mirror", "verify", "--mirror", &url, "--fix"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
 }
 
 #[test]
@@ -375,12 +378,12 @@ fn version_that_the_mirror_denies_is_not_taken_from_the_package_cache() {
     let url = oci.url("m");
     mirror(&fixture, &url, &[]).expect_code(0);
     fixture.root([("acme/net", "1.1.0")]);
-    fixture.install(["--from", &url]).expect_code(0);
+    fixture.install(["--mirror", &url]).expect_code(0);
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@1.1.0\" {{}}\n"));
     mirror(&fixture, &url, &[]);
     fs::remove_file(fixture.cx.work_dir().join("provender.hcl")).unwrap();
     fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")).unwrap();
-    let refused = fixture.install(["--from", &url]).expect_code(12);
+    let refused = fixture.install(["--mirror", &url]).expect_code(12);
     assert!(refused.stderr.contains("denied"), "{refused}");
 }
 
@@ -390,7 +393,7 @@ fn unrelated_images_are_left_alone() {
     let url = oci.url("m");
     oci.push_unrelated_image("m/team/project/app", "1.0.0");
     mirror(&fixture, &url, &[]).expect_code(0);
-    let verified = fixture.run(["verify", "--mirror", &url]).expect_code(0);
+    let verified = fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
     assert!(!verified.stdout.contains("team"), "{verified}");
 }
 
@@ -401,9 +404,9 @@ fn list_works_after_pruning_where_deleting_is_forbidden() {
     mirror(&fixture, &url, &[]).expect_code(0);
     oci.forbid_deleting();
     fixture.root([("acme/net", "1.0.0")]);
-    let prune = ["prune", "--recursive", "--mirror", &url, "--wanted-within", "0d", "--apply"];
+    let prune = ["mirror", "prune", "--recursive", "--mirror", &url, "--unused-for", "0d", "--yes"];
     fixture.run(prune).expect_code(0);
-    fixture.run(["list", "--mirror", &url]).expect_code(0);
+    fixture.run(["mirror", "list", "--mirror", &url]).expect_code(0);
     assert_eq!(platforms(&oci, "1.1.0"), [""; 0]);
     fixture.registry.clear_requests();
     mirror(&fixture, &url, &[]).expect_code(0);
@@ -425,13 +428,13 @@ fn latest_module_is_that_of_the_list() {
     let leads_to = |version: &str| {
         let tagged = [version, "latest"].map(|tag| oci.manifest(&repository, tag));
         assert_eq!(tagged[0]["layers"], tagged[1]["layers"]);
-        fixture.run(["verify", "--mirror", &url]).expect_code(0);
+        fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
     };
     fixture.cx.run(run).expect_code(0);
     leads_to("1.1.0");
     oci.retag(&repository, "latest", Some("1.0.0"));
-    fixture.run(["verify", "--mirror", &url]).expect_code(10);
-    fixture.run(["verify", "--mirror", &url, "--fix"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(10);
+    fixture.run(["mirror", "verify", "--mirror", &url, "--fix"]).expect_code(0);
     leads_to("1.1.0");
     oci.forbid_deleting();
     fixture.cx.write("provender.hcl", format!("deny \"{address}@1.1.0\" {{}}\n"));
@@ -468,11 +471,11 @@ fn damaged_package_and_changed_index_are_found() {
     let repository = format!("m/acme/net/{HOST}");
     mirror(&fixture, &url, &[]).expect_code(0);
     oci.edit_manifest(&repository, "1.0.0", |it| it["manifests"][0]["size"] = json!(7));
-    fixture.run(["verify", "--mirror", &url]).expect_code(10);
-    fixture.run(["verify", "--mirror", &url, "--fix"]).expect_code(0);
-    fixture.run(["verify", "--mirror", &url]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(10);
+    fixture.run(["mirror", "verify", "--mirror", &url, "--fix"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
     oci.edit_blobs(&repository, |bytes| bytes.reverse());
-    let damaged = fixture.run(["verify", "--mirror", &url]).expect_code(10);
+    let damaged = fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(10);
     assert!(damaged.to_string().contains("collect its garbage"), "{damaged}");
 }
 
@@ -500,7 +503,7 @@ fn module_with_capital_letters_is_mirrored_and_installed() {
     fixture.cx.run(["mirror", &address, "--to", &oci.url("m")]).expect_code(0);
     fixture.cx.write("main.tf", call("it", &address));
     fixture.registry.clear_requests();
-    fixture.install(["--no-cache", "--from", &oci.url("m")]).expect_code(0);
+    fixture.install(["--no-cache", "--mirror", &oci.url("m")]).expect_code(0);
     assert!(fixture.cx.work_dir().join(".terraform/modules/it/main.tf").is_file());
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }

@@ -58,7 +58,7 @@ pub(super) fn warnings(fixture: &Fixture) -> Value {
 
 #[track_caller]
 pub(super) fn assert_verifies(fixture: &Fixture) {
-    fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
 
 #[test]
@@ -71,13 +71,13 @@ fn denied_version_disappears_for_everybody_until_it_is_allowed() {
     assert_visible(&fixture, &["1.0.0", "1.2.0"]);
     assert_eq!(warnings(&fixture), json!(["1.1.0 is denied: deletes buckets"]));
     assert_verifies(&fixture);
-    let outcome = fixture.run(["list", "--mirror", "mirror"]).expect_code(0);
+    let outcome = fixture.run(["mirror", "list", "--mirror", "mirror"]).expect_code(0);
     assert!(outcome.stdout.ends_with(DENIED), "{outcome}");
     // A run without the file neither forgets that nor brings the version back.
     remove_project_file(&fixture);
     let outcome = fixture.mirror(["--all-versions", NET]).expect_code(12);
     assert!(outcome.stderr.contains("denied: deletes buckets (in this mirror)"), "{outcome}");
-    fixture.run(["verify", "--mirror", "mirror", "--fix"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", "mirror", "--fix"]).expect_code(0);
     assert_visible(&fixture, &["1.0.0", "1.2.0"]);
     fixture.cx.write("provender.hcl", format!("allow \"{NET}@1.1.0\" {{}}\n"));
     let outcome = fixture.mirror([DNS]).expect_code(0);
@@ -92,7 +92,7 @@ fn denied_version_disappears_for_everybody_until_it_is_allowed() {
 fn dry_run_names_what_would_disappear() {
     let fixture = mirrored();
     deny(&fixture, "1.1.0");
-    let document = fixture.mirror(["--dry-run", "--json", DNS]).expect_code(0).json();
+    let document = fixture.mirror(["--dry-run", "--json", DNS]).expect_code(0).result();
     let message = "denied: deletes buckets";
     let row =
         json!({ "address": NET, "version": "1.1.0", "decision": "denied", "message": message });
@@ -127,7 +127,7 @@ fn nothing_takes_a_denied_version_from_the_mirror() {
     fixture.mirror([NET]).expect_code(0);
     remove_project_file(&fixture);
     fixture.root([("acme/net", ">= 1.0.0")]);
-    fixture.run(["lock", "--platform", LINUX, "--from", "mirror"]).expect_code(0);
+    fixture.run(["lock", "--platform", LINUX, "--mirror", "mirror"]).expect_code(0);
     assert!(fixture.lock_file().unwrap().contains("\"1.1.0\""));
     let copy = |target: &str| {
         fixture.run([
@@ -187,7 +187,7 @@ fn run_hides_what_an_interrupted_one_has_only_denied_in_the_catalog() {
     let mut catalog: Value = serde_json::from_str(&fixture.cx.read(&path)).unwrap();
     catalog["entries"][1]["status"] = json!({ "kind": "denied", "reason": "deletes buckets" });
     fixture.cx.write(&path, catalog.to_string());
-    fixture.run(["verify", "--mirror", "mirror"]).expect_code(10);
+    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(10);
     deny(&fixture, "1.1.0");
     fixture.mirror([DNS]).expect_code(0);
     assert_visible(&fixture, &["1.0.0", "1.2.0"]);

@@ -1,4 +1,4 @@
-//! `prune`.
+//! `mirror prune`.
 
 use std::fs;
 
@@ -14,7 +14,7 @@ use crate::support::archive::{release_entries, zip};
 
 /// Runs `prune --mirror mirror` with further arguments.
 pub(crate) fn prune<const N: usize>(fixture: &Fixture, more: [&str; N]) -> Outcome {
-    fixture.cx.run(["prune", "--mirror", "mirror"].into_iter().chain(more))
+    fixture.cx.run(["mirror", "prune", "--mirror", "mirror"].into_iter().chain(more))
 }
 
 /// Makes the requests of earlier runs so old that they no longer count.
@@ -48,7 +48,7 @@ fn archive_count(fixture: &Fixture) -> usize {
 #[test]
 fn recent_requests_keep_everything() {
     let fixture = mirrored();
-    assert_snapshot!(prune(&fixture, ["--apply"]), @"
+    assert_snapshot!(prune(&fixture, ["--yes"]), @"
     code: 0
     --- stdout
     nothing to do
@@ -58,25 +58,25 @@ fn recent_requests_keep_everything() {
 }
 
 #[test]
-fn what_nothing_needs_is_named_and_removed() {
+fn prune_removes_unused_versions() {
     let fixture = outdated();
     write_lock(&fixture, "lock.hcl", "1.0.0");
-    assert_snapshot!(prune(&fixture, ["--lock", "lock.hcl"]), @"
+    assert_snapshot!(prune(&fixture, ["--lock", "lock.hcl", "--dry-run"]), @"
     code: 0
     --- stdout
-    action  address                         version  platforms    size     wanted      by
+    action  address                         version  platforms    size     requested   by
     remove  registry.example.test/acme/net  1.1.0    linux_amd64  1.3 KiB  2020-01-01
     would remove 1 package (1.3 KiB)
     --- stderr
-    nothing was changed; run the command with `--apply` to remove them
     ");
-    let document = prune(&fixture, ["--lock", "lock.hcl", "--json"]).expect_code(0).json();
-    assert_eq!(document["mirrored"][0]["version"], "1.1.0");
+    let document =
+        prune(&fixture, ["--lock", "lock.hcl", "--dry-run", "--json"]).expect_code(0).result();
+    assert_eq!(document["entries"][0]["version"], "1.1.0");
     assert_visible(&fixture, &["1.0.0", "1.1.0", "1.2.0"]);
-    assert_snapshot!(prune(&fixture, ["--lock", "lock.hcl", "--apply"]), @"
+    assert_snapshot!(prune(&fixture, ["--lock", "lock.hcl", "--yes"]), @"
     code: 0
     --- stdout
-    action  address                         version  platforms    size     wanted      by
+    action  address                         version  platforms    size     requested   by
     remove  registry.example.test/acme/net  1.1.0    linux_amd64  1.3 KiB  2020-01-01
     removed 1 package (1.3 KiB)
     --- stderr
@@ -87,9 +87,40 @@ fn what_nothing_needs_is_named_and_removed() {
 }
 
 #[test]
+fn prune_needs_yes_without_a_terminal() {
+    let fixture = outdated();
+
+    assert_snapshot!(prune(&fixture, []), @"
+    code: 2
+    --- stdout
+    --- stderr
+    error: `--yes` is required without a terminal
+
+    hint: pass `--dry-run` to see what would be removed, or `--yes` to remove it
+    ");
+    assert_visible(&fixture, &["1.0.0", "1.1.0", "1.2.0"]);
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn prune_shows_the_plan_and_asks_on_a_terminal() {
+    use crate::support::terminal::run_with_input;
+
+    let fixture = outdated();
+    for (input, code, visible) in [("", 1, &["1.0.0", "1.1.0", "1.2.0"][..]), ("y", 0, &["1.2.0"])]
+    {
+        let command = fixture.cx.command(["mirror", "prune", "--mirror", "mirror", "--quiet"]);
+        let shown = run_with_input(command, input).expect_code(code).stderr;
+
+        assert!(shown.contains("1.1.0") && shown.contains("Remove 2 versions"), "{shown}");
+        assert_visible(&fixture, visible);
+    }
+}
+
+#[test]
 fn pruned_version_comes_back_without_a_download() {
     let fixture = outdated();
-    prune(&fixture, ["--apply"]).expect_code(0);
+    prune(&fixture, ["--yes"]).expect_code(0);
     fixture.mirror([&format!("{NET}@1.1.0")]).expect_code(0);
     assert_eq!(fixture.downloads("acme/net", "1.1.0"), 1);
     assert_visible(&fixture, &["1.1.0", "1.2.0"]);
@@ -100,13 +131,13 @@ fn pruned_version_comes_back_without_a_download() {
 fn files_are_deleted_after_the_grace_period() {
     let fixture = outdated();
     for _ in 0..2 {
-        prune(&fixture, ["--apply"]).expect_code(0);
+        prune(&fixture, ["--yes"]).expect_code(0);
         assert_eq!(archive_count(&fixture), 3);
     }
-    assert_snapshot!(prune(&fixture, ["--apply", "--grace", "0d"]), @"
+    assert_snapshot!(prune(&fixture, ["--yes", "--grace", "0d"]), @"
     code: 0
     --- stdout
-    action  address                         version  platforms    size     wanted      by
+    action  address                         version  platforms    size     requested   by
     delete  registry.example.test/acme/net  1.0.0    linux_amd64  1.3 KiB  2020-01-01
     delete  registry.example.test/acme/net  1.1.0    linux_amd64  1.3 KiB  2020-01-01
     deleted the files of 2 versions pruned earlier
@@ -128,7 +159,7 @@ fn root_module_keeps_the_newest_version_that_is_not_denied() {
         }
         expire_requests(&fixture);
         fixture.root([("acme/net", "")]);
-        prune(&fixture, ["--recursive", "--apply"]).expect_code(0);
+        prune(&fixture, ["--recursive", "--yes"]).expect_code(0);
         assert_visible(&fixture, &["1.1.0"]);
     }
 }
@@ -140,9 +171,9 @@ fn project_file_names_the_mirror_and_what_to_keep() {
     let file = format!("mirror = \"mirror\"\nprovider \"{NET}\" {{ latest = 2 }}\n");
     fixture.cx.write("provender.hcl", file);
     write_lock(&fixture, "lock.hcl", "1.0.0");
-    fixture.run(["prune", "--apply", "--lock", "lock.hcl"]).expect_code(0);
+    fixture.run(["mirror", "prune", "--yes", "--lock", "lock.hcl"]).expect_code(0);
     assert_visible(&fixture, &["1.0.0", "1.1.0", "1.2.0"]);
-    fixture.run(["prune", "--apply"]).expect_code(0);
+    fixture.run(["mirror", "prune", "--yes"]).expect_code(0);
     assert_visible(&fixture, &["1.1.0", "1.2.0"]);
 }
 
@@ -150,7 +181,7 @@ fn project_file_names_the_mirror_and_what_to_keep() {
 fn project_file_needs_no_root_modules() {
     let fixture = outdated();
     fixture.cx.write("provender.hcl", "mirror = \"mirror\"\n");
-    fixture.run(["prune", "--apply"]).expect_code(0);
+    fixture.run(["mirror", "prune", "--yes"]).expect_code(0);
     assert_visible(&fixture, &["1.2.0"]);
 }
 
@@ -158,11 +189,11 @@ fn project_file_needs_no_root_modules() {
 fn mirror_is_only_emptied_on_request() {
     let fixture = mirrored();
     expire_requests(&fixture);
-    let outcome = prune(&fixture, []).expect_code(0);
-    assert!(outcome.stderr.contains("`--apply --all`"), "{outcome}");
-    prune(&fixture, ["--apply"]).expect_code(1);
+    let outcome = prune(&fixture, ["--dry-run"]).expect_code(0);
+    assert!(outcome.stderr.contains("`--allow-empty`"), "{outcome}");
+    prune(&fixture, ["--yes"]).expect_code(1);
     assert_visible(&fixture, &["1.0.0", "1.1.0", "1.2.0"]);
-    prune(&fixture, ["--apply", "--all"]).expect_code(0);
+    prune(&fixture, ["--yes", "--allow-empty"]).expect_code(0);
     assert!(!fixture.mirrored("net").join("index.json").exists());
 }
 
@@ -173,7 +204,7 @@ fn run_finishes_what_an_interrupted_one_has_only_marked() {
     change(&catalog, |catalog| {
         catalog["entries"][1]["status"] = json!({ "kind": "pruned", "at": jiff::Timestamp::now() });
     });
-    prune(&fixture, ["--apply"]).expect_code(0);
+    prune(&fixture, ["--yes"]).expect_code(0);
     assert_visible(&fixture, &["1.0.0", "1.2.0"]);
     assert_verifies(&fixture);
 }
@@ -184,7 +215,7 @@ fn request_does_not_list_packages_that_an_interrupted_run_has_deleted() {
     fixture.mirror(["--all-versions", "--platform", "darwin_arm64", NET]).expect_code(0);
     expire_requests(&fixture);
     fixture.mirror([NET]).expect_code(0);
-    prune(&fixture, ["--apply"]).expect_code(0);
+    prune(&fixture, ["--yes"]).expect_code(0);
     fs::remove_dir_all(fixture.mirrored("net").join("unlisted")).unwrap();
     fixture.mirror([&format!("{NET}@1.1.0")]).expect_code(0);
     assert_visible(&fixture, &["1.1.0", "1.2.0"]);
@@ -197,11 +228,11 @@ fn lock_file_of_a_root_module_stands_for_its_missing_modules() {
     let call = "module \"m\" {\n  source  = \"acme/vpc/aws\"\n  version = \"1.0.0\"\n}\n";
     fixture.cx.write("envs/a/main.tf", call);
     // The module is missing, so its requirements are unknown.
-    let outcome = prune(&fixture, ["--recursive", "--apply"]);
+    let outcome = prune(&fixture, ["--recursive", "--yes"]);
     assert_ne!(outcome.code, 0, "{outcome}");
     assert_visible(&fixture, &["1.0.0", "1.1.0", "1.2.0"]);
     write_lock(&fixture, "envs/a/.terraform.lock.hcl", "1.0.0");
-    prune(&fixture, ["--recursive", "--apply"]).expect_code(0);
+    prune(&fixture, ["--recursive", "--yes"]).expect_code(0);
     assert_visible(&fixture, &["1.0.0", "1.2.0"]);
 }
 
@@ -209,7 +240,7 @@ fn lock_file_of_a_root_module_stands_for_its_missing_modules() {
 fn signers_are_remembered_when_everything_was_deleted() {
     let fixture = mirrored();
     expire_requests(&fixture);
-    prune(&fixture, ["--apply", "--all", "--grace", "0d"]).expect_code(0);
+    prune(&fixture, ["--yes", "--allow-empty", "--grace", "0d"]).expect_code(0);
     assert_eq!(archive_count(&fixture), 0);
     let name = format!("disk/{NET}/terraform-provider-net_1.3.0_{LINUX}.zip");
     fixture.cx.write(&name, zip(&release_entries("net", "1.3.0", "5", 0)));

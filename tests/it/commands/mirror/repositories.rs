@@ -59,7 +59,7 @@ fn a_repository_grows_by_bundles_that_git_accepts() {
     {
         assert_eq!(mirrored_file(&fixture, &format!("{url}?ref={name}"), "main.tf"), text);
     }
-    fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
 
 #[test]
@@ -74,8 +74,7 @@ fn a_moved_tag_is_only_taken_with_replace() {
     let warning =
         "warning: the tag `v1` was moved in `git.example.test/net`; the mirror keeps the old one";
     assert!(outcome.stderr.contains(warning), "{outcome}");
-    let outcome = mirror_source(&fixture, &tag, &["--check"]).expect_code(10);
-    assert!(outcome.stderr.contains("the tag `v1` has moved since it was mirrored"), "{outcome}");
+    mirror_source(&fixture, &tag, &[]).expect_code(0);
     assert_eq!(mirrored_file(&fixture, &tag, "main.tf"), "# one");
     mirror_source(&fixture, &tag, &["--replace"]).expect_code(0);
     assert_eq!(mirrored_file(&fixture, &tag, "main.tf"), "# two");
@@ -102,7 +101,7 @@ fn a_commit_stays_after_a_force_push_and_after_a_repair() {
     mirror_source(&fixture, &url, &[]).expect_code(0);
     assert_eq!(mirrored_file(&fixture, &format!("{url}?ref={lost}"), "main.tf"), "# lost");
     assert_eq!(mirrored_file(&fixture, &url, "main.tf"), "# two");
-    fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
 
 #[test]
@@ -186,5 +185,5 @@ fn concurrent_runs_share_a_repository() {
     for run in runs {
         run.wait().expect_code(0);
     }
-    fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }

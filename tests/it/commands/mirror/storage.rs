@@ -75,7 +75,7 @@ fn files_that_root_adds_are_as_accessible_as_the_mirror() {
     assert_verifies(&fixture);
     assert_shared_with_service(&mirror);
 
-    prune(&fixture, ["--wanted-within", "0d", "--apply", "--all"]).expect_code(0);
+    prune(&fixture, ["--unused-for", "0d", "--yes", "--allow-empty"]).expect_code(0);
     assert_shared_with_service(&mirror);
 }
 
@@ -98,7 +98,7 @@ fn prune_frees_a_disk_without_inodes_but_obeys_the_grace_period() {
     const SCRIPT: &str = r#"
         cp -R mirror disk
         n=0; while true >disk/$n; do n=$((n + 1)); done
-        prune="prune --mirror disk/mirror --wanted-within 0d --lock lock.hcl --apply"
+        prune="mirror prune --mirror disk/mirror --unused-for 0d --lock lock.hcl --yes"
         "$0" $prune
         cp -R disk/mirror with-grace
         "$0" $prune --grace 0d && rm -r mirror && cp -R disk/mirror .

@@ -49,7 +49,7 @@ fn archive_requests(fixture: &Fixture) -> Vec<String> {
 }
 
 fn verify(fixture: &Fixture) -> Outcome {
-    fixture.run(["verify", "--mirror", "mirror", "--json"])
+    fixture.run(["mirror", "verify", "--mirror", "mirror", "--json"])
 }
 
 #[test]
@@ -80,7 +80,7 @@ fn archives_without_a_catalog_are_verified_by_their_registry() {
     fixture.mirror([&format!("{NET}@1.0.0")]).expect_code(0);
     assert_eq!(archive_requests(&fixture), [""; 0]);
     assert_eq!(files(&fixture), healthy);
-    let outcome = fixture.run(["verify", "--mirror", "mirror", "--require-signature"]);
+    let outcome = fixture.run(["mirror", "verify", "--mirror", "mirror", "--require-signature"]);
     outcome.expect_code(0);
 }
 
@@ -129,7 +129,8 @@ fn whole_directory_can_be_copied() {
     let mut fixture = mirrored();
     strip_to_terraform_layout(&fixture);
     fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data-of-another-machine"));
-    let outcome = fixture.run(["mirror", "--from", "mirror", "--to", "copy"]).expect_code(0);
+    let outcome =
+        fixture.run(["mirror", "copy", "--from", "mirror", "--to", "copy"]).expect_code(0);
     assert!(outcome.stdout.starts_with("mirrored 4 packages"), "{outcome}");
-    fixture.run(["verify", "--mirror", "copy"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", "copy"]).expect_code(0);
 }

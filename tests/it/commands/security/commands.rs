@@ -69,9 +69,16 @@ fn repositories_forge_no_output() {
         let fixture = Fixture::standard();
         fixture.cx.write("main.tf", "# a root module\n");
         fixture.cx.write(name, text);
-        for arguments in commands {
-            assert_not_forged(&fixture.cx.run(arguments));
-            let outcome = fixture.cx.run(arguments.iter().chain(&["--json"]));
+
+        let codes = match name {
+            ".terraform/modules/modules.json" => [0; 5],
+            "terraform.tfstate" => [1, 0, 0, 0, 1],
+            "x\n::error::FORGED\n/main.tf" => [12, 0, 0, 12, 0],
+            _ => [1; 5],
+        };
+        for (arguments, code) in commands.into_iter().zip(codes) {
+            assert_not_forged(&fixture.cx.run(arguments).expect_code(code));
+            let outcome = fixture.cx.run(arguments.iter().chain(&["--json"])).expect_code(code);
             outcome.json();
             assert_not_forged(&outcome);
         }
@@ -97,7 +104,7 @@ fn registries_forge_no_output() {
         let address = format!("{HOST}/acme/{ty}");
         for more in [&["-vv"][..], &["--json"]] {
             let arguments = ["mirror", &address, "--platform", "linux_amd64", "--to", "m"];
-            assert_not_forged(&fixture.cx.run(arguments.iter().chain(more)));
+            assert_not_forged(&fixture.cx.run(arguments.iter().chain(more)).expect_code(13));
         }
     }
 }
@@ -115,13 +122,14 @@ fn foreign_mirrors_forge_no_output() {
         entries[2]["status"] = json!({ "kind": "denied", "reason": forged });
     });
     let commands: [&[&str]; 5] = [
-        &["install", "--from", "mirror"],
-        &["versions", &net, "--from", "mirror"],
-        &["list", "--mirror", "mirror"],
-        &["verify", "--mirror", "mirror"],
-        &["mirror", "--from", "mirror", "--to", "copy"],
+        &["install", "--mirror", "mirror"],
+        &["versions", &net, "--mirror", "mirror"],
+        &["mirror", "list", "--mirror", "mirror"],
+        &["mirror", "verify", "--mirror", "mirror"],
+        &["mirror", "copy", "--from", "mirror", "--to", "copy"],
     ];
     let outcomes = commands.map(|arguments| fixture.cx.run(arguments));
+    assert_eq!(outcomes.each_ref().map(|outcome| outcome.code), [12, 0, 0, 10, 10]);
     outcomes.iter().for_each(assert_not_forged);
     assert!(outcomes[0].stderr.contains("FORGED"), "{}", outcomes[0]);
 }
@@ -179,12 +187,12 @@ fn git_settings_in_a_foreign_mirror_are_reported_and_not_obeyed() {
     git(dir, &["init", "--quiet", "--bare"]);
     // The objects are missing, so git would fetch them by a command of the settings.
     fs::write(dir.join("config"), hostile_settings(&fixture, "")).unwrap();
-    let outcome = fixture.fixture.run(["verify", "--mirror", "mirror"]).expect_code(11);
+    let outcome = fixture.fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(11);
     assert!(outcome.stdout.contains("/config"), "{outcome}");
-    fixture.install("a", ["--no-cache", "--from", "../mirror"]).expect_code(0);
+    fixture.install("a", ["--no-cache", "--mirror", "../mirror"]).expect_code(0);
     assert_eq!(fixture.content("a", "x/main.tf"), "# one\n");
-    fixture.fixture.run(["mirror", "--from", "mirror", "--to", "copy"]).expect_code(0);
-    fixture.fixture.run(["verify", "--mirror", "copy"]).expect_code(0);
+    fixture.fixture.run(["mirror", "copy", "--from", "mirror", "--to", "copy"]).expect_code(0);
+    fixture.fixture.run(["mirror", "verify", "--mirror", "copy"]).expect_code(0);
     assert!(!marker_file(&fixture).exists());
 }
 
@@ -249,8 +257,7 @@ fn local_repository_supplies_refs_and_objects_but_no_settings() {
     let committed = repository.work.join("committed.git");
     fs::rename(&own, &committed).unwrap();
     fixture.root("b", [("x", &format!("git::file://{}", committed.display()))]);
-    let outcome = fixture.install("b", ["--no-cache"]);
-    assert_ne!(outcome.code, 0, "{outcome}");
+    fixture.install("b", ["--no-cache"]).expect_code(13);
     assert!(!marker_file(&fixture).exists());
 }
 

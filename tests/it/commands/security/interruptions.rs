@@ -116,10 +116,10 @@ fn interrupted_run_as_json_is_reported_as_json() {
     fixture.registry.wait_for(&archive, 1);
     running.interrupt();
     let document = running.wait().expect_code(130).json();
-    assert_eq!(document["error"]["kind"], "interrupted");
+    assert_eq!(document["errors"][0]["kind"], "interrupted");
     // What was done before is told as well.
-    assert_eq!(document["packages"][0]["action"], "mirrored");
-    assert_eq!(document["summary"]["mirrored"], 1);
+    assert_eq!(document["result"]["packages"][0]["action"], "mirrored");
+    assert_eq!(document["result"]["summary"]["mirrored"], 1);
 }
 
 #[test]

@@ -66,7 +66,7 @@ fn silent_git_server_times_out_and_no_helper_survives() {
     assert_closed(connection);
     running.wait().expect_code(130);
     assert_eq!(tree::names(&fixture.fixture.cx.path("tmp")), [""; 0]);
-    fixture.fixture.cx.env("PROVENDER_STALL_TIMEOUT", "1");
+    fixture.fixture.cx.env("PROVENDER_STALL_TIMEOUT", "1s");
     let outcome = fixture.fixture.cx.run(arguments).expect_code(13);
 
     // On a slow machine, the timeout can stop git before it connects.

@@ -22,3 +22,9 @@ mod server;
 mod transit;
 #[cfg(unix)]
 mod writes;
+
+/// Whether an exit code is a verdict on tampered files: success, an unreadable file, a failed
+/// verification or a difference. A usage error or a crash is none.
+fn accepts_or_refuses(code: i32) -> bool {
+    matches!(code, 0 | 1 | 10 | 11)
+}

@@ -23,7 +23,7 @@ fn module_problems(outcome: &Outcome) -> Vec<String> {
     let describe = |it: &serde_json::Value| {
         format!("{} {}", it["kind"].as_str().unwrap(), it["key"].as_str().unwrap())
     };
-    outcome.json()["findings"].as_array().unwrap().iter().map(describe).collect()
+    outcome.result()["findings"].as_array().unwrap().iter().map(describe).collect()
 }
 
 #[test]

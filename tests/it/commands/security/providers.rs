@@ -33,7 +33,7 @@ fn list_of_keys_brings_a_new_key_to_a_machine_that_remembers_the_old_one() {
     fixture.cx.env("XDG_DATA_HOME", data);
     fixture.root([("acme/net", "1.0.0")]);
     fixture.install([]).expect_code(0);
-    let bring = ["--offline", "mirror", "--from", "mirror", "--to", "far"];
+    let bring = ["--offline", "mirror", "copy", "--from", "mirror", "--to", "far"];
     fixture.run(bring).expect_code(10);
     fixture.cx.run(bring.iter().chain(&["--keys", "keys.txt"])).expect_code(0);
     assert!(fixture.cx.read(&format!("far/{HOST}/acme/net/index.json")).contains("2.0.0"));
@@ -55,7 +55,7 @@ fn key_that_the_mirror_does_not_know_is_refused_until_it_is_accepted() {
     let path = fixture.mirrored("net").join("terraform-provider-net_2.0.0_linux_amd64.zip");
     fs::remove_file(path).unwrap();
     fixture.mirror([NEW]).expect_code(0);
-    fixture.cx.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    fixture.cx.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
 
 #[test]
@@ -64,14 +64,14 @@ fn key_that_was_only_listed_has_to_be_accepted() {
     fixture.mirror([OLD]).expect_code(0);
     fixture.mirror([NEW]).expect_code(10);
     fixture.mirror(["--accept-new-keys", NEW]).expect_code(0);
-    fixture.cx.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    fixture.cx.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
 
 #[test]
 fn first_use_trusts_every_key_of_that_run() {
     let fixture = Fixture::with_providers([with_compromised_registry(false)]);
     fixture.mirror([OLD, NEW]).expect_code(0);
-    fixture.cx.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    fixture.cx.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
 
 #[test]
@@ -86,7 +86,8 @@ fn key_that_a_mirror_has_pinned_holds_on_a_new_machine() {
     }
     fixture.run(["mirror", "--to", "other", "--platform", LINUX, NEW]).expect_code(0);
     // This machine now knows only the untrusted key.
-    for outcome in [fixture.mirror([NEW]), fixture.mirror(["--from", "other"])] {
+    let copy = ["mirror", "copy", "--from", "other", "--to", "mirror"];
+    for outcome in [fixture.mirror([NEW]), fixture.run(copy)] {
         let outcome = outcome.expect_code(10);
         assert!(outcome.stderr.contains("--accept-new-keys"), "{outcome}");
     }
@@ -180,16 +181,18 @@ fn expired_keys_follow_the_option() {
     }
     fixture.mirror([OLD]).expect_code(0);
     for (more, code, warns) in cases {
-        let usual = ["verify", "--mirror", "mirror"];
+        let usual = ["mirror", "verify", "--mirror", "mirror"];
         let outcome = fixture.cx.run(usual.iter().chain(more));
         assert_eq!(outcome.code, code, "{more:?}\n{outcome}");
         assert_eq!(outcome.stderr.contains("which has expired"), warns, "{more:?}\n{outcome}");
     }
-    let outcome =
-        fixture.cx.run(["verify", "--mirror", "mirror", "--expired-keys", "reject", "--json"]);
+    let outcome = fixture
+        .cx
+        .run(["mirror", "verify", "--mirror", "mirror", "--expired-keys", "reject", "--json"])
+        .expect_code(10);
     assert_eq!(problems(&outcome), ["expired-key 1.0.0 -"]);
     fixture.cx.env("OPENTOFU_ENFORCE_GPG_EXPIRATION", "true");
-    let outcome = fixture.cx.run(["--tool", "tofu", "verify", "--mirror", "mirror"]);
+    let outcome = fixture.cx.run(["--tool", "tofu", "mirror", "verify", "--mirror", "mirror"]);
     assert_eq!(outcome.code, 10, "{outcome}");
 }
 
@@ -210,13 +213,14 @@ fn signature_can_be_required() {
         NEXT,
     ]);
     outcome.expect_code(0);
-    assert_snapshot!(fixture.cx.run(["verify", "--mirror", "copy"]), @"
+    assert_snapshot!(fixture.cx.run(["mirror", "verify", "--mirror", "copy"]), @"
     code: 0
     --- stdout
     verified 1 package (1.3 KiB, 1 checksum only), no problems
     --- stderr
     ");
-    let outcome = fixture.cx.run(["verify", "--mirror", "copy", "--require-signature", "--json"]);
+    let outcome =
+        fixture.cx.run(["mirror", "verify", "--mirror", "copy", "--require-signature", "--json"]);
     assert_eq!(
         (problems(&outcome), outcome.code),
         (vec!["unsigned 1.1.0 linux_amd64".to_owned()], 10)
@@ -247,7 +251,7 @@ fn earlier_keys_of_a_publisher_stay_good_on_a_new_machine() {
     fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data-of-another-machine"));
     // It only sees the later key, but the mirror has pinned both.
     fixture.mirror(["--platform", "darwin_arm64", NEW]).expect_code(0);
-    fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
     let versions = fixture.mirror_json("index.json")["versions"].clone();
     assert_eq!(versions, json!({ "1.0.0": {}, "2.0.0": {} }));
     assert_eq!(fixture.downloads("acme/net", "1.0.0"), 1);
@@ -264,7 +268,7 @@ fn cached_package_counts_only_if_its_signer_does() {
     fixture.install([]).expect_code(0);
     fs::remove_file(fixture.cx.work_dir().join(LOCK)).unwrap();
     for outcome in
-        [fixture.mirror([NEW]), fixture.run(["lock", "--platform", LINUX, "--from", "foreign"])]
+        [fixture.mirror([NEW]), fixture.run(["lock", "--platform", LINUX, "--mirror", "foreign"])]
     {
         let outcome = outcome.expect_code(10);
         assert!(outcome.stderr.contains("is known to use `"), "{outcome}");
@@ -325,7 +329,7 @@ fn mirror_without_signatures_adds_nothing_to_a_provider_that_is_signed() {
         // Nothing asks for a signature here.
         bring(&from, "other", &[]).expect_code(0);
     }
-    fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
 
 #[test]
@@ -356,7 +360,7 @@ fn untrusted_signature_does_not_hide_the_releases_of_a_publisher_without_keys() 
     fixture.cx.config(&fixture.registry.host_block(TOFU));
     let net = format!("{TOFU}/acme/net");
     let mirror = |fixture: &Fixture, more: &[&str]| {
-        fixture.cx.run(["--tool", "tofu", "mirror", "--platform", LINUX].iter().chain(more))
+        fixture.cx.run([&["--tool", "tofu", "mirror"], more, &["--platform", LINUX]].concat())
     };
     mirror(&fixture, &[&net, "--to", "disk"]).expect_code(0);
     forget_signers(&mut fixture);
@@ -366,44 +370,41 @@ fn untrusted_signature_does_not_hide_the_releases_of_a_publisher_without_keys() 
     let index = format!("mirror/{net}/index.json");
     let listed = fixture.cx.read(&index);
 
-    for named in [&[][..], &[net.as_str()]] {
-        let arguments = [&["--from", "disk", "--to", "mirror"], named].concat();
+    for first in ["copy", net.as_str()] {
+        let arguments = [first, "--from", "disk", "--to", "mirror"];
         let outcome = mirror(&fixture, &arguments).expect_code(10);
         assert!(outcome.stderr.contains("is known to use no key"), "{outcome}");
         assert_eq!(fixture.cx.read(&index), listed);
     }
 
-    mirror(&fixture, &[&net, "--to", "mirror", "--check"]).expect_code(0);
+    mirror(&fixture, &[&net, "--to", "mirror", "--replace"]).expect_code(0);
     // A publisher may begin to sign.
-    mirror(&fixture, &["--from", "disk", "--to", "mirror", "--accept-new-keys"]).expect_code(0);
+    mirror(&fixture, &["copy", "--from", "disk", "--to", "mirror", "--accept-new-keys"])
+        .expect_code(0);
     assert!(fixture.cx.read(&index).contains("1.0.0"));
-    fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
 
 #[test]
 fn keys_of_kept_packages_are_recorded() {
     let fixture = Fixture::standard();
     fixture.mirror([OLD]).expect_code(0);
-    for more in [&[][..], &["--check"]] {
-        let usual = ["mirror", "--to", "mirror", "--platform", LINUX, OLD];
-        let keys = ["--keys", "keys.txt"];
-        let outcome = fixture.cx.run(usual.iter().chain(&keys).chain(more));
-        let outcome = outcome.expect_code(0);
-        assert!(outcome.stdout.contains("kept 1 package"), "{outcome}");
-        let expected = format!("{HOST}/acme/net {}", Signer::publisher().fingerprint());
-        assert!(fixture.cx.read("keys.txt").contains(&expected));
-        fs::remove_file(fixture.cx.work_dir().join("keys.txt")).unwrap();
-    }
+
+    let outcome = fixture.mirror([OLD, "--keys", "keys.txt"]).expect_code(0);
+
+    assert!(outcome.stdout.contains("kept 1 package"), "{outcome}");
+    let expected = format!("{HOST}/acme/net {}", Signer::publisher().fingerprint());
+    assert!(fixture.cx.read("keys.txt").contains(&expected));
 }
 
 #[test]
-fn check_adds_the_signature_to_a_package_that_came_without_one() {
+fn mirror_adds_the_signature_to_a_package_that_came_without_one() {
     let fixture = Fixture::standard();
     write_unsigned_mirror(&fixture);
     fixture.mirror(["--from", "unsigned", NEXT]).expect_code(0);
-    let verify = ["verify", "--mirror", "mirror", "--require-signature"];
+    let verify = ["mirror", "verify", "--mirror", "mirror", "--require-signature"];
     fixture.run(verify).expect_code(10);
-    fixture.mirror(["--check", NEXT]).expect_code(0);
+    fixture.mirror(["--require-signature", NEXT]).expect_code(0);
     fixture.run(verify).expect_code(0);
 }
 
@@ -424,11 +425,8 @@ fn expired_keys_are_checked_in_mirrors_as_well() {
         "{host}\nprovider_installation {{\n  filesystem_mirror {{\n    path = \"{}\"\n  }}\n}}\n",
         path.display()
     ));
-    let commands = [
-        &["install"][..],
-        &["lock", "--from", "mirror"],
-        &["mirror", "--to", "mirror", "--check", OLD],
-    ];
+    let commands =
+        [&["install"][..], &["lock", "--mirror", "mirror"], &["mirror", "--to", "mirror", OLD]];
     for command in commands {
         for (policy, code) in [("reject", 10), ("accept", 0)] {
             let usual = ["--no-cache", "--platform", LINUX, "--expired-keys", policy];
@@ -459,7 +457,7 @@ fn enforced_signature_applies_to_existing_packages() {
         &["verify", "--registry"][..],
         &["mirror", "--to", "mirror", &net],
         &["mirror", "--to", "copy", "--from", "mirror", &net],
-        &["lock", "--from", "mirror"],
+        &["lock", "--mirror", "mirror"],
     ];
     for (value, code) in [("false", 0), ("true", 10)] {
         fixture.cx.env("OPENTOFU_ENFORCE_GPG_VALIDATION", value);
@@ -468,7 +466,7 @@ fn enforced_signature_applies_to_existing_packages() {
             assert_eq!(outcome.code, code, "{command:?} {value}\n{outcome}");
         }
     }
-    fixture.run(["verify", "--mirror", "mirror"]).expect_code(10);
+    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(10);
     let path = fixture.cx.work_dir().join("mirror");
     fixture.cx.config(&format!(
         "{host}\nprovider_installation {{\n  filesystem_mirror {{\n    path = \"{}\"\n  }}\n}}\n",
@@ -483,7 +481,7 @@ fn unsigned_archive_that_does_not_match_the_lock_file_is_reported() {
     fixture.root([("acme/net", "1.1.0")]);
     fixture.install([]).expect_code(0);
     write_unsigned_mirror(&fixture);
-    let lock = ["lock", "--platform", LINUX, "--from", "unsigned"];
+    let lock = ["lock", "--platform", LINUX, "--mirror", "unsigned"];
     let warning = "is not one of the archives in the lock file";
     let outcome = fixture.run(lock).expect_code(0);
     assert!(!outcome.stderr.contains(warning), "{outcome}");
@@ -539,7 +537,7 @@ fn other_spelling_of_the_name_needs_no_option() {
     fixture.root([("acme/net", "")]);
     fixture.install([]).expect_code(0);
     fixture.mirror([NET]).expect_code(0);
-    fixture.run(["verify", "--mirror", "mirror", "--require-signature"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", "mirror", "--require-signature"]).expect_code(0);
 }
 
 #[test]
@@ -600,7 +598,7 @@ fn program_of_a_pull_request_is_installed_without_a_request_but_found() {
         assert_eq!(fs::read_dir(fixture.cx.cache().join("v1/archives")).unwrap().count(), 0);
         let outcome = verify(&fixture, &[]).expect_code(10);
         assert_eq!(problems(&outcome), ["unpublished-hash 1.0.0 -"], "{dir}");
-        assert_eq!(outcome.json()["findings"][0]["got"], h1);
+        assert_eq!(outcome.result()["findings"][0]["got"], h1);
     }
 }
 
@@ -620,8 +618,8 @@ fn packages_are_downloaded_until_every_hash_is_found() {
 fn package_that_cannot_be_downloaded_leaves_its_hash_unconfirmed() {
     let fixture = locked("linux_amd64,darwin_arm64");
     fixture.registry.route(&paths::archive("acme/net", "1.0.0", MACOS), Reply::status(403));
-    let outcome = verify(&fixture, &[]);
-    assert!(outcome.code != 0 && problems(&outcome).is_empty(), "{outcome}");
+    let outcome = verify(&fixture, &[]).expect_code(4);
+    assert!(problems(&outcome).is_empty(), "{outcome}");
 }
 
 #[test]
@@ -649,7 +647,7 @@ fn record_of_a_cache_in_the_checkout_confirms_no_hash() {
             .unwrap();
     }
     let outcome = verify(&fixture, &["--cache-dir", ".cache"]).expect_code(10);
-    assert_eq!(outcome.json()["findings"][0]["got"], h1);
+    assert_eq!(outcome.result()["findings"][0]["got"], h1);
 }
 
 #[test]
@@ -927,7 +925,7 @@ fn verify_registry_fails_for_links_that_it_cannot_follow() {
         let path = fixture.cx.work_dir().join(link);
         std::os::unix::fs::symlink("/proc/self/cwd/.hidden", path).unwrap();
 
-        let outcome = fixture.run(verify);
-        assert!(outcome.code != 0 && outcome.stderr.contains(link), "{link}: {outcome}");
+        let outcome = fixture.run(verify).expect_code(1);
+        assert!(outcome.stderr.contains(link), "{link}: {outcome}");
     }
 }

@@ -232,6 +232,7 @@ fn submodules_reach_neither_the_local_disk_nor_another_host() {
         repository.commit([("main.tf", "")], "v1");
         fixture.root("a", [("x", &repository.source("?ref=v1"))]);
         for outcome in [fixture.install("a", ["--no-cache"]), mirror(&fixture, &[])] {
+            let outcome = outcome.expect_code(1);
             assert!(outcome.stderr.contains(words), "{url}: {outcome}");
         }
         assert!(!fixture.installed("a", "x").exists());

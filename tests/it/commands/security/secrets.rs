@@ -111,28 +111,26 @@ fn no_secret_is_shown_or_left_anywhere() {
     fixture.cx.env("GIT_SSH_COMMAND", "false");
     fs::create_dir(fixture.cx.work_dir().join("carried")).unwrap();
     let mut shown = Vec::new();
-    let mut run = |arguments: &[&str], code: Option<i32>| {
-        let outcome = fixture.cx.run(arguments);
-        assert_eq!(Some(outcome.code), code.or(Some(outcome.code)), "{outcome}");
+    let mut run = |arguments: &[&str], code: i32| {
+        let outcome = fixture.cx.run(arguments).expect_code(code);
         shown.push(format!("{outcome}\n"));
     };
-    for root in ["root", "bad"] {
-        let code = (root == "root").then_some(0);
+    for (root, code, verify_code) in [("root", 0, 0), ("bad", 13, 1)] {
         run(&["-C", root, "install", "-vv"], code);
         run(&["-C", root, "lock", "-vv", "--json"], code);
-        run(&["-C", root, "verify", "-vv"], code);
-        run(&["-C", root, "outdated", "-vv"], None);
+        run(&["-C", root, "verify", "-vv"], verify_code);
+        run(&["-C", root, "outdated", "-vv"], code);
         run(&["mirror", "-vv", "--root", root, "--to", "mirror"], code);
         run(&["mirror", "--json", "--root", root, "--to", "mirror"], code);
     }
-    run(&["verify", "-vv", "--mirror", "mirror"], Some(0));
-    run(&["mirror", "receipt", "-vv", "carried/receipt.json", "--mirror", "mirror"], Some(0));
-    run(&["mirror", "export", "-vv", "carried/update.tar", "--mirror", "mirror"], Some(0));
-    run(&["explain", "-vv", &format!("{HOST}/acme/net")], None);
+    run(&["mirror", "verify", "-vv", "--mirror", "mirror"], 0);
+    run(&["mirror", "receipt", "-vv", "carried/receipt.json", "--mirror", "mirror"], 0);
+    run(&["mirror", "export", "-vv", "carried/update.tar", "--mirror", "mirror"], 0);
+    run(&["explain", "-vv", &format!("{HOST}/acme/net")], 0);
     for command in [
         &["-C", "root", "list"][..],
-        &["list", "--mirror", "mirror"],
-        &["prune", "--mirror", "mirror"],
+        &["mirror", "list", "--mirror", "mirror"],
+        &["mirror", "prune", "--mirror", "mirror", "--dry-run"],
         &["versions", &format!("{HOST}/acme/net")],
         &["auth", "status"],
         &["cache", "info"],
@@ -140,13 +138,12 @@ fn no_secret_is_shown_or_left_anywhere() {
         &["cache", "gc"],
     ] {
         for output in ["-vv", "--json"] {
-            run(&[command, &[output]].concat(), Some(0));
+            run(&[command, &[output]].concat(), 0);
         }
     }
-    run(&["install", &format!("-var=token={PLANTED_TOKEN}")], Some(2));
-    for command in ["login", "logout"] {
-        run(&[command, "-vv", HOST], None);
-    }
+    run(&["install", &format!("-var=token={PLANTED_TOKEN}")], 2);
+    run(&["login", "-vv", HOST], 12);
+    run(&["logout", "-vv", HOST], 0);
     let shown = shown.concat();
     let mut found: Vec<String> =
         secret_encodings().into_iter().filter(|it| shown.contains(it)).collect();
@@ -246,18 +243,18 @@ fn redirect_to_another_port_or_host_carries_no_token() {
 #[test]
 fn nothing_shows_the_token() {
     let fixture = with_token(registry_with_token());
-    for arguments in [
-        &["mirror", "-vv", "--to", "m", "--platform", LINUX, NET][..],
-        &["versions", "-vv", NET],
-        &["versions", "-vv", "--json", NET],
-        &["versions", "-vv", "registry.example.test/acme/dns"],
+    for (arguments, code) in [
+        (&["mirror", "-vv", "--to", "m", "--platform", LINUX, NET][..], 0),
+        (&["versions", "-vv", NET], 0),
+        (&["versions", "-vv", "--json", NET], 0),
+        (&["versions", "-vv", "registry.example.test/acme/dns"], 12),
     ] {
-        assert_no_token_shown(&fixture.cx.run(arguments));
+        assert_no_token_shown(&fixture.cx.run(arguments).expect_code(code));
     }
     // A registry that sends the token back in an error and in a URL.
     let leaky = Reply::redirect(&format!("/gone?token={TOKEN}"));
     fixture.registry.fault(&paths::versions("acme/net"), Fault::Reply(leaky));
-    assert_no_token_shown(&fixture.run(["versions", "-vv", NET]));
+    assert_no_token_shown(&fixture.run(["versions", "-vv", NET]).expect_code(12));
 }
 
 #[test]
@@ -297,7 +294,7 @@ fn password_of_netrc_goes_to_archives_alone() {
         let basic = requests.iter().filter_map(|request| request.header("authorization"));
         assert!(basic.into_iter().all(|value| value.starts_with("Basic ")));
         let verbose = fixture.run(["install", "--platform", LINUX, "-vv", "--no-cache"]);
-        assert_no_token_shown(&verbose);
+        assert_no_token_shown(&verbose.expect_code(0));
     }
 }
 
@@ -377,7 +374,9 @@ fn token_in_the_path_of_a_host_block_is_not_shown() {
         "host \"a.example.test\" {{\n services = {{ \"providers.v1\" = \"{url}\" }}\n}}\n"
     ));
     for command in ["versions", "explain"] {
-        assert_no_token_shown(&fixture.run([command, "-vv", "a.example.test/acme/net"]));
+        assert_no_token_shown(
+            &fixture.run([command, "-vv", "a.example.test/acme/net"]).expect_code(12),
+        );
     }
     assert!(fixture.registry.request_lines()[0].contains(TOKEN));
 }
@@ -446,8 +445,7 @@ fn messages_mask_passwords_in_every_position() {
     repository.commit([("main.tf", "")], "v1");
     let refuse = |fixture: &ModuleFixture, source: &str| {
         fixture.root("a", [("x", source)]);
-        let outcome = fixture.install("a", []);
-        assert_ne!(outcome.code, 0);
+        let outcome = fixture.install("a", []).expect_code(4);
         assert!(!outcome.to_string().contains("hunter"), "{source}: {outcome}");
     };
     refuse(&fixture, &format!("git::http://ci:hunter3@{host}/net.git"));
@@ -472,7 +470,7 @@ fn password_that_a_proxy_repeats_is_not_shown() {
     let proxy = fixture.server.base_url().replace("http://", "u:hunter2%23hunter2@");
     fixture.fixture.cx.env("http_proxy", proxy);
     fixture.root("a", [("m", "git::http://git.example/net.git")]);
-    let outcome = fixture.install("a", []);
+    let outcome = fixture.install("a", []).expect_code(13);
     assert!(outcome.stderr.contains("remote: wrong ***"), "{outcome}");
 }
 
@@ -509,7 +507,7 @@ fn server_cannot_undo_the_users_change_to_https() {
     fs::write(fixture.fixture.cx.home().join(".gitconfig"), settings).unwrap();
     fixture.fixture.cx.env("GIT_SSL_CAINFO", secure.ca_file());
     fixture.root("a", [("m", "git::http://git.example/net.git")]);
-    let outcome = mirror(&fixture, &[]);
+    let outcome = mirror(&fixture, &[]).expect_code(10);
     assert!(outcome.stderr.contains("from https to an unencrypted connection"), "{outcome}");
     assert!(fixture.requests().is_empty());
 }
@@ -552,11 +550,11 @@ fn empty_file_does_not_leak_the_environment() {
         assert!(outcome.stderr.contains(hint), "{outcome}");
         assert!(!requested_paths(&fixture, "hunter2"));
     }
-    let outcome = fixture.cx.run(["install", "-v"]);
+    let outcome = fixture.cx.run(["install", "-v"]).expect_code(12);
     let expected = "`[TEMP]/place`: using `tofu` because of `x.tofu`";
     assert!(outcome.stderr.contains(expected), "{outcome}");
     fixture.cx.env("PROVENDER_TOOL", "tofu");
-    fixture.cx.run(["install", "--modules-only"]);
+    fixture.cx.run(["install", "--modules-only"]).expect_code(12);
     assert!(requested_paths(&fixture, "xhunter2"));
 }
 
@@ -589,12 +587,12 @@ fn values_of_an_installed_module_are_not_sent_away() {
     let link = fixture.cx.work_dir().join("terraform.tfvars");
     symlink("a/.terraform/modules/p/prod.tfvars", &link).unwrap();
     let install = ["--modules-only", "--tool=terraform"];
-    assert_ne!(fixture.install(install).code, 0);
+    fixture.install(install).expect_code(12);
     fs::remove_file(link).unwrap();
     fixture.cx.write("main.tf", source_with(&fixture, "local.y"));
     let configuration = fixture.cx.work_dir().join("secrets.tf");
     symlink("a/.terraform/modules/p/main.tf", configuration).unwrap();
-    assert_ne!(fixture.install(install).code, 0);
+    fixture.install(install).expect_code(12);
     assert!(!requested_paths(&fixture, "hunter2"));
 }
 
@@ -605,8 +603,8 @@ fn the_name_of_a_workspace_is_not_taken_from_elsewhere() {
     let call = source_with(&fixture, "terraform.workspace");
     fixture.cx.write("r/main.tf", call);
     symlink("../../home", fixture.cx.work_dir().join("r/.terraform")).unwrap();
-    fixture.cx.run(["install", "--tool", "tofu", "-C", "r"]);
-    fixture.cx.run(["lock", "--tool", "tofu", "-C", "r"]);
+    fixture.cx.run(["install", "--tool", "tofu", "-C", "r"]).expect_code(1);
+    fixture.cx.run(["lock", "--tool", "tofu", "-C", "r"]).expect_code(12);
     assert!(!requested_paths(&fixture, "hunter2"));
 }
 
@@ -697,15 +695,18 @@ fn modules_manifest_cannot_point_to_outside_configuration() {
         let record = format!(
             "{{\"Modules\":[{{\"Key\":\"far\",\"Source\":\"{HOST}/acme/far/any\",\"Version\":\"1.0.0\",\"Dir\":\"{dir}\"}}]}}"
         );
-        for command in [
-            &["install"][..],
-            &["install", "--offline"],
-            &["--tool", "terraform", "install"],
-            &["lock", "--providers-only"],
-            &["outdated"],
+
+        // A record outside `.terraform` counts as not installed. A link is an error.
+        let code = i32::from(dir != "../private");
+        for (command, code) in [
+            (&["install"][..], code),
+            (&["install", "--offline"], code),
+            (&["--tool", "terraform", "install"], code),
+            (&["lock", "--providers-only"], 1),
+            (&["outdated"], code),
         ] {
             fixture.cx.write(MANIFEST, &record);
-            let outcome = fixture.cx.run(command);
+            let outcome = fixture.cx.run(command).expect_code(code);
             let case = format!("{command:?} with {dir}: {outcome}");
             assert!(!outcome.to_string().contains("hunter2"), "{case}");
             assert!(!requested_paths(&fixture, "hunter2"), "{case}");
@@ -733,7 +734,7 @@ fn a_lock_file_that_is_a_link_to_a_secret_is_not_quoted() {
         let secret = fixture.cx.write("../secret", "hunter2 = 1\n");
         symlink(secret, fixture.cx.work_dir().join(name)).unwrap();
         for command in ["install", "lock", "verify", "outdated", "list"] {
-            let outcome = fixture.cx.run([command]);
+            let outcome = fixture.cx.run([command]).expect_code(1);
             assert!(!outcome.to_string().contains("hunter2"), "{outcome}");
             assert!(outcome.stderr.contains("outside `.`"), "{command}: {outcome}");
         }
@@ -752,7 +753,7 @@ fn a_source_on_this_disk_reveals_no_other_files() {
     let (secret, wrong) = (fixture.cx.write("../secret", packed.finish().unwrap()), "0".repeat(32));
     let source = format!("file://{}?archive=tar.gz&checksum=md5:{wrong}", secret.display());
     fixture.cx.write("main.tf", call("m", &source));
-    let outcome = fixture.install([]);
+    let outcome = fixture.install([]).expect_code(10);
     assert!(
         outcome.stderr.contains("cannot unpack") && !outcome.stderr.contains("hunter2"),
         "{outcome}"
@@ -836,7 +837,7 @@ fn nothing_of_a_login_shows_its_secrets() {
     {
         let host = fixture.host();
         let arguments = arguments.iter().copied().chain([host.as_str()]);
-        let outcome = fixture.cx.run(arguments);
+        let outcome = fixture.cx.run(arguments).expect_code(0);
         assert!(!outcome.to_string().contains(TOKEN), "{outcome}");
     }
 }
@@ -848,8 +849,8 @@ fn named_lock_file_that_is_a_link_out_of_the_repository_is_not_quoted() {
     let private = fixture.cx.path("private");
     fs::write(&private, "hunter2 = 1\n").unwrap();
     std::os::unix::fs::symlink(private, fixture.cx.work_dir().join("lock.hcl")).unwrap();
-    let outcome = fixture.cx.run(["verify", "--registry", "--lock", "lock.hcl"]);
-    assert!(outcome.code != 0 && !outcome.to_string().contains("hunter2"), "{outcome}");
+    let outcome = fixture.cx.run(["verify", "--registry", "--lock", "lock.hcl"]).expect_code(1);
+    assert!(!outcome.to_string().contains("hunter2"), "{outcome}");
 }
 
 #[test]
@@ -885,7 +886,7 @@ fn the_line_below_an_error_shows_no_secret() {
       1 | {"locals": {"token": "***" ***}}
         |                            ^^^
     "#);
-    let outcome = fixture.install(["--json"]);
+    let outcome = fixture.install(["--json"]).expect_code(1);
     assert!(
         !outcome.stdout.contains(" | ") && !outcome.to_string().contains("hunter2"),
         "{outcome}"
@@ -900,18 +901,18 @@ fn no_line_is_shown_of_a_linked_file_or_of_one_outside_the_repository() {
     let outside = fixture.cx.path("outside");
     fs::create_dir(&outside).unwrap();
     fs::write(outside.join("main.tf"), "hunter2 = [\n").unwrap();
-    let shows_no_line = || {
-        let outcome = fixture.install([]);
+    let shows_no_line = |code| {
+        let outcome = fixture.install([]).expect_code(code);
         assert!(outcome.stderr.contains("syntax error"), "{outcome}");
         assert!(!outcome.to_string().contains("hunter2"), "{outcome}");
     };
     fixture.cx.write("main.tf", "module \"m\" {\n  source = \"../outside\"\n}\n");
-    shows_no_line();
+    shows_no_line(1);
     fixture.root([("acme/net", "")]);
     for name in ["a.tf", ".terraform.lock.hcl", ".provender.lock.hcl", "provender.hcl"] {
         let link = fixture.cx.work_dir().join(name);
         symlink("secret.tfvars", &link).unwrap();
-        shows_no_line();
+        shows_no_line(if name == "provender.hcl" { 2 } else { 1 });
         fs::remove_file(link).unwrap();
     }
 }
@@ -952,16 +953,18 @@ fn unit_sees_values_of_its_source_only_inside_the_repository() {
     fixture.cx.write("repo/terraform.tfvars", "fallback = null\ntyped = {}\n");
     fixture.cx.write("repo/spy/main.tf", format!("{CONST}{}", source_with(&fixture, "var.x")));
 
-    for (source, is_visible) in [("../outside", false), ("./inside", true)] {
+    for (source, is_visible, codes) in
+        [("../outside", false, [12, 12, 12, 12, 11, 12]), ("./inside", true, [12; 6])]
+    {
         write_unit(&fixture, source, "");
         let named = source_with(&fixture, "local.name").replace("\"m\"", "\"named\"");
         fixture.cx.write(&format!("repo/{source}/main.tf"), format!("{declarations}{named}"));
         fixture.cx.write(&format!("repo/{source}/db/main.tf"), "");
         fixture.cx.write(&format!("repo/{source}/token"), "hunter2");
 
-        for (name, text) in &cases {
+        for ((name, text), code) in cases.iter().zip(codes) {
             let path = fixture.cx.write(&format!("repo/{name}"), text);
-            let outcome = fixture.run(["lock", "--tool=tofu", "-C", "repo"]);
+            let outcome = fixture.run(["lock", "--tool=tofu", "-C", "repo"]).expect_code(code);
 
             assert_eq!(outcome.stderr.contains("/hunter2/"), is_visible, "{text}\n{outcome}");
             assert_eq!(requested_paths(&fixture, "hunter2"), is_visible, "{text}");
@@ -983,12 +986,12 @@ fn generated_file_reads_the_repository_but_not_a_remote_source() {
     let generate = "generate \"g\" {\n  path = \"g.tf\"\n  if_exists = \"overwrite\"\n  contents = file(\"g.txt\")\n}\n";
     write_unit(fixture, &private.source("?ref=v1"), generate);
 
-    for (value, expected) in [
-        ("local.key", "a value of the unit's source, which is outside the repository"),
-        ("file(\"${path.module}/name\")", "/public/"),
+    for (value, code, expected) in [
+        ("local.key", 11, "a value of the unit's source, which is outside the repository"),
+        ("file(\"${path.module}/name\")", 12, "/public/"),
     ] {
         fixture.cx.write("repo/g.txt", source_with(fixture, value));
-        let outcome = fixture.run(["lock", "--tool=tofu", "-C", "repo"]);
+        let outcome = fixture.run(["lock", "--tool=tofu", "-C", "repo"]).expect_code(code);
 
         assert!(outcome.stderr.contains(expected), "{outcome}");
         assert!(!requested_paths(fixture, "hunter2"));
@@ -1007,12 +1010,13 @@ fn verify_registry_uses_only_allowed_environment_variables() {
         fixture.cx.write("main.tf", format!("{CONST}{}", source_with(&fixture, reference)));
         fixture.cx.write(".provender.lock.hcl", "");
 
-        let outcome = fixture.run(["verify", "--registry", "--tool=tofu", "--allow-env=OTHER"]);
-        assert_ne!(outcome.code, 0);
+        let outcome = fixture
+            .run(["verify", "--registry", "--tool=tofu", "--allow-env=OTHER"])
+            .expect_code(12);
         assert!(outcome.stderr.contains(&format!("`--allow-env {name}`")), "{outcome}");
         assert!(!outcome.stderr.contains("hunter2") && !requested_paths(&fixture, "hunter2"));
 
-        fixture.run(["verify", "--registry", "--tool=tofu", "--allow-env", name]);
+        fixture.run(["verify", "--registry", "--tool=tofu", "--allow-env", name]).expect_code(12);
         assert!(requested_paths(&fixture, "hunter2"), "{name}");
     }
 }

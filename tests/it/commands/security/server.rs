@@ -95,7 +95,7 @@ fn compressed_git_request_has_a_limit() {
 fn slow_clients_are_disconnected() {
     let mut fixture = large_fixture();
     mirror_to(&fixture, "mirror", NET);
-    fixture.cx.env("PROVENDER_STALL_TIMEOUT", "1");
+    fixture.cx.env("PROVENDER_STALL_TIMEOUT", "1s");
     let mut server = MirrorServer::start(&fixture.cx, "mirror");
     let encrypted = MirrorServer::start_with_tls(&fixture.cx, "mirror");
     let never_reads = server.begin(&format!("GET /{}", archive_path("1.0.0")), &[], b"");

@@ -93,13 +93,13 @@ fn changed_or_cut_export_changes_nothing() {
 fn script_must_pass_the_digest() {
     let fixture = filled();
     export(&fixture, "near", "far").unwrap();
-    assert_snapshot!(fixture.run(["mirror", "import", UPDATE, "--to", "far"]), @"
+    assert_snapshot!(fixture.run(["mirror", "import", UPDATE, "--mirror", "far"]), @"
     code: 2
     --- stdout
     --- stderr
     error: `--digest` is required without a terminal
 
-    hint: pass the digest that `provender mirror export` printed with `--digest sha256:…`; carry it separately from the file
+    hint: pass the digest that `mirror export` printed with `--digest sha256:…`; carry it separately from the file
     ");
     assert_eq!(files(&fixture, "far"), [""; 0]);
 }
@@ -107,27 +107,14 @@ fn script_must_pass_the_digest() {
 #[cfg(target_os = "linux")]
 #[test]
 fn terminal_shows_the_digest_and_asks() {
-    use std::io::Write;
-
-    use rustix::pty::{OpenptFlags, ioctl_tiocgptpeer, openpt, unlockpt};
+    use crate::support::terminal::run_with_input;
 
     let fixture = filled();
     let digest = export(&fixture, "near", "far").unwrap();
     for (answer, code) in [("", 10), ("no", 10), ("yes", 0)] {
-        let flags = OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC;
-        let mut screen = fs::File::from(openpt(flags).unwrap());
-        unlockpt(&screen).unwrap();
-        let terminal = ioctl_tiocgptpeer(&screen, flags).unwrap();
-        let mut command = fixture.cx.command(["mirror", "import", UPDATE, "--to", "far"]);
-        command.stdin(terminal.try_clone().unwrap()).stderr(terminal);
-        let child = command.stdout(std::process::Stdio::piped()).spawn().unwrap();
-        drop(command);
-        writeln!(screen, "{answer}").unwrap();
-        let mut shown = Vec::new();
-        // Linux reports the end of a terminal as an error.
-        let _end = screen.read_to_end(&mut shown);
-        let shown = String::from_utf8_lossy(&shown);
-        assert_eq!(child.wait_with_output().unwrap().status.code(), Some(code), "{shown}");
+        let command = fixture.cx.command(["mirror", "import", UPDATE, "--mirror", "far"]);
+        let shown = run_with_input(command, answer).expect_code(code).stderr;
+
         assert!(shown.contains(&digest), "{shown}");
         assert_eq!(files(&fixture, "far").is_empty(), code != 0);
     }
@@ -211,7 +198,7 @@ fn new_key_crosses_with_a_digest_but_not_in_a_copy() {
     let far = Fixture::with_providers([]);
     let path = |name: &str| fixture.cx.work_dir().join(name).to_str().unwrap().to_owned();
     let (from, to) = (path("near"), path("far"));
-    let outcome = far.run(["mirror", "--from", &from, "--to", &to]).expect_code(10);
+    let outcome = far.run(["mirror", "copy", "--from", &from, "--to", &to]).expect_code(10);
     assert!(outcome.stderr.contains("--accept-new-keys"), "{outcome}");
     transfer(&far, &from, &to);
     assert_eq!(files(&fixture, "far"), files(&fixture, "near"));

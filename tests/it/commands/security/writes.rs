@@ -202,7 +202,7 @@ fn entry_with_backslash_path_traversal() {
 #[test]
 fn symlink_in_an_archive_becomes_no_link() {
     let fixture = with_archive(release_with_entry(entry("passwd", 0o120_777, b"/etc/passwd")));
-    let outcome = fixture.install(["--dir", "plugins", NET]);
+    let outcome = fixture.install(["--dir", "plugins", NET]).expect_code(0);
     let linked = tree::tree(&fixture.cx.work_dir()).into_iter().find(|line| line.contains(" -> "));
     assert_eq!(linked, None, "{outcome}");
 }

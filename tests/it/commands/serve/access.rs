@@ -100,7 +100,7 @@ fn git_and_provender_work_with_the_downloaded_settings() {
     modules.root("a", [("net", &repository.source("?ref=v1"))]);
     modules.fixture.run(["mirror", "--root", "a", "--to", "mirror"]).expect_code(0);
     let server = MirrorServer::start_with_token(&modules.fixture.cx, &["mirror"]);
-    let install = ["-C", "a", "install", "--from", &server.url];
+    let install = ["-C", "a", "install", "--mirror", &server.url];
     let refused = modules.fixture.run(install);
     assert!(refused.code != 0 && refused.stderr.contains("requires credentials"), "{refused}");
     server.configure(&mut modules.fixture.cx);

@@ -95,7 +95,7 @@ fn only_the_archive_request_fetches_a_module() {
     assert_location(&server, "2.0.0", "module.zip");
     let archives = ["1.0.0", "2.0.0"].map(|it| get(&format!("{it}/module.zip")).body);
     assert!(archives.iter().all(|it| it.starts_with(b"PK")));
-    origins.fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    origins.fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 
     origins.fixture.registry.intercept(|_| Some(Reply::status(400)));
     let rule = format!("deny \"{HOST}/acme/vpc/aws@3.0.0\" {{ reason = \"leaks\" }}\n");
@@ -150,7 +150,7 @@ fn repositories_are_fetched_on_a_miss_and_for_unknown_refs() {
     let third = net.commit([("main.tf", "# 3")], "v3");
     run_git(&client, &format!("-C a fetch origin {third}")).expect_code(0);
     run_git(&client, &format!("clone --branch=v9 {url} d")).expect_code(128);
-    origins.fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    origins.fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
 
 #[test]
@@ -215,7 +215,7 @@ fn clients_and_registries_reach_no_other_host_and_no_login() {
 fn provender_installs_from_an_empty_mirror_and_sees_new_versions() {
     let origins = origins();
     let (net, registry) = (origins.repository("net"), &origins.fixture.registry);
-    let server = start(&origins, &["--list-ttl", "0"]);
+    let server = start(&origins, &["--list-ttl", "0s"]);
     let client = TestContext::new(env!("CARGO_BIN_EXE_provender"));
     for (dir, version) in [("a", "1.0.0"), ("b", "2.0.0")] {
         let commit = net.commit([("sub/main.tf", &format!("# {version}"))], version);
@@ -224,7 +224,7 @@ fn provender_installs_from_an_empty_mirror_and_sees_new_versions() {
         registry.publish(&ProviderSpec::new("acme/net").version(version));
         let calls = call("vpc", &format!("{HOST}/acme/vpc/aws")) + &call("net", &source);
         client.write(&format!("{dir}/main.tf"), module([("acme/net", "")]) + &calls);
-        let from = ["--from", &server.url];
+        let from = ["--mirror", &server.url];
         client.run(["-C", dir, "lock", "--modules-only"].iter().chain(&from)).expect_code(0);
         client
             .run(["-C", dir, "install", "--platform", "linux_amd64"].iter().chain(&from))
@@ -236,7 +236,7 @@ fn provender_installs_from_an_empty_mirror_and_sees_new_versions() {
         assert!(client.read(&format!("{dir}/.terraform.lock.hcl")).contains(version));
         assert_eq!(client.read(&format!("{dir}/.provender.lock.hcl")).matches(&commit).count(), 2);
     }
-    origins.fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    origins.fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
 
 #[test]
@@ -250,7 +250,7 @@ fn locked_commit_is_pulled_if_the_stored_branch_is_older() {
         origins.root(dir, [("x", &net.source("?ref=main"))]);
         origins.fixture.run(["-C", dir, "lock"]).expect_code(0);
 
-        origins.install(dir, ["--no-cache", "--from", &server.url]).expect_code(0);
+        origins.install(dir, ["--no-cache", "--mirror", &server.url]).expect_code(0);
         assert_eq!(origins.content(dir, "x/main.tf"), format!("# {dir}"));
     }
 }
@@ -301,9 +301,9 @@ fn module_without_its_lfs_files_is_refused() {
 
     let mut client = TestContext::new(env!("CARGO_BIN_EXE_provender"));
     client.write("main.tf", call("net", &net.source("?ref=v2")));
-    let refused = client.run(["install", "--from", &server.url]).expect_code(10);
+    let refused = client.run(["install", "--mirror", &server.url]).expect_code(10);
     assert!(refused.stderr.contains("uses git-lfs for `sub/b.zip`"), "{refused}");
 
     client.env("GIT_LFS_SKIP_SMUDGE", "1");
-    client.run(["install", "--from", &server.url]).expect_code(0);
+    client.run(["install", "--mirror", &server.url]).expect_code(0);
 }

@@ -72,7 +72,7 @@ fn new_certificate_is_used_once_its_key_has_arrived() {
     let mut fixture = mirrored_fixture();
     let mut server = MirrorServer::start_with_tls(&fixture.cx, "mirror");
     let url = server.url.clone();
-    let list_versions = ["versions", NET, "--from", &url];
+    let list_versions = ["versions", NET, "--mirror", &url];
     let authority = Authority::generate();
     let (certificate, key) = authority.server_pem(&[]);
 
@@ -123,7 +123,7 @@ fn start_names_what_is_missing_or_ignored() {
 
     let cases: [(&str, &[&str]); 3] = [
         (&pull, &["`provider_installation`", "cannot run `git`", "_TOKENFILE`", "`--allow-host "]),
-        ("serve mirror --list-ttl 1h --jobs 2", &["`--list-ttl`", "`--jobs`"]),
+        ("serve mirror --list-ttl 1h --max-size 1GiB", &["`--list-ttl`", "`--max-size`"]),
         ("serve mirror --pull-through --offline", &["ignoring `--pull-through`"]),
     ];
     for (arguments, expected) in cases {

@@ -55,7 +55,7 @@ fn rules_for_stored_versions_change_without_a_restart() {
     }
     // This client has no rules of its own, and reads `catalog.json`.
     fixture.root_in("client", [("acme/net", "")]);
-    fixture.install_in("client", ["--from", &server.url]).expect_code(0);
+    fixture.install_in("client", ["--mirror", &server.url]).expect_code(0);
     assert!(fixture.cx.read("client/.terraform.lock.hcl").contains("\"1.0.0\""));
 
     fixture.cx.write("provender.hcl", "deny {");

@@ -84,7 +84,7 @@ fn lock_file_equals_that_of_a_direct_install_and_the_mirror_is_ordinary() {
         assert_eq!(fixture.lock_file(), direct);
         assert_eq!(fixture.registry.request_lines().is_empty(), is_stored);
     }
-    fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
 
 #[test]
@@ -116,7 +116,7 @@ fn lists_are_kept_until_a_version_is_unknown_or_their_upstream_fails() {
     let net = |a, b| ProviderSpec::new("acme/net").version(a).version(b);
     let fixture = Fixture::with_providers([net("0.9.0", "1.0.0")]);
     mirror_to(&fixture, "mirror", &format!("{NET}@0.9.0"));
-    let (caching, eager) = (start(&fixture, &[]), start(&fixture, &["--list-ttl", "0"]));
+    let (caching, eager) = (start(&fixture, &[]), start(&fixture, &["--list-ttl", "0s"]));
     assert_eq!(versions(&caching), ["0.9.0", "1.0.0"]);
     assert_eq!(versions(&eager), ["0.9.0", "1.0.0"]);
 

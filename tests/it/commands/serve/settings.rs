@@ -98,7 +98,7 @@ fn copy_of_a_mirror_knows_the_hosts_with_other_services() {
     let registry = registry_with("tfe.v2");
     let host = registry.host();
     mirror_to(&fixture, "mirror", &format!("{host}/acme/net"));
-    fixture.run(["mirror", "--from", "mirror", "--to", "copy"]).expect_code(0);
+    fixture.run(["mirror", "copy", "--from", "mirror", "--to", "copy"]).expect_code(0);
 
     let has_host_block = |options: &[&str]| {
         let usual = ["mirror", "settings", "https://mirror.example", "--mirror", "copy"];

@@ -27,7 +27,7 @@ fn fixture() -> Fixture {
 /// Starts a server with room for `count` packages.
 fn start(fixture: &Fixture, count: usize) -> MirrorServer {
     let size = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX).len();
-    let limit = (count * size + 100).to_string();
+    let limit = format!("{}B", count * size + 100);
 
     let arguments = ["serve", "mirror", "--upstream", HOST, "--max-size", &limit];
     MirrorServer::from_command(fixture.cx.command(arguments))
@@ -36,7 +36,7 @@ fn start(fixture: &Fixture, count: usize) -> MirrorServer {
 fn stop_and_verify(fixture: &Fixture, mut server: MirrorServer) {
     server.terminate();
     server.wait();
-    fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
 
 #[track_caller]
@@ -108,7 +108,7 @@ fn pull_fails_if_all_packages_were_also_added_or_imported() {
 
     mirror_to(&fixture, "mirror", &format!("{NET}@1.0.0"));
     mirror_to(&fixture, "other", &format!("{NET}@2.0.0"));
-    fixture.run(["mirror", "--from", "other", "--to", "mirror"]).expect_code(0);
+    fixture.run(["mirror", "copy", "--from", "other", "--to", "mirror"]).expect_code(0);
 
     for _ in 0..2 {
         assert_eq!(server.get(&archive_path("3.0.0")).status(), 507);
@@ -231,7 +231,7 @@ fn repository_is_evicted_unless_a_tag_has_moved() {
         refs
     };
     let evict =
-        || stop_and_verify(&origins.fixture, start_with_git(&origins, &["--max-size", "1"]));
+        || stop_and_verify(&origins.fixture, start_with_git(&origins, &["--max-size", "1B"]));
 
     assert!(pull().contains("refs/tags/v1"));
     evict();

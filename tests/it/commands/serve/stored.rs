@@ -179,7 +179,7 @@ fn sigterm_lets_a_running_download_finish() {
 
     `provender` needs no settings:
 
-      provender install --from [URL]/
+      provender install --mirror [URL]/
     ");
 }
 
@@ -217,7 +217,7 @@ fn settings_have_the_address_of_the_request() {
 
     # These providers are not signed:
     #   registry.opentofu.org/acme/dns
-    # If `init` refuses one, run `provender install --from https://mirror.example/`.
+    # If `init` refuses one, run `provender install --mirror https://mirror.example/`.
     # That URL also works as a `network_mirror`.
     "#);
     let printed =
@@ -236,7 +236,7 @@ fn provender_installs_over_tls() {
     let _silent = server.connect("");
     fixture.registry.clear_requests();
     fixture.root([("acme/net", "2.0.0")]);
-    fixture.install(["--from", &server.url]).expect_code(0);
+    fixture.install(["--mirror", &server.url]).expect_code(0);
     assert!(fixture.lock_file().unwrap().contains("2.0.0"));
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }

@@ -12,7 +12,7 @@ use crate::support::serve::MirrorServer;
 use crate::support::signing::Signer;
 use crate::support::{Fault, ProviderSpec, Reply, Signing};
 
-const NO_CACHE: [&str; 2] = ["--list-ttl", "0"];
+const NO_CACHE: [&str; 2] = ["--list-ttl", "0s"];
 
 fn net(versions: &[&str]) -> ProviderSpec {
     versions.iter().fold(ProviderSpec::new("acme/net"), |spec, version| spec.version(version))
@@ -117,7 +117,7 @@ fn withdrawn_provider_has_a_warning_while_it_is_the_newest() {
     fixture.registry.publish(&net(&["1.0.0", "2.0.0-rc1"]));
     assert!(warnings(&server).contains("1.1.0 was withdrawn"));
     assert_eq!(server.get(&archive_path("1.1.0")).status(), 200);
-    fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 
     // Another server knows it without the registry.
     fixture.registry.fault(&paths::versions("acme/net"), Fault::status(400));

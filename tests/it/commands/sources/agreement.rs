@@ -34,7 +34,8 @@ fn no_command_asks_a_registry_if_a_mirror_is_configured() {
             &["verify", "--fix", "--platform", LINUX],
             &["install", "--locked", "--platform", LINUX],
         ] {
-            fixture.cx.run(command.iter().chain(&["--no-cache"])).expect_code(0);
+            let no_cache = (command[0] != "versions").then_some("--no-cache");
+            fixture.cx.run(command.iter().chain(&no_cache)).expect_code(0);
             assert_eq!(fixture.registry.request_lines(), [""; 0], "{setting}: {command:?}");
         }
 
@@ -52,13 +53,13 @@ fn lock_says_how_to_get_what_a_filesystem_mirror_lacks() {
     fixture.methods(&fixture.filesystem_mirror(""));
 
     let outcome = fixture.run(["lock", "--platform", LINUX]).expect_code(0);
-    assert!(outcome.stderr.contains("`provender lock --from registry`"), "{outcome}");
+    assert!(outcome.stderr.contains("`provender lock --no-mirror`"), "{outcome}");
     assert!(!fixture.lock_file().unwrap().contains("zh:"));
 
     let outcome = fixture.run(["lock", "--platform", "darwin_arm64"]).expect_code(12);
-    assert!(outcome.stderr.contains("pass `--from registry`"), "{outcome}");
+    assert!(outcome.stderr.contains("pass `--no-mirror`"), "{outcome}");
 
-    fixture.run(["lock", "--platform", "darwin_arm64", "--from", "registry"]).expect_code(0);
+    fixture.run(["lock", "--platform", "darwin_arm64", "--no-mirror"]).expect_code(0);
     assert!(fixture.lock_file().unwrap().contains("zh:"));
     fixture.run(["lock", "--check", "--platform", LINUX]).expect_code(0);
 }
@@ -74,16 +75,26 @@ fn providers_lock_ignores_the_installation_methods() {
 }
 
 #[test]
-fn registry_means_no_mirror_in_the_variable_and_for_mirror() {
+fn no_mirror_variable_overrides_configured_mirrors() {
     let mut fixture = fixture();
     fixture.cx.write("provender.hcl", "mirror = \"mirror\"\n");
-    fixture.cx.env("PROVENDER_MIRROR", "registry");
+    fixture.cx.env("PROVENDER_MIRROR", "mirror");
+    fixture.cx.env("PROVENDER_NO_MIRROR", "1");
 
     fixture.install([]).expect_code(0);
     assert!(fixture.lock_file().unwrap().contains("\"1.1.0\""));
+}
 
-    fixture.mirror([NET, "--from", "registry"]).expect_code(0);
-    assert_eq!(fixture.downloads("acme/net", "2.0.0"), 1);
+#[test]
+fn mirror_option_overrides_the_variable_and_may_be_named_registry() {
+    let mut fixture = fixture();
+    let dir = fixture.cx.work_dir();
+    fs::rename(dir.join("mirror"), dir.join("registry")).unwrap();
+    fixture.cx.env("PROVENDER_NO_MIRROR", "1");
+
+    fixture.install(["--mirror", "registry"]).expect_code(0);
+
+    assert!(fixture.lock_file().unwrap().contains("\"1.0.0\""));
 }
 
 #[test]
@@ -116,5 +127,5 @@ fn lock_refuses_another_package_from_a_directory_in_the_checkout() {
     fixture.run(["lock", "--platform", LINUX]).expect_code(10);
     assert_eq!(fixture.lock_file(), locked);
 
-    fixture.run(["lock", "--platform", LINUX, "--from", "registry"]).expect_code(0);
+    fixture.run(["lock", "--platform", LINUX, "--no-mirror"]).expect_code(0);
 }

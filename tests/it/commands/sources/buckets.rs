@@ -112,7 +112,7 @@ fn invalid_variables_of_other_stores_are_ignored() {
 #[test]
 fn stalled_download_is_resumed_after_the_stall_timeout() {
     let (mut fixture, bucket) = with_filled_bucket();
-    fixture.cx.env("PROVENDER_STALL_TIMEOUT", "1");
+    fixture.cx.env("PROVENDER_STALL_TIMEOUT", "1s");
     bucket.server.fault_when("GET /mirrors/vpc.zip", When::Nth(1), Fault::Stall { after: 10 });
 
     install(&fixture, &[&source(&bucket, "vpc.zip")], &[]).expect_code(0);

@@ -246,12 +246,12 @@ fn pointers_of_git_lfs_are_not_cached_and_a_stalled_download_ends() {
     }
     fixture.install("a", []).expect_code(0);
     write_settings(&fixture, "[filter \"lfs\"]\nsmudge = tail -f /dev/null\n");
-    fixture.fixture.cx.env("PROVENDER_STALL_TIMEOUT", "3");
+    fixture.fixture.cx.env("PROVENDER_STALL_TIMEOUT", "3s");
     let mut outcome = fixture.install("b", []).expect_code(13);
 
     // On a slow machine, the short timeout can stop an earlier command of git.
     if !outcome.stderr.contains("stopped `git lfs`") {
-        fixture.fixture.cx.env("PROVENDER_STALL_TIMEOUT", "30");
+        fixture.fixture.cx.env("PROVENDER_STALL_TIMEOUT", "30s");
         outcome = fixture.install("b", []).expect_code(13);
     }
 

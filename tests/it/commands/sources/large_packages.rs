@@ -94,8 +94,10 @@ fn provider_passes_through_the_plugin_cache() {
 fn provider_passes_through_a_mirror_directory() {
     let fixture = provider_fixture();
     mirror_provider(&fixture, "root/mirror");
-    fixture.run(["verify", "--mirror", "root/mirror", "--require-signature"]).expect_code(0);
-    install_provider(&fixture, ["--from", "mirror", "--no-cache"], Origin::Elsewhere);
+    fixture
+        .run(["mirror", "verify", "--mirror", "root/mirror", "--require-signature"])
+        .expect_code(0);
+    install_provider(&fixture, ["--mirror", "mirror", "--no-cache"], Origin::Elsewhere);
 }
 
 #[test]
@@ -104,10 +106,10 @@ fn provider_passes_through_a_bucket() {
     let bucket = TestBucket::start(&mut fixture.cx);
     let url = bucket.url("mirror");
     mirror_provider(&fixture, &url);
-    fixture.run(["verify", "--mirror", &url, "--require-signature"]).expect_code(0);
-    install_provider(&fixture, ["--from", &url, "--no-cache"], Origin::Elsewhere);
-    fixture.run(["mirror", "--from", &url, "--to", "copy", "--no-cache"]).expect_code(0);
-    fixture.run(["verify", "--mirror", "copy"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", &url, "--require-signature"]).expect_code(0);
+    install_provider(&fixture, ["--mirror", &url, "--no-cache"], Origin::Elsewhere);
+    fixture.run(["mirror", "copy", "--from", &url, "--to", "copy", "--no-cache"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", "copy"]).expect_code(0);
 }
 
 #[test]
@@ -115,7 +117,7 @@ fn provider_comes_from_a_network_mirror() {
     let mut fixture = provider_fixture();
     mirror_provider(&fixture, "mirror");
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
-    install_provider(&fixture, ["--from", &server.url("/"), "--no-cache"], Origin::Elsewhere);
+    install_provider(&fixture, ["--mirror", &server.url("/"), "--no-cache"], Origin::Elsewhere);
     fixture.uninstall_in("root");
     use_only(&mut fixture, "network_mirror", &format!("url = \"{}\"", server.url("/")));
     install_provider(&fixture, [], Origin::Elsewhere);
@@ -126,7 +128,7 @@ fn provider_passes_through_an_oci_registry() {
     let mut fixture = provider_fixture();
     let oci = TestOciRegistry::start(OciAuth::None);
     mirror_provider(&fixture, &oci.url("m"));
-    install_provider(&fixture, ["--from", &oci.url("m"), "--no-cache"], Origin::Elsewhere);
+    install_provider(&fixture, ["--mirror", &oci.url("m"), "--no-cache"], Origin::Elsewhere);
     fixture.uninstall_in("root");
     let template = format!("{}/m/${{hostname}}/${{namespace}}/${{type}}", oci.server.host());
     use_only(&mut fixture, "oci_mirror", &format!("repository_template = \"{template}\""));
@@ -238,8 +240,8 @@ fn pass_through_mirrors(source: fn(&Fixture) -> String) -> Fixture {
     fixture.cx.write("root/main.tf", call("large", &source(&fixture)));
     fixture.mirror(["--root", "root"]).expect_code(0);
     for (from, to) in [("mirror", &*url), (&*url, "copy")] {
-        fixture.run(["mirror", "--from", from, "--to", to]).expect_code(0);
-        fixture.run(["verify", "--mirror", to]).expect_code(0);
+        fixture.run(["mirror", "copy", "--from", from, "--to", to]).expect_code(0);
+        fixture.run(["mirror", "verify", "--mirror", to]).expect_code(0);
     }
     fixture
 }
@@ -252,7 +254,7 @@ fn install_from_copy(fixture: &Fixture) {
     fixture.registry.clear_requests();
     fs::write(fixture.cx.home().join(".gitconfig"), "").unwrap();
     for from in [copy.display().to_string(), server.url("/")] {
-        fixture.install_in("root", ["--from", &from, "--no-cache"]).expect_code(0);
+        fixture.install_in("root", ["--mirror", &from, "--no-cache"]).expect_code(0);
         expect_plugin_in(&data.join("modules/large"));
         fs::remove_dir_all(&data).unwrap();
     }

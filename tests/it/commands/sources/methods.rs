@@ -345,7 +345,7 @@ fn settings_for_requests_are_reported_where_requests_are_made() {
     );
     assert!(!outcome.stderr.contains("oci_credentials"), "{outcome}");
     fixture.mirror(["--lock", ".terraform.lock.hcl"]).expect_code(0);
-    let verify = ["verify", "--lock", ".terraform.lock.hcl", "--platform", LINUX];
+    let verify = ["mirror", "verify", "--lock", ".terraform.lock.hcl", "--platform", LINUX];
     for arguments in [
         &[&verify[..], &["--mirror", "mirror"]].concat()[..],
         &["auth", "status"],

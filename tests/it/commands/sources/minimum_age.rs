@@ -74,7 +74,7 @@ fn a_release_from_yesterday_is_held_back_until_it_is_a_week_old() {
     assert_held_back(&fixture.run(["lock", "--upgrade", "--platform", LINUX]));
     locks(&fixture, "1.1.0");
     assert_held_back(&fixture.run(["outdated", "--check"]));
-    let row = &fixture.run(["outdated", "--json"]).json()["outdated"][0];
+    let row = &fixture.run(["outdated", "--json"]).result()["outdated"][0];
     assert_eq!((&row["allowed"], &row["newest"]), (&json!("1.1.0"), &json!("1.1.0")));
     assert_held_back(&fixture.mirror([NET]));
     // Only versions that pass are counted.
@@ -134,7 +134,7 @@ fn a_mirror_warns_if_one_lock_file_lifts_the_age_for_everybody() {
     let outcome = fixture.cx.run(roots).expect_code(0);
     let warning = "a lock file needs `registry.example.test/acme/net` 2.0.0, so all clients";
     assert!(outcome.stderr.contains(warning), "{outcome}");
-    let listed = fixture.run(["list", "--mirror", "mirror"]).expect_code(0);
+    let listed = fixture.run(["mirror", "list", "--mirror", "mirror"]).expect_code(0);
     assert!(!listed.stdout.contains("held back"), "{listed}");
 }
 
@@ -164,7 +164,7 @@ fn options_replace_the_general_age_and_blocks_of_the_file_stay() {
     let mut fixture = fixture("min_age = \"7d\"\n");
     let chosen = |fixture: &Fixture, arguments: &[&str]| {
         let outcome = fixture.cx.run(["explain", NET, "--json"].iter().chain(arguments));
-        outcome.json()["explanation"]["version"].as_str().map(str::to_owned)
+        outcome.result()["version"].as_str().map(str::to_owned)
     };
     let is = |version: &str| Some(version.to_owned());
     assert_eq!(chosen(&fixture, &[]), is("1.1.0"));

@@ -257,7 +257,7 @@ fn thousands_of_tags_are_fetched_into_a_mirror_and_stay_where_they_were() {
     let refs = [("old", format!("?ref={name}5999")), ("new", "?ref=v2".to_owned())];
     let calls = refs.map(|(name, query)| (name, repository.source(&query)));
     fixture.root("a", calls.each_ref().map(|(name, source)| (*name, source.as_str())));
-    fixture.install("a", ["--from", "../mirror"]).expect_code(0);
+    fixture.install("a", ["--mirror", "../mirror"]).expect_code(0);
     assert_eq!(fixture.content("a", "old/main.tf"), "# one\n");
     assert_eq!(fixture.content("a", "new/main.tf"), "# two\n");
 }

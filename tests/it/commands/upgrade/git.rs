@@ -6,7 +6,7 @@ use crate::commands::upgrade::upgrade_as_announced;
 
 #[test]
 fn commit_pin_moves_only_if_its_comment_names_its_tag() {
-    for options in [&["-C", "a"][..], &["-C", "a", "--from", "../mirror"]] {
+    for options in [&["-C", "a"][..], &["-C", "a", "--mirror", "../mirror"]] {
         let modules = ModuleFixture::new();
         let fixture = &modules.fixture;
         let repository = modules.repository("net");

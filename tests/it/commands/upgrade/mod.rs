@@ -79,7 +79,7 @@ fn describe_rows<'r>(rows: impl IntoIterator<Item = &'r Value>, fields: [&str; 2
 fn upgrade_as_announced(fixture: &Fixture, options: &[&str]) -> String {
     let run = |command: &[&str]| {
         let arguments = [command, &["--json", "--platform", LINUX], options].concat();
-        fixture.cx.run(arguments).expect_code(0).json()
+        fixture.cx.run(arguments).expect_code(0).result()
     };
 
     let outdated = run(&["outdated"]);
@@ -152,7 +152,7 @@ fn only_the_characters_of_versions_change() {
     ");
     assert_eq!(fixture.cx.read("main.tf"), text("=1.1.0", "~> 1.1.0"));
     fixture.run(["lock", "--check", "--platform", LINUX]).expect_code(0);
-    let again = upgrade(&fixture, &["--json"]).expect_code(0).json();
+    let again = upgrade(&fixture, &["--json"]).expect_code(0).result();
     assert_eq!(again["upgrades"], json!([]));
 }
 
@@ -192,7 +192,7 @@ fn denied_and_young_releases_are_skipped() {
     ");
     assert_eq!(fixture.cx.read("main.tf"), module([("acme/net", "1.1.0")]));
 
-    let held_back = &fixture.run(["outdated", "--json"]).json()["outdated"][0]["held_back"];
+    let held_back = &fixture.run(["outdated", "--json"]).result()["outdated"][0]["held_back"];
     assert_eq!(held_back["version"], "1.3.0");
     assert!(held_back["until"].as_str().is_some_and(|time| time.ends_with('Z')), "{held_back}");
 }
@@ -405,10 +405,23 @@ fn outdated_shows_only_the_named_address_and_suggests_a_similar_one() {
     let fixture = with_module("");
     fixture.cx.write("main.tf", far("\"1.0.0\""));
 
-    let document = fixture.run(["outdated", "--json", "module.far"]).expect_code(0).json();
+    let document = fixture.run(["outdated", "--json", "module.far"]).expect_code(0).result();
     let rows = describe_rows(document["outdated"].as_array().unwrap(), ["current", "compatible"]);
     assert_eq!(rows, ["acme/far/any 1.0.0 1.1.0"]);
 
     let outcome = fixture.run(["outdated", "far"]).expect_code(12);
     assert!(outcome.stderr.contains("did you mean `module.far`?"), "{outcome}");
+}
+
+#[test]
+fn check_previews_and_fails_until_the_upgrade_is_done() {
+    let fixture = Fixture::with_providers([net()]);
+    fixture.root([("acme/net", "1.0.0")]);
+
+    let check = upgrade(&fixture, &["--check"]).expect_code(11);
+    assert_eq!(check.stdout, upgrade(&fixture, &["--dry-run"]).expect_code(0).stdout);
+    assert_eq!(fixture.lock_file(), None);
+
+    upgrade(&fixture, &[]).expect_code(0);
+    upgrade(&fixture, &["--check"]).expect_code(0);
 }

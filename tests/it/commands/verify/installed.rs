@@ -311,10 +311,10 @@ fn healthy_root_module_gives_no_finding() {
 fn expired_keys_option_is_rejected_if_no_signature_is_checked() {
     let fixture = installed();
     let reject = ["--expired-keys", "reject"];
-    for more in [&[][..], &["--lock", ".terraform.lock.hcl", "--mirror", "."]] {
-        let outcome = verify(&fixture, &[&reject, more].concat()).expect_code(2);
-        assert!(outcome.stderr.contains("no signatures are checked"), "{outcome}");
-    }
+
+    let outcome = verify(&fixture, &reject).expect_code(2);
+    assert!(outcome.stderr.contains("no signatures are checked"), "{outcome}");
+
     verify(&fixture, &[&reject[..], &["--registry"]].concat()).expect_code(0);
 }
 
@@ -393,7 +393,7 @@ fn every_lock_file_below_is_verified() {
     let verify = |more: &[&str]| verify(&fixture, &[&["--recursive"], more].concat());
     let outcome = verify(&["--json"]).expect_code(0);
     let roots = |outcome: &crate::support::Outcome| -> Vec<(String, String)> {
-        let report = outcome.json();
+        let report = outcome.result();
         let packages = report["packages"].as_array().unwrap().iter();
         let text = |value: &serde_json::Value| value.as_str().unwrap().to_owned();
         packages.map(|it| (text(&it["root"]), text(&it["action"]))).collect()
@@ -442,11 +442,9 @@ fn lock_file_has_to_be_there() {
     assert_eq!(code(&["verify", "--recursive"]), 1);
     assert_eq!(code(&["verify", "--lock", "x"]), 2);
     assert_eq!(code(&["verify", "--lock", "x", "--registry"]), 1);
-    assert_eq!(code(&["verify", "--mirror", "x"]), 1);
-    assert_eq!(code(&["verify", "--mirror", "https://x.example/"]), 2);
-    assert_eq!(code(&["verify", "--quick"]), 2);
-    let signed = ["verify", "--recursive", "--mirror", "x", "--require-signature"];
-    assert_eq!(code(&signed), 2);
+    assert_eq!(code(&["mirror", "verify", "--mirror", "x"]), 1);
+    assert_eq!(code(&["mirror", "verify", "--mirror", "https://x.example/"]), 2);
+    assert_eq!(code(&["verify", "--registry", "--mirror", "x"]), 2);
 }
 
 #[test]

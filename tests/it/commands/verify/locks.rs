@@ -24,8 +24,15 @@ fn net() -> ProviderSpec {
 }
 
 fn verify(fixture: &Fixture, more: &[&str]) -> Outcome {
-    let usual = ["verify", "--lock", LOCK, "--platform", LINUX];
-    fixture.cx.run(usual.iter().chain(more))
+    verify_locks(fixture, &["--lock", LOCK], more)
+}
+
+/// Runs `mirror verify` if `more` names a mirror, and otherwise `verify`.
+fn verify_locks(fixture: &Fixture, locks: &[&str], more: &[&str]) -> Outcome {
+    let command: &[&str] =
+        if more.contains(&"--mirror") { &["mirror", "verify"] } else { &["verify"] };
+
+    fixture.cx.run([command, locks, &["--platform", LINUX], more].concat())
 }
 
 fn edit_lock(fixture: &Fixture, change: impl FnOnce(String) -> String) {
@@ -328,10 +335,7 @@ fn every_lock_file_below_is_compared_and_each_package_fetched_once() {
     }
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     let url = server.url("/");
-    let verify = |place: &[&str]| {
-        let usual = ["verify", "--recursive", "--platform", LINUX];
-        fixture.cx.run(usual.iter().chain(place))
-    };
+    let verify = |place: &[&str]| verify_locks(&fixture, &["--recursive"], place);
     for place in [&["--mirror", "mirror"][..], &["--mirror", &url], &["--registry"]] {
         verify(place).expect_code(0);
     }

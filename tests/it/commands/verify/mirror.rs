@@ -1,4 +1,4 @@
-//! `verify --mirror DIR`: a healthy mirror gives no finding, and every damage is found, named and told by the exit code.
+//! `mirror verify`: a healthy mirror gives no finding, and every damage is found, named and told by the exit code.
 
 use std::fs;
 use std::path::PathBuf;
@@ -79,8 +79,7 @@ fn copy(fixture: &Fixture, from: &str, to: &str) {
 
 /// The problems in the JSON document: kind, version and platform.
 pub(crate) fn problems(outcome: &Outcome) -> Vec<String> {
-    let document: Value =
-        serde_json::from_str(&outcome.stdout).unwrap_or_else(|error| panic!("{error}\n{outcome}"));
+    let document = outcome.result();
     let findings =
         document["findings"].as_array().unwrap_or_else(|| panic!("no findings\n{outcome}"));
     let text = |finding: &Value| {
@@ -92,7 +91,7 @@ pub(crate) fn problems(outcome: &Outcome) -> Vec<String> {
 }
 
 fn verify(fixture: &Fixture, more: &[&str]) -> Outcome {
-    let usual = ["verify", "--mirror", "mirror"];
+    let usual = ["mirror", "verify", "--mirror", "mirror"];
     fixture.cx.run(usual.iter().chain(more))
 }
 
@@ -101,7 +100,7 @@ fn healthy_mirror_gives_no_finding() {
     let fixture = mirrored();
     let before = tree::tree_with_digests(&fixture.cx.work_dir());
     fixture.registry.clear_requests();
-    for more in [&[][..], &["--quick"], &["--require-signature"], &["--expired-keys", "reject"]] {
+    for more in [&[][..], &["--require-signature"], &["--expired-keys", "reject"]] {
         insta::allow_duplicates! {
             assert_snapshot!(verify(&fixture, more), @"
             code: 0
@@ -119,7 +118,7 @@ fn healthy_mirror_gives_no_finding() {
 fn problems_as_json_have_what_the_manual_says() {
     let fixture = mirrored();
     remove(&fixture, &archive("1.0.0", LINUX));
-    let document = verify(&fixture, &["--json"]).json();
+    let document = verify(&fixture, &["--json"]).result();
     let path = file(&fixture, &archive("1.0.0", LINUX));
     let finding = serde_json::json!({
         "kind": "missing", "address": NET, "version": "1.0.0", "platform": LINUX,
@@ -128,7 +127,7 @@ fn problems_as_json_have_what_the_manual_says() {
     });
     assert_eq!(document["findings"], serde_json::json!([finding]));
     assert_eq!(document["summary"]["verified"], 3);
-    assert_eq!(document["error"]["kind"], "difference");
+    assert_eq!(verify(&fixture, &["--json"]).errors()[0]["kind"], "difference");
     assert_eq!(document["packages"][0]["action"], "verified");
     assert_eq!(document["packages"][0]["verdict"], "signed");
 }
@@ -136,7 +135,7 @@ fn problems_as_json_have_what_the_manual_says() {
 #[test]
 fn what_is_not_verified_is_not_reported_as_signed() {
     let verdicts = |fixture: &Fixture| -> Vec<Value> {
-        let document = verify(fixture, &["--json"]).json();
+        let document = verify(fixture, &["--json"]).result();
         let packages = document["packages"].as_array().unwrap().iter();
         packages.map(|it| it["verdict"].clone()).collect()
     };
@@ -164,14 +163,14 @@ fn directory_without_mirror_files_is_not_a_mirror() {
     fixture.cx.write("empty/.git/config", "");
     fixture.cx.write("other/notes.txt", "");
     for dir in ["empty", "other"] {
-        let outcome = fixture.cx.run(["verify", "--mirror", dir, "--fix"]);
+        let outcome = fixture.cx.run(["mirror", "verify", "--mirror", dir, "--fix"]);
         let words = format!("`{dir}` is not a mirror");
         assert!(outcome.stderr.contains(&words), "{outcome}");
         assert_eq!((outcome.code, outcome.stdout.as_str()), (1, ""), "{outcome}");
     }
     for part in ["", "/acme", "/acme/net"] {
         let dir = format!("mirror/{HOST}{part}");
-        let outcome = fixture.cx.run(["verify", "--mirror", &dir]).expect_code(1);
+        let outcome = fixture.cx.run(["mirror", "verify", "--mirror", &dir]).expect_code(1);
         let words = "hint: it seems to be part of the mirror `mirror`";
         assert!(outcome.stderr.contains(words), "{outcome}");
     }
@@ -181,8 +180,8 @@ fn directory_without_mirror_files_is_not_a_mirror() {
 fn empty_argument_is_not_a_mirror() {
     let fixture = Fixture::standard();
     for arguments in [
-        &["verify", "--mirror", ""][..],
-        &["lock", "--from", ""],
+        &["mirror", "verify", "--mirror", ""][..],
+        &["lock", "--mirror", ""],
         &["mirror", "--to", "mirror", "--from", "", NET],
     ] {
         fixture.cx.run(arguments).expect_code(2);
@@ -201,7 +200,7 @@ fn version_with_upper_case_letters_needs_its_unpacked_files() {
     verify(&fixture, &["--fix"]).expect_code(0);
     assert_eq!(digests(&fixture), healthy);
     write(&fixture, "3.0.0-RC2/linux_amd64/more", "evil");
-    let found = problems(&verify(&fixture, &["--quick", "--json"]));
+    let found = problems(&verify(&fixture, &["--json"]));
     assert_eq!(found, ["wrong-index 3.0.0-RC2 -"]);
     verify(&fixture, &["--fix"]).expect_code(0);
     assert_eq!(digests(&fixture), healthy);
@@ -212,7 +211,7 @@ fn stray_file_does_not_change_the_package_count() {
     let fixture = mirrored();
     write(&fixture, "notes.txt", "");
     write(&fixture, ".terraform-provider-net_1.0.0_linux_amd64.zip", "poison");
-    let document = verify(&fixture, &["--json"]).json();
+    let document = verify(&fixture, &["--json"]).result();
     assert_eq!(document["summary"]["verified"], 4);
 }
 
@@ -259,7 +258,7 @@ fn archive_that_cannot_be_read_is_not_verified() {
     let path = file(&fixture, &archive("1.0.0", LINUX));
     if remove_permissions(&path) {
         let outcome = verify(&fixture, &["--json"]).expect_code(1);
-        let document = outcome.json();
+        let document = outcome.result();
         assert_eq!(document["summary"]["verified"], 3, "{outcome}");
     }
 }
@@ -296,7 +295,7 @@ fn flipped_bit_in_a_large_package_is_found_and_fixed() {
     let fixture = Fixture::with_providers([net.platforms([LINUX])]);
     fixture.mirror([NET]).expect_code(0);
     edit(&fixture, &archive("1.0.0", LINUX), |bytes| bytes[12 << 20] ^= 1);
-    let outcome = verify(&fixture, &["--quick", "--fix", "--json"]).expect_code(0);
+    let outcome = verify(&fixture, &["--fix", "--json"]).expect_code(0);
     assert_eq!(problems(&outcome), ["mismatch 1.0.0 linux_amd64 fixed"]);
 }
 
@@ -310,15 +309,19 @@ fn keys_file_overrides_the_keys_in_the_mirror() {
     fixture.cx.write("keys.txt", keys.replace(publisher.key_id(), untrusted.key_id()));
     let outcome = verify(&fixture, &["--keys", "keys.txt", "--json"]).expect_code(10);
     assert_eq!(problems(&outcome), ["changed-key 1.0.0 -", "changed-key 1.1.0 -"]);
+
+    // As the hint says, although the mirror already has the package.
+    fixture.mirror(["--keys", "keys.txt", "--accept-new-keys", NET]).expect_code(0);
+    verify(&fixture, &["--keys", "keys.txt"]).expect_code(0);
 }
 
 #[test]
 fn mirror_without_a_value_is_the_one_in_the_environment() {
     let mut fixture = mirrored();
-    fixture.run(["verify", "--mirror"]).expect_code(2);
+    fixture.run(["mirror", "verify"]).expect_code(2);
     fixture.cx.env("PROVENDER_MIRROR", "mirror");
-    let outcome = fixture.run(["verify", "--mirror", "--json"]).expect_code(0);
-    assert_eq!(outcome.json()["summary"]["verified"], 4);
+    let outcome = fixture.run(["mirror", "verify", "--json"]).expect_code(0);
+    assert_eq!(outcome.result()["summary"]["verified"], 4);
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -400,7 +403,6 @@ fn every_damage_is_found_and_fix_leaves_only_unknown_files() {
         let outcome = verify(&fixture, &["--json"]);
         assert_eq!(problems(&outcome), expected, "{name}: {outcome}");
         assert_eq!(outcome.code, code, "{name}: {outcome}");
-        assert_eq!(verify(&fixture, &["--quick"]).code, code, "{name}");
         assert_eq!(digests(&fixture), damaged, "{name}");
         let outcome = verify(&fixture, &["--fix"]);
         let (code, files) = if after_fix == Repaired { (0, &healthy) } else { (code, &damaged) };
@@ -455,7 +457,7 @@ fn mirror_without_catalogs_is_compared_with_its_index_and_not_repaired() {
             write(&fixture, &format!("{version}.json"), document.to_string());
         }
         damage(&fixture);
-        let outcome = verify(&fixture, &["--json", "--quick", "--fix"]).expect_code(code);
+        let outcome = verify(&fixture, &["--json", "--fix"]).expect_code(code);
         assert_eq!(problems(&outcome), expected);
         assert_eq!(verify(&fixture, &["--require-signature"]).code, 10);
         fs::remove_dir_all(fixture.mirrored("net")).unwrap();

@@ -1,4 +1,4 @@
-//! `verify --mirror` and the modules of a mirror: kinds of damage, one at a time.
+//! `mirror verify` and the modules of a mirror: kinds of damage, one at a time.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -66,12 +66,9 @@ fn with_filled_mirror() -> Fixture {
 #[test]
 fn a_healthy_mirror_gives_no_finding() {
     let fixture = with_filled_mirror();
-    for depth in
-        [&["verify", "--mirror", "mirror"][..], &["verify", "--mirror", "mirror", "--quick"]]
-    {
-        let outcome = fixture.cx.run(depth).expect_code(0);
-        assert!(outcome.stdout.contains("4 modules, no problems"), "{outcome}");
-    }
+
+    let outcome = fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
+    assert!(outcome.stdout.contains("4 modules, no problems"), "{outcome}");
 }
 
 #[test]
@@ -81,12 +78,20 @@ fn every_damage_is_found_and_fix_leaves_only_unknown_files() {
     for &(damage, kind, path, code) in DAMAGES {
         tree::copy(&mirror_dir(&fixture), &damaged);
         damage(&damaged);
-        let outcome = fixture.run(["verify", "--mirror", "damaged", "--json"]).expect_code(code);
-        let json = outcome.json();
+        let outcome =
+            fixture.run(["mirror", "verify", "--mirror", "damaged", "--json"]).expect_code(code);
+        let json = outcome.result();
         let [finding] = &json["findings"].as_array().unwrap()[..] else { panic!("{outcome}") };
         assert_eq!(finding["kind"], kind, "{outcome}");
         assert!(finding["path"].as_str().unwrap().ends_with(path), "{outcome}");
-        let fix = fixture.run(["verify", "--mirror", "damaged", "--fix", "--allow-host=localhost"]);
+        let fix = fixture.run([
+            "mirror",
+            "verify",
+            "--mirror",
+            "damaged",
+            "--fix",
+            "--allow-host=localhost",
+        ]);
         fix.expect_code(if kind == "stray" { code } else { 0 });
         fs::remove_dir_all(&damaged).unwrap();
     }
@@ -99,10 +104,10 @@ fn offline_fix_deletes_damaged_packages() {
     for file in &files {
         flip_bit(file);
     }
-    let outcome = fixture.run(["verify", "--mirror", "mirror", "--fix", "--offline"]);
+    let outcome = fixture.run(["mirror", "verify", "--mirror", "mirror", "--fix", "--offline"]);
     assert!(files.iter().all(|file| !file.exists()), "{outcome}");
     fixture.mirror(["--root", "root"]).expect_code(0);
-    fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
 
 #[test]
@@ -110,8 +115,9 @@ fn locked_module_that_the_mirror_lacks_is_a_warning() {
     let fixture = with_filled_mirror();
     fixture.run(["lock", "--chdir", "root", "--platform", LINUX]).expect_code(0);
     let lock = "root/.terraform.lock.hcl";
-    let verify =
-        || fixture.run(["verify", "--mirror", "mirror", "--platform", LINUX, "--lock", lock]);
+    let verify = || {
+        fixture.run(["mirror", "verify", "--mirror", "mirror", "--platform", LINUX, "--lock", lock])
+    };
     assert_eq!(verify().expect_code(0).stderr, "");
     fs::remove_dir_all(mirror_dir(&fixture).join("catalogs/git")).unwrap();
     let outcome = verify().expect_code(0);
@@ -128,7 +134,7 @@ fn fix_accepts_only_the_bytes_in_the_catalog_entry() {
     fixture.registry.route(place, Reply::body(evil));
     let outcome = fixture
         .cx
-        .run(["verify", "--mirror", "mirror", "--fix", "--allow-host=localhost"])
+        .run(["mirror", "verify", "--mirror", "mirror", "--fix", "--allow-host=localhost"])
         .expect_code(10);
     assert!(outcome.stderr.contains("has changed at its origin"), "{outcome}");
     assert!(!archive.exists());

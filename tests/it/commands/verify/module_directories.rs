@@ -77,7 +77,7 @@ fn another_directory_is_found_and_repaired() {
         ] {
             redirect(&fixture, &from, &to);
             let outcome = run(&fixture, &["verify", "--json"]).expect_code(10);
-            let finding = &outcome.json()["findings"][0];
+            let finding = &outcome.result()["findings"][0];
             assert_eq!(finding["kind"], "mismatch", "{outcome}");
             assert_eq!(finding["key"], key, "{outcome}");
             assert_eq!(finding["got"], to.as_str(), "{outcome}");
@@ -121,9 +121,9 @@ fn another_directory_that_the_registry_names_is_refused_with_both() {
         "`{HOST}/acme/deep/any//modules/ep` is now in the directory `pkg/other/modules/ep` of its package, but `pkg/modules/ep` is locked"
     );
     for arguments in [
-        &["--no-cache", "install", "--modules-only", "--locked"][..],
-        &["--no-cache", "lock"],
-        &["--no-cache", "mirror", "--root", ".", "--to", "mirror"],
+        &["install", "--no-cache", "--modules-only", "--locked"][..],
+        &["lock", "--no-cache"],
+        &["mirror", "--no-cache", "--root", ".", "--to", "mirror"],
     ] {
         let outcome = run(&fixture, arguments).expect_code(10);
         let is_mirror = arguments.contains(&"mirror");
@@ -187,7 +187,7 @@ fn a_local_call_through_a_link_out_of_the_package_is_reported_alike() {
     };
     lock("h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=");
     let outcome = run(&fixture, &["verify", "--json"]);
-    lock(outcome.json()["findings"][0]["got"].as_str().unwrap());
+    lock(outcome.result()["findings"][0]["got"].as_str().unwrap());
     let outcome = run(&fixture, &["verify"]).expect_code(1);
     assert!(outcome.stderr.contains(told), "{outcome}");
 }

@@ -43,7 +43,7 @@ fn edit(fixture: &Fixture, file: &str, from: &str, to: &str) {
 
 /// The findings as `KIND KEY`, those that are mended in parentheses.
 fn findings(outcome: &Outcome) -> Vec<String> {
-    let json = outcome.json();
+    let json = outcome.result();
     let findings = json["findings"].as_array().unwrap().iter();
     let word = |finding: &serde_json::Value| {
         let kind = finding["kind"].as_str().unwrap();
@@ -254,7 +254,7 @@ fn a_tree_of_the_changed_archive_is_refused_with_both_hashes() {
     fs::remove_file(fixture.cx.work_dir().join(LOCK)).unwrap();
     fixture.install([]).expect_code(0);
     fixture.cx.write(LOCK, &lock_text);
-    let json = verify(&fixture, &["--json"]).expect_code(10).json();
+    let json = verify(&fixture, &["--json"]).expect_code(10).result();
     let got = json["findings"][0]["got"].as_str().unwrap().to_owned();
     assert!(got.starts_with("h1:") && got != expected);
     assert_eq!(

@@ -6,6 +6,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::commands::module_fixture::ModuleFixture;
+use crate::commands::security::accepts_or_refuses;
 use crate::support::tree;
 
 const LOCK: &str = ".provender.lock.hcl";
@@ -154,6 +155,9 @@ fn no_pair_of_mutations_gets_other_files_accepted() {
             other.1(&fixture);
         }
         let mut judge = |what: &str, code: i32, is_right: bool| {
+            if !accepts_or_refuses(code) {
+                faults.push(format!("{}, {}: {what} with exit code {code}", one.0, other.0));
+            }
             if code == 0 && !is_right {
                 faults.push(format!("{}, {}: {what}", one.0, other.0));
             }

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use provender::archive::hash_directory;
 
 use crate::commands::fixture::{Fixture, LINUX};
+use crate::commands::security::accepts_or_refuses;
 use crate::support::tree;
 
 const LOCK: &str = "a/.terraform.lock.hcl";
@@ -160,6 +161,7 @@ fn no_pair_of_mutations_gets_other_files_accepted() {
         let is_other = || tree::tree_with_digests(&place) != expected && !is_reported();
         if has_cache {
             let verified = fixture.run(["verify", "--platform", LINUX, "-C", "a"]);
+            assert!(accepts_or_refuses(verified.code), "{verified}");
             if verified.code == 0 && is_other() {
                 faults.push(format!("{}, {}: verified", one.0, other.0));
             }
@@ -167,6 +169,7 @@ fn no_pair_of_mutations_gets_other_files_accepted() {
             remove(&cache);
         }
         let outcome = fixture.install_in("a", ["--locked"]);
+        assert!(accepts_or_refuses(outcome.code), "{outcome}");
         if outcome.code == 0 && is_other() {
             let cache = if has_cache { "" } else { ", without a cache" };
             faults.push(format!("{}, {}{cache}: installed", one.0, other.0));

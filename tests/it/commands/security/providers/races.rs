@@ -27,7 +27,7 @@ fn later_of_two_first_runs_accepts_no_other_key() {
     assert!(outcome.stderr.contains("but this provider is known to use `"), "{outcome}");
     assert!(!outcome.stderr.contains("could not be compared"), "{outcome}");
     assert!(!fixture.mirrored("net").join("2.0.0.json").exists());
-    fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
 
 #[test]
@@ -57,10 +57,9 @@ fn verify_with_fix_does_not_disturb_a_run() {
     run.wait_for_line(|line| line.starts_with("mirrored "));
     fixture.registry.wait_for(&archive("2.0.0"), 1);
     // 1.1.0 is stored, but not yet in the catalog.
-    let outcome = fixture.run(["verify", "--mirror", "mirror", "--fix"]);
-    assert!(matches!(outcome.code, 0 | 11), "{outcome}");
+    fixture.run(["mirror", "verify", "--mirror", "mirror", "--fix"]).expect_code(11);
     fixture.registry.resume_stalled();
     run.wait().expect_code(0);
-    let outcome = fixture.run(["verify", "--mirror", "mirror"]).expect_code(0);
+    let outcome = fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
     assert!(outcome.stdout.contains("verified 3 packages"), "{outcome}");
 }

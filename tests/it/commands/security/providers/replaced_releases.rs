@@ -36,7 +36,7 @@ fn switch_registry(fixture: &mut Fixture, later: ProviderSpec) {
 }
 
 fn verify(fixture: &Fixture, more: &[&str]) -> Outcome {
-    let usual = ["verify", "--mirror", "mirror"];
+    let usual = ["mirror", "verify", "--mirror", "mirror"];
     fixture.cx.run(usual.iter().chain(more))
 }
 
@@ -48,7 +48,9 @@ fn archive(fixture: &Fixture) -> std::path::PathBuf {
 /// Runs `mirror`, and sees that the release is refused and nothing written.
 fn assert_rejected<const N: usize>(fixture: &Fixture, arguments: [&str; N]) {
     let before = digests(fixture);
-    let outcome = fixture.mirror(arguments).expect_code(10);
+    let usual = ["--to", "mirror", "--platform", LINUX];
+    let outcome = fixture.cx.run([&["mirror"][..], &arguments, &usual].concat()).expect_code(10);
+
     let words = "1.0.0 differs from what the mirror has";
     assert!(outcome.stderr.contains(words), "{outcome}");
     assert!(outcome.stderr.contains("`--replace`"), "{outcome}");
@@ -95,7 +97,7 @@ fn new_machine_refuses_it_with_another_key_however_often_it_tries() {
     fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data-of-another-machine"));
     let before = digests(&fixture);
     for _ in 0..2 {
-        fixture.mirror([NET, "--no-cache", "--check"]).expect_code(10);
+        fixture.mirror([NET, "--no-cache", "--platform", OTHER]).expect_code(10);
         assert_eq!(digests(&fixture), before);
     }
 }
@@ -138,7 +140,7 @@ fn document_with_fewer_packages_does_not_replace_one_with_more() {
 #[test]
 fn republished_release_is_accepted_with_replace() {
     let fixture = mirror_then_republish(net().version("1.0.0"), republished());
-    assert_rejected(&fixture, ["--check", NET]);
+    assert_rejected(&fixture, ["--platform", OTHER, NET]);
     fixture.mirror(["--replace", NET]).expect_code(0);
     let published = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX);
     assert_eq!(fs::read(archive(&fixture)).unwrap(), published);
@@ -166,6 +168,6 @@ fn replace_does_not_accept_a_new_key() {
 fn republished_release_in_another_mirror_is_refused() {
     let fixture = mirror_then_republish(net().version("1.0.0"), republished());
     fixture.run(["mirror", "--to", "other", "--platform", OTHER, NET]).expect_code(0);
-    assert_rejected(&fixture, ["--from", "other", "--platform", OTHER]);
+    assert_rejected(&fixture, ["copy", "--from", "other", "--platform", OTHER]);
     assert_rejected(&fixture, ["--from", "other", "--platform", OTHER, NET]);
 }

@@ -1,0 +1,38 @@
+//! `--mirror` and `--no-mirror`.
+
+use clap::Args;
+use clap::builder::NonEmptyStringValueParser;
+
+use crate::context::SourceArg;
+
+// For commands that read packages. A mirror replaces registries and all other sources.
+#[derive(Debug, Clone, Default, Args)]
+pub struct SourceArgs {
+    /// Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror`
+    /// in the project file]
+    ///
+    /// LOCATION is a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or
+    /// an https URL.
+    #[arg(long, value_name = "LOCATION", value_parser = NonEmptyStringValueParser::new())]
+    pub mirror: Option<String>,
+
+    /// Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)
+    #[arg(long, conflicts_with = "mirror")]
+    pub no_mirror: bool,
+}
+
+impl SourceArgs {
+    pub(crate) fn source(&self) -> SourceArg<'_> {
+        SourceArg::new(self.mirror.as_deref(), self.no_mirror)
+    }
+}
+
+// For commands that work on a mirror.
+#[derive(Debug, Clone, Default, Args)]
+pub(crate) struct MirrorArg {
+    /// The mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]
+    ///
+    /// LOCATION is a directory, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX`.
+    #[arg(long, value_name = "LOCATION", value_parser = NonEmptyStringValueParser::new())]
+    pub mirror: Option<String>,
+}

@@ -1,0 +1,22 @@
+//! The values of `--missing-platform`.
+
+use clap::ValueEnum;
+
+use crate::provider::MissingPlatformPolicy;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub enum MissingPlatform {
+    /// Continue with the other platforms and exit with 12
+    Error,
+    /// Continue with the other platforms and print a note
+    Skip,
+}
+
+impl MissingPlatform {
+    pub(crate) fn policy(self) -> MissingPlatformPolicy {
+        match self {
+            Self::Error => MissingPlatformPolicy::Error,
+            Self::Skip => MissingPlatformPolicy::Skip,
+        }
+    }
+}

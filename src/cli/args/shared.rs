@@ -1,0 +1,148 @@
+//! Options for downloads and the package cache. A command has only those that act in it.
+
+use std::num::NonZeroUsize;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::{Arg, ArgMatches, Args, Command};
+
+use crate::cache::LinkMode;
+use crate::cli::args::global::parse_positive;
+use crate::http::AllowedHost;
+use crate::settings::parse_duration;
+
+/// An option that the command lacks has its default value.
+#[derive(Debug, Clone, Default, Args)]
+#[command(next_help_heading = "Download and cache options")]
+pub struct SharedArgs {
+    /// Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)
+    ///
+    /// Replaces `min_age` of the project file, but not that of its `provider` and `module` blocks.
+    /// Versions in lock files may have any age.
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
+    pub min_age: Option<Duration>,
+
+    /// Number of packages to download or check at the same time [default: 24]
+    #[arg(short, long, value_name = "N", value_parser = parse_positive)]
+    pub jobs: Option<NonZeroUsize>,
+
+    /// Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the
+    /// user's cache directory]
+    #[arg(long, value_name = "DIR")]
+    pub cache_dir: Option<PathBuf>,
+
+    /// Do not read or write the package cache
+    #[arg(long, conflicts_with = "cache_dir")]
+    pub no_cache: bool,
+
+    /// How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]
+    ///
+    /// `auto` clones files where the file system can, and otherwise makes hard links. `hardlink`
+    /// makes hard links. Both link only providers whose `h1:` hash is in the lock file, and copy
+    /// across file systems. `copy` shares no file with anything, and replaces existing links.
+    #[arg(long, value_name = "MODE")]
+    pub link_mode: Option<LinkMode>,
+
+    /// Trust these CA certificates in addition to the system's; repeatable
+    ///
+    /// To replace the system's certificates, set `SSL_CERT_FILE` and `SSL_CERT_DIR`.
+    #[arg(long, value_name = "PEM")]
+    pub ca_file: Vec<PathBuf>,
+
+    /// Client certificate for servers that ask for one; needs `--client-key`
+    #[arg(long, value_name = "PEM", requires = "client_key")]
+    pub client_cert: Option<PathBuf>,
+
+    /// Private key of `--client-cert`, unencrypted
+    #[arg(long, value_name = "PEM", requires = "client_cert")]
+    pub client_key: Option<PathBuf>,
+
+    /// Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable
+    ///
+    /// `mirror` publishes what it downloads. So it requests URLs from registries, redirects and
+    /// downloaded modules without your credentials, and only on the public network. Allow your
+    /// organisation on a shared server with its path, as in `github.com/acme`.
+    #[arg(long, value_name = "HOST[/PATH]")]
+    pub allow_host: Vec<AllowedHost>,
+
+    /// Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)
+    ///
+    /// The signed SHA256SUMS document lists archives by name. By default, a name must show the type,
+    /// version and platform of the package, so that a registry cannot pass off an old release as a
+    /// new version.
+    #[arg(long)]
+    pub trust_filenames: bool,
+}
+
+/// Fields of [`SharedArgs`] that a command has together.
+type Group = &'static [&'static str];
+
+const TLS: Group = &["ca_file", "client_cert", "client_key"];
+const CACHE: Group = &["cache_dir", "no_cache"];
+const CACHE_DIR: Group = &["cache_dir"];
+const JOBS: Group = &["jobs"];
+const MIN_AGE: Group = &["min_age"];
+const FILENAMES: Group = &["trust_filenames"];
+const LINK_MODE: Group = &["link_mode"];
+const HOSTS: Group = &["allow_host"];
+
+/// The options of the command `name`, such as `cache gc`.
+fn groups(name: &str) -> &'static [Group] {
+    match name {
+        "install" | "exec" | "verify" => &[TLS, JOBS, CACHE, HOSTS, MIN_AGE, FILENAMES, LINK_MODE],
+        "lock" | "upgrade" | "outdated" | "mirror" => {
+            &[TLS, JOBS, CACHE, HOSTS, MIN_AGE, FILENAMES]
+        }
+        "tree" | "list" => &[TLS, JOBS, CACHE, HOSTS, MIN_AGE],
+        "mirror verify" => &[TLS, JOBS, CACHE, FILENAMES, HOSTS],
+        "mirror copy" => &[TLS, JOBS, CACHE, FILENAMES],
+        "mirror import" => &[TLS, JOBS, FILENAMES],
+        "mirror prune" | "mirror export" | "mirror receipt" => &[TLS, JOBS],
+        "serve" => &[TLS, MIN_AGE, FILENAMES, HOSTS],
+        "explain" => &[TLS, MIN_AGE],
+        "mirror list" | "mirror settings" | "versions" | "login" | "auth login" => &[TLS],
+        "cache info" | "cache gc" => &[CACHE_DIR],
+        "cache verify" => &[CACHE_DIR, JOBS],
+        _ => &[],
+    }
+}
+
+impl SharedArgs {
+    /// The definitions of all these options, for [`Self::add_to_command`].
+    pub(crate) fn definitions() -> Command {
+        Self::augment_args(Command::new("shared"))
+    }
+
+    /// Adds the options that act in the command `name`.
+    pub(crate) fn add_to_command(command: Command, name: &str, definitions: &Command) -> Command {
+        let ids = groups(name).concat();
+        let acts = |option: &&Arg| ids.contains(&option.get_id().as_str());
+
+        command.args(definitions.get_arguments().filter(acts))
+    }
+
+    /// Reads the matches of the innermost command. The derived parser needs all options to exist.
+    pub(crate) fn from_command(matches: &ArgMatches) -> Self {
+        Self {
+            min_age: values(matches, "min_age").pop(),
+            jobs: values(matches, "jobs").pop(),
+            cache_dir: values(matches, "cache_dir").pop(),
+            no_cache: values(matches, "no_cache").contains(&true),
+            link_mode: values(matches, "link_mode").pop(),
+            ca_file: values(matches, "ca_file"),
+            client_cert: values(matches, "client_cert").pop(),
+            client_key: values(matches, "client_key").pop(),
+            allow_host: values(matches, "allow_host"),
+            trust_filenames: values(matches, "trust_filenames").contains(&true),
+        }
+    }
+}
+
+/// The values of an option; none if the command does not have it.
+fn values<T: Clone + Send + Sync + 'static>(matches: &ArgMatches, id: &str) -> Vec<T> {
+    if !matches.ids().any(|present| present == id) {
+        return Vec::new();
+    }
+
+    matches.get_many(id).unwrap_or_default().cloned().collect()
+}

@@ -1,0 +1,96 @@
+//! `provender cache`: inspect and clean up the package cache.
+
+use std::time::{Duration, SystemTime};
+
+use clap::{Args, Subcommand};
+
+use crate::cache::{CacheDir, CacheGcRequest};
+use crate::cli::args::{PreviewArgs, parse_size};
+use crate::cli::output::AnyReport;
+use crate::cli::session::Session;
+use crate::context::not_a_directory;
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::report::WriteMode;
+use crate::settings::parse_duration;
+
+#[derive(Debug, Args)]
+pub struct CacheArgs {
+    /// Subcommand to run
+    #[command(subcommand)]
+    pub command: CacheCommand,
+}
+
+#[derive(Debug, Subcommand)]
+pub enum CacheCommand {
+    /// Show what the package cache contains, its location and its size
+    Info,
+    /// Check every file in the package cache for damage
+    ///
+    /// Lists every problem and deletes the damaged files. They are restored or downloaded again
+    /// the next time they are needed. Exits with 10 if contents differ, and with 11 if files are
+    /// only missing.
+    Verify,
+    /// Delete packages from the cache
+    ///
+    /// Without `--max-size` and `--unused-for`, deletes only leftovers of killed runs. Installed
+    /// packages are not affected.
+    Gc(CacheGcArgs),
+}
+
+#[derive(Debug, Args)]
+#[command(mut_arg("dry_run", |arg| arg.help("Print what would be deleted, without deleting it")))]
+#[command(mut_arg("check", |arg| arg.help("Like `--dry-run`, but exit with 11 if a package would be deleted")))]
+pub struct CacheGcArgs {
+    /// Delete the least recently used packages until the cache is at most SIZE, e.g. `5GiB`
+    #[arg(long, value_name = "SIZE", value_parser = parse_size)]
+    pub max_size: Option<u64>,
+
+    /// Delete packages that were not used for this long, e.g. `30d` or `2h`
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
+    pub unused_for: Option<Duration>,
+
+    #[command(flatten)]
+    preview: PreviewArgs,
+}
+
+impl CacheArgs {
+    pub(crate) async fn run(&self, session: &Session<'_>) -> Result<AnyReport, Diagnostic> {
+        let cache = cache_dir(session)?;
+
+        match &self.command {
+            CacheCommand::Info => cache.list().map(AnyReport::new),
+            CacheCommand::Verify => cache.verify(session.settings.jobs).await.map(AnyReport::new),
+            CacheCommand::Gc(args) => {
+                let report = cache.collect_garbage(args.request()).await?;
+                Ok(AnyReport::new(if args.preview.check { report.checked() } else { report }))
+            }
+        }
+    }
+}
+
+impl CacheGcArgs {
+    fn request(&self) -> CacheGcRequest {
+        CacheGcRequest {
+            max_size: self.max_size,
+            max_module_size: None,
+            unused_for: self.unused_for,
+            now: SystemTime::now(),
+            write_mode: if self.preview.is_preview() {
+                WriteMode::DryRun
+            } else {
+                WriteMode::Write
+            },
+        }
+    }
+}
+
+fn cache_dir(session: &Session<'_>) -> Result<CacheDir, Diagnostic> {
+    let dir = session.cache.dir().ok_or_else(|| {
+        ExitCode::Usage.error("there is no package cache").hint("name one with `--cache-dir DIR`")
+    })?;
+    if dir.exists() && !dir.is_dir() {
+        return Err(not_a_directory(dir));
+    }
+
+    Ok(CacheDir { dir: dir.to_owned(), packages: session.cache.open_existing() })
+}

@@ -1,0 +1,147 @@
+//! `provender mirror` without a subcommand: adds providers and modules to a mirror.
+
+use std::num::NonZeroUsize;
+use std::path::PathBuf;
+
+use clap::Args;
+use clap::builder::NonEmptyStringValueParser;
+
+use crate::cli::args::{MissingPlatform, parse_positive};
+use crate::cli::commands::mirror::address::parse_address;
+use crate::cli::commands::mirror::args::{DestinationArgs, TargetArgs, listed_platforms};
+use crate::cli::session::{CommandOptions, Session};
+use crate::context::{Recursion, SourceArg};
+use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use crate::mirror::{self, AddRequest, Targets, UpdateReport};
+use crate::provider::VersionLimit;
+use crate::version::{LatestVersions, Prereleases};
+
+#[derive(Debug, Args)]
+pub(super) struct AddArgs {
+    /// Providers `[HOST/]NAMESPACE/TYPE[@CONSTRAINT]` and modules
+    /// `[HOST/]NAMESPACE/NAME/SYSTEM[@CONSTRAINT]` to mirror
+    ///
+    /// `--root` and `--lock` take all values up to the next option, as in `--root envs/*`. Write
+    /// addresses before them, or after `--`.
+    #[arg(value_name = "ADDRESS", value_parser = parse_address)]
+    addresses: Vec<String>,
+
+    #[command(flatten)]
+    destination: DestinationArgs,
+
+    #[command(flatten)]
+    targets: TargetArgs,
+
+    /// Mirror the N newest matching versions of each address [default: 1]
+    #[arg(long, value_name = "N", conflicts_with = "all_versions", value_parser = parse_positive)]
+    latest: Option<NonZeroUsize>,
+
+    /// Mirror every matching version
+    #[arg(long)]
+    all_versions: bool,
+
+    /// Platforms, e.g. `linux_amd64,darwin_arm64`, or `all` for every published one; repeatable
+    /// [default: those of the project file, or else those that the mirror already has, or else the
+    /// current one]
+    #[arg(long, value_name = "OS_ARCH", value_delimiter = ',')]
+    platform: Vec<String>,
+
+    /// Let version constraints match prereleases
+    #[arg(long)]
+    include_prereleases: bool,
+
+    /// Take provider packages from this mirror instead of their registries: a directory, a bucket such
+    /// as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or the URL of a network mirror
+    ///
+    /// To take everything that a mirror has, also its modules, use `mirror copy`.
+    #[arg(long, value_name = "LOCATION", value_parser = NonEmptyStringValueParser::new())]
+    from: Option<String>,
+
+    /// What to do if a version is not published for a platform [default: `skip` for the
+    /// platforms that the mirror already has, otherwise `error`]
+    #[arg(long, value_name = "WHAT")]
+    missing_platform: Option<MissingPlatform>,
+
+    /// Do not mirror the modules of root modules; providers are found in the modules that are
+    /// already installed
+    #[arg(long)]
+    providers_only: bool,
+}
+
+impl AddArgs {
+    pub(super) fn options(&self) -> CommandOptions<'_> {
+        let targets = self.targets();
+
+        CommandOptions {
+            source: SourceArg::new(self.from.as_deref(), false),
+            platforms: listed_platforms(&self.platform).unwrap_or_default(),
+            recursion: Recursion::on_if(targets.is_recursive || targets.is_empty()),
+            keys: self.destination.expiry,
+            root_module: targets.roots.first().map(PathBuf::as_path),
+            allows_both_tools: true,
+            ..self.targets.options()
+        }
+    }
+
+    pub(super) async fn run(&self, session: &Session<'_>) -> Result<UpdateReport, Diagnostic> {
+        self.check_limit()?;
+        self.check_paths(session)?;
+
+        let prereleases =
+            if self.include_prereleases { Prereleases::Included } else { Prereleases::ExactOnly };
+        let request = AddRequest {
+            destination: self.destination.destination(),
+            targets: self.targets(),
+            limit: self.limit(),
+            prereleases,
+            all_platforms: listed_platforms(&self.platform).is_none(),
+            missing_platform: self.missing_platform.map(MissingPlatform::policy),
+            providers_only: self.providers_only,
+        };
+
+        Box::pin(mirror::add(session, &request)).await
+    }
+
+    fn targets(&self) -> Targets<'_> {
+        Targets { addresses: &self.addresses, ..self.targets.targets() }
+    }
+
+    fn limit(&self) -> VersionLimit {
+        match (self.all_versions, self.latest) {
+            (true, _) => VersionLimit::Latest(LatestVersions::ALL),
+            (false, Some(count)) => VersionLimit::Latest(LatestVersions::new(count)),
+            (false, None) => VersionLimit::Default,
+        }
+    }
+
+    /// Rejects `--latest` and `--all-versions` if lock files decide every version.
+    fn check_limit(&self) -> Result<(), Diagnostic> {
+        let targets = self.targets();
+        let has_constraints = targets.has_roots() || !self.addresses.is_empty();
+        if targets.is_empty() || has_constraints || self.limit() == VersionLimit::Default {
+            return Ok(());
+        }
+
+        let option = if self.all_versions { "--all-versions" } else { "--latest" };
+        Err(ExitCode::Usage
+            .error(format!("`{option}` cannot be used with `--lock`, which names exact versions"))
+            .hint("remove the option, or name the root module with `--root DIR` instead"))
+    }
+
+    /// With several values, `--root` and `--lock` may have swallowed an address.
+    fn check_paths(&self, session: &Session<'_>) -> Result<(), Diagnostic> {
+        let Targets { roots, lock_files, .. } = self.targets();
+        if roots.len() + lock_files.len() < 2 {
+            return Ok(());
+        }
+
+        match roots.iter().chain(lock_files).find(|path| !session.resolve_path(path).exists()) {
+            Some(path) => {
+                let error =
+                    ExitCode::Local.error(format!("`{}` does not exist", path.user_display()));
+                Err(error.hint("write addresses before `--root` and `--lock`, or after `--`"))
+            }
+            None => Ok(()),
+        }
+    }
+}

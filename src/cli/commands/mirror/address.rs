@@ -1,0 +1,52 @@
+//! Tells the addresses of `provender mirror` from mistyped subcommands.
+
+use std::ffi::OsString;
+
+use clap::{Command, CommandFactory, value_parser};
+
+use crate::cli::definition::Cli;
+
+/// The id of the positional argument.
+const ADDRESSES: &str = "addresses";
+
+/// How many wrong, missing or exchanged letters make a word a mistyped subcommand.
+const MAX_TYPOS: usize = 2;
+
+/// Accepts only an address with a namespace, so that `prnue` is not taken for `hashicorp/prnue`.
+pub(super) fn parse_address(text: &str) -> Result<String, &'static str> {
+    if text.contains('/') {
+        Ok(text.to_owned())
+    } else {
+        Err("expected a subcommand, or an address with its namespace")
+    }
+}
+
+/// The hint for a `mirror` command line with a word that is neither a subcommand nor an address.
+pub(crate) fn mirror_address_hint(args: &[OsString]) -> Option<String> {
+    // Clap reports an unknown option before such a word, so its error may not name the word.
+    let mut parser = Cli::command().ignore_errors(true).mut_subcommand("mirror", |mirror| {
+        mirror.mut_arg(ADDRESSES, |arg| arg.value_parser(value_parser!(String)))
+    });
+    let matches = parser.try_get_matches_from_mut(args).ok()?;
+
+    let mut words = matches.subcommand_matches("mirror")?.get_many::<String>(ADDRESSES)?;
+    let word = words.find(|word| parse_address(word).is_err())?;
+
+    let subcommands: Vec<&str> =
+        parser.find_subcommand("mirror")?.get_subcommands().map(Command::get_name).collect();
+    Some(suggest(word, &subcommands))
+}
+
+fn suggest(word: &str, subcommands: &[&str]) -> String {
+    let closest =
+        subcommands.iter().map(|name| (strsim::damerau_levenshtein(word, name), name)).min();
+
+    match closest {
+        Some((0, name)) => format!("write `{name}` directly after `mirror`, before all options"),
+        Some((1..=MAX_TYPOS, name)) => format!("did you mean `mirror {name}`?"),
+        Some(_) | None => format!(
+            "write an address such as `hashicorp/aws`, a directory as `--to DIR` or `--root DIR`, or one of the subcommands `{}`",
+            subcommands.join("`, `")
+        ),
+    }
+}

@@ -1,0 +1,50 @@
+//! `provender mirror copy`.
+
+use clap::Args;
+use clap::builder::NonEmptyStringValueParser;
+
+use crate::cli::commands::mirror::args::{DestinationArgs, listed_platforms};
+use crate::cli::session::{CommandOptions, Session};
+use crate::context::SourceArg;
+use crate::diagnostic::Diagnostic;
+use crate::mirror::{self, CopyRequest, UpdateReport};
+
+#[derive(Debug, Args)]
+pub(super) struct CopyArgs {
+    /// Mirror to copy: a directory, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX`
+    #[arg(long, value_name = "LOCATION", value_parser = NonEmptyStringValueParser::new())]
+    from: String,
+
+    #[command(flatten)]
+    destination: DestinationArgs,
+
+    /// Copy only these platforms, e.g. `linux_amd64,darwin_arm64`; repeatable
+    #[arg(long, value_name = "OS_ARCH", value_delimiter = ',', default_value = "all")]
+    platform: Vec<String>,
+
+    /// Do not copy modules
+    #[arg(long)]
+    providers_only: bool,
+}
+
+impl CopyArgs {
+    pub(super) fn options(&self) -> CommandOptions<'_> {
+        CommandOptions {
+            source: SourceArg::Mirror(&self.from),
+            platforms: listed_platforms(&self.platform).unwrap_or_default(),
+            keys: self.destination.expiry,
+            allows_both_tools: true,
+            ..CommandOptions::default()
+        }
+    }
+
+    pub(super) async fn run(&self, session: &Session<'_>) -> Result<UpdateReport, Diagnostic> {
+        let request = CopyRequest {
+            destination: self.destination.destination(),
+            all_platforms: listed_platforms(&self.platform).is_none(),
+            providers_only: self.providers_only,
+        };
+
+        Box::pin(mirror::copy(session, &request)).await
+    }
+}

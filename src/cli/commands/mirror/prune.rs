@@ -1,0 +1,77 @@
+//! `provender mirror prune`.
+
+use std::time::Duration;
+
+use clap::Args;
+
+use crate::cli::args::{MirrorArg, PreviewArgs};
+use crate::cli::commands::mirror::args::{TargetArgs, update_mode};
+use crate::cli::output::{confirm_prune, is_interactive};
+use crate::cli::session::{CommandOptions, Session};
+use crate::diagnostic::Diagnostic;
+use crate::mirror::list::ListedEntry;
+use crate::mirror::{self, Confirmation, PruneReport, PruneRequest};
+use crate::settings::parse_duration;
+
+#[derive(Debug, Args)]
+#[command(
+    mut_arg("recursive", |arg| arg.help(
+        "Keep what all root modules in this directory and below require [default: if there is a project file]"
+    )),
+    mut_arg("root", |arg| arg.help("Keep what the root modules in these directories require")),
+    mut_arg("lock", |arg| arg.help("Keep the providers in these lock files"))
+)]
+pub(super) struct PruneArgs {
+    #[command(flatten)]
+    location: MirrorArg,
+
+    #[command(flatten)]
+    keep: TargetArgs,
+
+    /// Remove only versions that nothing has requested for this long
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration, default_value = "90d")]
+    unused_for: Duration,
+
+    /// How long to keep the files of a version that is no longer listed
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration, default_value = "14d")]
+    grace: Duration,
+
+    /// Remove without asking; required without a terminal
+    #[arg(short, long)]
+    yes: bool,
+
+    /// Continue even if nothing would remain in the mirror
+    #[arg(long)]
+    allow_empty: bool,
+
+    #[command(flatten)]
+    preview: PreviewArgs,
+}
+
+impl PruneArgs {
+    pub(super) fn options(&self) -> CommandOptions<'_> {
+        CommandOptions { allows_both_tools: true, ..self.keep.options() }
+    }
+
+    pub(super) async fn run(&self, session: &Session<'_>) -> Result<PruneReport, Diagnostic> {
+        let ask = |entries: &[ListedEntry]| confirm_prune(&session.printer, entries);
+        let confirmation = if self.yes {
+            Confirmation::Given
+        } else if is_interactive() {
+            Confirmation::Ask(&ask)
+        } else {
+            Confirmation::Unavailable
+        };
+
+        let request = PruneRequest {
+            mirror: self.location.mirror.as_deref(),
+            keep: self.keep.targets(),
+            unused_for: self.unused_for,
+            grace: self.grace,
+            allow_empty: self.allow_empty,
+            mode: update_mode(self.preview),
+            confirmation,
+        };
+        Box::pin(mirror::prune(session, &request)).await
+    }
+}

@@ -1,0 +1,89 @@
+//! `provender serve`.
+
+mod access;
+mod pull_through;
+
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::Args;
+
+use crate::cli::commands::serve::access::AccessArgs;
+use crate::cli::commands::serve::pull_through::PullThroughArgs;
+use crate::cli::interrupt::{OnHangup, wait_for_signal};
+use crate::cli::output::print_server_start;
+use crate::cli::serve_variables::unknown_serve_variables;
+use crate::cli::session::Session;
+use crate::diagnostic::Diagnostic;
+use crate::server::{ServeRequest, TlsFiles, serve};
+
+#[derive(Debug, Args)]
+pub struct ServeArgs {
+    /// Mirror to serve: a directory, a bucket or an OCI registry [default: `PROVENDER_MIRROR`, or
+    /// `mirror` in the project file, or else one in your data directory, with `--pull-through`]
+    #[arg(value_name = "MIRROR")]
+    pub mirror: Option<String>,
+
+    /// Address and port to listen on; `0.0.0.0:8080` accepts other machines, and port 0 picks a
+    /// free one
+    #[arg(long, value_name = "IP:PORT", default_value = "127.0.0.1:8080")]
+    pub listen: SocketAddr,
+
+    /// PEM file with the server's certificate chain, to serve https
+    #[arg(long, value_name = "FILE", requires = "tls_key")]
+    pub tls_cert: Option<PathBuf>,
+
+    /// PEM file with the private key of `--tls-cert`
+    #[arg(long, value_name = "FILE", requires = "tls_cert")]
+    pub tls_key: Option<PathBuf>,
+
+    #[command(flatten)]
+    pull: PullThroughArgs,
+
+    #[command(flatten)]
+    access: AccessArgs,
+
+    /// File that lists the signing keys of providers, as `mirror --keys` writes it
+    ///
+    /// Versions of a provider in this file are served only if one of its keys has signed them. Like
+    /// the project file, it is read again when it changes.
+    #[arg(long, value_name = "FILE", help_heading = "Rules")]
+    keys: Option<PathBuf>,
+}
+
+impl ServeArgs {
+    /// How long running downloads may take after a signal.
+    pub(crate) const DRAIN_TIMEOUT: Duration = Duration::from_secs(300);
+
+    /// Serves until a signal arrives.
+    pub(crate) async fn run(&self, session: &Session<'_>) -> Result<(), Diagnostic> {
+        for name in unknown_serve_variables(session.environment) {
+            tracing::warn!("ignoring `{name}`: it names no option in `provender serve --help`");
+        }
+
+        let request = self.request(session);
+        let stop = wait_for_signal(OnHangup::Continue);
+
+        serve(session, request, stop, &|start| print_server_start(&session.printer, start)).await
+    }
+
+    fn request(&self, session: &Session<'_>) -> ServeRequest {
+        let tls = self.tls_cert.as_ref().zip(self.tls_key.as_ref());
+        let tls = tls.map(|(certificate, key)| TlsFiles {
+            certificate: session.resolve_path(certificate),
+            key: session.resolve_path(key),
+        });
+
+        ServeRequest {
+            mirror: self.mirror.clone(),
+            listen: self.listen,
+            tls,
+            public_url: self.access.public_url.clone(),
+            tokens: self.access.token_files(session),
+            access_log: self.access.log_format(),
+            keys: self.keys.clone(),
+            pull: self.pull.request(),
+        }
+    }
+}

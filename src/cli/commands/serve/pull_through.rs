@@ -1,0 +1,50 @@
+//! The options of `provender serve` for pull-through.
+
+use std::time::Duration;
+
+use clap::Args;
+
+use crate::address::Hostname;
+use crate::cli::args::parse_size;
+use crate::server::PullThroughRequest;
+use crate::settings::parse_duration;
+
+#[derive(Debug, Args)]
+#[command(next_help_heading = "Pull-through")]
+pub(super) struct PullThroughArgs {
+    /// Add what clients request to the mirror, from the two public registries and `github.com`
+    #[arg(long)]
+    pull_through: bool,
+
+    /// Also pull from this registry or git server; implies `--pull-through`
+    ///
+    /// It may be on a private network. It gets this machine's token or login only with
+    /// `--allow-host`. Can be repeated.
+    #[arg(long, value_name = "HOST[:PORT]")]
+    upstream: Vec<Hostname>,
+
+    /// Pull only from the hosts of `--upstream`
+    #[arg(long, requires = "upstream")]
+    no_default_upstreams: bool,
+
+    /// How long an upstream's version lists are used before it is asked again [default: 5m]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
+    list_ttl: Option<Duration>,
+
+    /// Keep the mirror's packages within SIZE, e.g. `50GiB`, by evicting the least recently used
+    /// ones that were pulled [default: no limit]
+    #[arg(long, value_name = "SIZE", value_parser = parse_size)]
+    max_size: Option<u64>,
+}
+
+impl PullThroughArgs {
+    pub(super) fn request(&self) -> PullThroughRequest {
+        PullThroughRequest {
+            is_explicit: self.pull_through,
+            upstreams: self.upstream.clone(),
+            has_default_upstreams: !self.no_default_upstreams,
+            list_ttl: self.list_ttl,
+            max_size: self.max_size,
+        }
+    }
+}

@@ -1,0 +1,100 @@
+//! `provender verify`.
+
+use std::path::PathBuf;
+
+use clap::Args;
+
+use crate::cli::args::{KeyArgs, RootArgs, SourceArgs, VariableArgs};
+use crate::cli::session::{CommandOptions, Session};
+use crate::context::parse_platforms;
+use crate::diagnostic::{Diagnostic, ExitCode, hint};
+use crate::project::{VerifyTarget, verify};
+use crate::report::VerifyReport;
+
+#[derive(Debug, Args)]
+pub struct VerifyArgs {
+    /// With `--registry`, verify this lock file instead of a root module's; takes several files
+    #[arg(long, value_name = "FILE", num_args = 1.., conflicts_with_all = ["recursive", "root"])]
+    pub lock: Vec<PathBuf>,
+
+    /// Check that every locked hash belongs to a published package; use this for pull requests
+    ///
+    /// Compares the lock file with the registries, and the module lock with the sources of its
+    /// modules. Trusts nothing in the checkout, and downloads packages to compute their hashes.
+    /// Module sources use `TF_VAR_*` only with `--allow-env`.
+    #[arg(long, conflicts_with = "mirror")]
+    pub registry: bool,
+
+    /// Which root modules to find
+    #[command(flatten)]
+    pub roots: RootArgs,
+
+    /// Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: the current one, or for
+    /// `--registry` those of the project file]
+    #[arg(long, value_name = "OS_ARCH", value_delimiter = ',')]
+    pub platform: Vec<String>,
+
+    /// Repair what can be repaired, then verify again; lock files are never changed
+    ///
+    /// Reinstalls providers and modules that are missing or have wrong hashes, at their locked
+    /// versions, and makes plugins executable again.
+    #[arg(long, conflicts_with = "registry")]
+    pub fix: bool,
+
+    /// The mirror to read
+    #[command(flatten)]
+    pub source: SourceArgs,
+
+    /// How to treat signing keys
+    #[command(flatten)]
+    pub keys: KeyArgs,
+
+    /// Values of variables in module sources
+    #[command(flatten)]
+    pub variables: VariableArgs,
+}
+
+impl VerifyArgs {
+    pub(crate) fn options(&self) -> CommandOptions<'_> {
+        CommandOptions {
+            keys: self.keys,
+            platforms: &self.platform,
+            source: self.source.source(),
+            ..CommandOptions::for_roots(&self.roots, &self.variables)
+                .recursive_unless(!self.lock.is_empty())
+        }
+    }
+
+    pub(crate) async fn run(&self, session: &Session<'_>) -> Result<VerifyReport, Diagnostic> {
+        verify(session, &self.target()?).await
+    }
+
+    fn target(&self) -> Result<VerifyTarget<'_>, Diagnostic> {
+        if self.registry {
+            return Ok(VerifyTarget::Published { lock_files: &self.lock });
+        }
+
+        if !self.lock.is_empty() {
+            return Err(ExitCode::Usage
+                .error("`--lock` works only with `--registry`")
+                .hint("to check installed packages, use `--root DIR` instead of `--lock`")
+                .hint(hint!(
+                    "to compare it with a mirror, run ",
+                    ["mirror", "verify", "--mirror", "DIR", "--lock", "FILE"]
+                )));
+        }
+
+        if self.keys.expired_keys.is_some() && !self.fix {
+            return Err(ExitCode::Usage
+                .error("`--expired-keys` has no effect here, because no signatures are checked")
+                .hint(hint!(
+                    "signatures are checked by ",
+                    ["mirror", "verify"],
+                    " and ",
+                    ["verify", "--registry"]
+                )));
+        }
+
+        Ok(VerifyTarget::Installed { platforms: parse_platforms(&self.platform)?, fix: self.fix })
+    }
+}

@@ -1,0 +1,125 @@
+//! The result of a command, and the one place that prints it and derives the exit code.
+
+use std::io;
+
+use clap::ValueEnum;
+use serde::Serialize;
+
+use crate::cli::output::json::Envelope;
+use crate::cli::output::printer::Printer;
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::report::SummaryDocument;
+
+/// The value of `--format`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub enum Format {
+    /// Text for people
+    Text,
+    /// One JSON document, even if the command fails
+    Json,
+    /// A description for a pull request
+    Markdown,
+    /// A Mermaid flowchart
+    Mermaid,
+    /// A software bill of materials (SBOM)
+    Cyclonedx,
+}
+
+/// What a command returns. It serializes as the `result` of the JSON document.
+pub(crate) trait Report: Serialize {
+    /// Prints the result, without the errors.
+    fn print_text(&self, printer: &Printer);
+
+    /// Prints the closing lines of the text, which follow the errors.
+    fn print_summary(&self, _printer: &Printer) {}
+
+    /// Prints the result in the command's third format, if it has one.
+    fn print_as(&self, _format: Format, printer: &Printer) {
+        self.print_text(printer);
+    }
+
+    /// Everything that failed. The most severe error decides the exit code.
+    fn errors(&self) -> Vec<Diagnostic> {
+        Vec::new()
+    }
+}
+
+/// A command without a result.
+impl Report for () {
+    fn print_text(&self, _printer: &Printer) {}
+}
+
+/// Any [`Report`]. `Serialize` keeps that trait from being used as `dyn Report`.
+pub(crate) struct AnyReport(Box<PrintReport>);
+
+type PrintReport = dyn FnOnce(&Printer, &str) -> Option<ExitCode>;
+
+impl AnyReport {
+    pub(crate) fn new(report: impl Report + 'static) -> Self {
+        Self(Box::new(move |printer, command| printer.report(command, &report)))
+    }
+
+    /// The report of a command that failed or was interrupted before it had a result.
+    pub(crate) fn from_error(error: Diagnostic, printer: &Printer) -> Self {
+        let packages = printer.take_finished();
+        let finished = (!packages.is_empty()).then(|| SummaryDocument::from_rows(packages));
+
+        Self::new(Failure { finished, error })
+    }
+
+    /// See [`Printer::report`].
+    pub(crate) fn print(self, printer: &Printer, command: &str) -> Option<ExitCode> {
+        (self.0)(printer, command)
+    }
+}
+
+#[derive(Serialize)]
+#[serde(transparent)]
+struct Failure {
+    /// The packages that were finished before the error. Text has already had a line for each.
+    finished: Option<SummaryDocument>,
+    #[serde(skip)]
+    error: Diagnostic,
+}
+
+impl Report for Failure {
+    fn print_text(&self, _printer: &Printer) {}
+
+    fn errors(&self) -> Vec<Diagnostic> {
+        vec![self.error.clone()]
+    }
+}
+
+impl Printer {
+    /// Prints the result and the errors of `command`, such as `cache gc`. Returns the exit code, or
+    /// `None` for success.
+    pub(crate) fn report(&self, command: &str, report: &impl Report) -> Option<ExitCode> {
+        let mut errors = report.errors();
+        let exit_code = ExitCode::most_severe(errors.iter().map(Diagnostic::exit_code));
+
+        match self.format() {
+            Format::Text => {
+                report.print_text(self);
+                self.errors(&errors);
+                report.print_summary(self);
+            }
+            Format::Json => {
+                // The first error explains the exit code.
+                errors.sort_by_key(|error| Some(error.exit_code()) != exit_code);
+                self.json(&Envelope::new(command, report, self.take_warnings(), &errors));
+            }
+            format @ (Format::Markdown | Format::Mermaid | Format::Cyclonedx) => {
+                report.print_as(format, self);
+                self.errors(&errors);
+            }
+        }
+
+        exit_code
+    }
+}
+
+/// The error for a result that cannot be printed.
+pub(crate) fn stdout_error(cause: &io::Error) -> Diagnostic {
+    let hint = "the command itself has finished; free some space, or write the output elsewhere";
+    ExitCode::Local.error("cannot write to standard output").caused_by(cause).hint(hint)
+}

@@ -1,0 +1,83 @@
+//! The reports that consist of package outcomes, such as those of `install` and `lock`.
+
+use crate::cli::output::text::changes::changes_table;
+use crate::cli::output::text::summary::SummaryFormat;
+use crate::cli::output::{Printer, Report, Verbosity};
+use crate::diagnostic::Diagnostic;
+use crate::project::{InstallReport, LockDifference, LockReport, RootsSummary};
+use crate::report::Summary;
+
+impl Report for Summary {
+    /// Each package has had its line during the run.
+    fn print_text(&self, _: &Printer) {}
+
+    fn print_summary(&self, printer: &Printer) {
+        printer.summary(SummaryFormat::Packages.lines(self));
+    }
+
+    fn errors(&self) -> Vec<Diagnostic> {
+        Self::errors(self).cloned().collect()
+    }
+}
+
+impl Report for RootsSummary {
+    fn print_text(&self, printer: &Printer) {
+        // With one root module, and with `-v`, each package and call has had its line.
+        if self.only().is_none()
+            && printer.verbosity() == Verbosity::Normal
+            && let Some(table) = changes_table(self)
+        {
+            printer.note_table(&table);
+        }
+    }
+
+    fn print_summary(&self, printer: &Printer) {
+        printer.summary(SummaryFormat::Packages.roots_lines(self, printer.verbosity()));
+    }
+
+    fn errors(&self) -> Vec<Diagnostic> {
+        self.summaries().flat_map(Summary::errors).cloned().collect()
+    }
+}
+
+impl Report for InstallReport {
+    fn print_text(&self, printer: &Printer) {
+        self.roots.print_text(printer);
+    }
+
+    fn print_summary(&self, printer: &Printer) {
+        let format = SummaryFormat::Providers { duration: self.duration };
+        printer.summary(format.roots_lines(&self.roots, printer.verbosity()));
+    }
+
+    fn errors(&self) -> Vec<Diagnostic> {
+        self.roots.errors()
+    }
+}
+
+impl Report for LockReport {
+    fn print_text(&self, printer: &Printer) {
+        if self.is_up_to_date() {
+            return;
+        }
+        self.roots.print_text(printer);
+
+        let previewed = self.differences.iter().filter(|difference| !difference.is_error);
+        for LockDifference { root, message, .. } in previewed {
+            let prefix = if root.is_empty() { String::new() } else { format!("in `{root}`, ") };
+            printer.output(format!("{prefix}{message}"));
+        }
+    }
+
+    fn print_summary(&self, printer: &Printer) {
+        if self.is_up_to_date() {
+            printer.summary("lock files are up to date");
+        } else {
+            self.roots.print_summary(printer);
+        }
+    }
+
+    fn errors(&self) -> Vec<Diagnostic> {
+        self.roots.errors()
+    }
+}

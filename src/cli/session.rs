@@ -1,0 +1,173 @@
+//! `Session`: what a command gets, built from the parsed arguments.
+
+use std::ops::Deref;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use crate::address::{DirPattern, Tool};
+use crate::cli::args::{GlobalArgs, KeyArgs, RootArgs, ToolName, VariableArgs};
+use crate::cli::output::{Abbreviations, Format, Printer, ProgressReporter, is_interactive};
+use crate::configuration::VariableArg;
+use crate::context::{Console, Recursion, RunContext, RunOptions, SourceArg};
+use crate::diagnostic::{Diagnostic, ExitCode, shorten_paths_in};
+use crate::git::PromptTerminal;
+use crate::mirror::OpenMirrors;
+use crate::report::Reporter;
+use crate::settings::Environment;
+
+/// The settings and clients of a run, and its printer.
+pub(crate) struct Session<'e> {
+    pub(crate) context: RunContext<'e>,
+    pub(crate) printer: Printer,
+}
+
+impl<'e> Session<'e> {
+    /// Fails if the command does not support `--tool both`, or as [`RunContext::new`] does.
+    pub(crate) fn new(
+        args: &GlobalArgs,
+        command: &CommandOptions<'_>,
+        environment: &'e Environment,
+        printer: Printer,
+    ) -> Result<Self, Diagnostic> {
+        if args.tool == Some(ToolName::Both) && !command.allows_both_tools {
+            return Err(ExitCode::Usage
+                .error("`--tool both` works only with `mirror`")
+                .hint("choose one: `--tool terraform` or `--tool tofu`"));
+        }
+
+        let working_dir = std::env::current_dir().map_err(|error| {
+            ExitCode::Local.error("cannot determine the current directory").caused_by(&error)
+        })?;
+        let options = run_options(args, command, &working_dir);
+
+        if args.format != Format::Json {
+            shorten_paths_in(&working_dir);
+        }
+        Abbreviations { search_dir: Some(options.dir()), tool: None, is_verbose: args.verbose > 0 }
+            .install();
+
+        let console = Arc::new(printer.clone());
+        let mirrors = Arc::new(OpenMirrors::default());
+        let context = RunContext::new(&options, environment, console, mirrors)?;
+        Ok(Self { context, printer })
+    }
+}
+
+impl<'e> Deref for Session<'e> {
+    type Target = RunContext<'e>;
+
+    fn deref(&self) -> &Self::Target {
+        &self.context
+    }
+}
+
+impl Console for Printer {
+    fn note(&self, text: &str) {
+        Printer::note(self, text);
+    }
+
+    fn reporter(&self, tool: Tool, is_recursive: bool) -> Box<dyn Reporter> {
+        Box::new(ProgressReporter::new(self.clone(), tool, is_recursive))
+    }
+
+    fn prompt_terminal(&self) -> Option<PromptTerminal> {
+        let printer = self.clone();
+        is_interactive().then(|| PromptTerminal::new(move |show| printer.show_bars(show)))
+    }
+
+    fn set_only_tool(&self, tool: Option<Tool>) {
+        Abbreviations::set_tool(tool);
+    }
+}
+
+/// The options of a command that its session needs. The default suits a command without any.
+#[derive(Default)]
+pub(crate) struct CommandOptions<'a> {
+    /// Values for the variables of root modules.
+    pub(crate) variables: &'a [VariableArg],
+    /// The environment variables that Terragrunt units may read.
+    pub(crate) allowed_env: &'a [String],
+    pub(crate) source: SourceArg<'a>,
+    /// The platforms that replace those of the project files.
+    pub(crate) platforms: &'a [String],
+    pub(crate) recursion: Recursion,
+    /// The directories of `--root`.
+    pub(crate) roots: &'a [PathBuf],
+    /// Directories that `--recursive` skips.
+    pub(crate) excluded: &'a [DirPattern],
+    pub(crate) keys: KeyArgs,
+    /// The root module that decides the tool, unless it is the one in `--chdir`.
+    pub(crate) root_module: Option<&'a Path>,
+    /// Whether `--tool both` is valid.
+    pub(crate) allows_both_tools: bool,
+    /// Whether the command runs without reading `provender.hcl`.
+    pub(crate) ignores_project_file: bool,
+}
+
+impl<'a> CommandOptions<'a> {
+    /// The options of a command that works on the root modules that `args` select.
+    pub(crate) fn for_roots(args: &'a RootArgs, variables: &'a VariableArgs) -> Self {
+        let recursion = match (args.recursive, args.no_recursive) {
+            (true, _) => Recursion::On,
+            (false, true) => Recursion::Off,
+            (false, false) => Recursion::IfConfigured,
+        };
+
+        Self {
+            recursion,
+            roots: &args.root,
+            excluded: &args.exclude,
+            variables: &variables.variables,
+            allowed_env: &variables.allowed_env,
+            ..Self::default()
+        }
+    }
+
+    /// Ignores `recursive` in the project file if the command `has_other_target` than root modules.
+    pub(crate) fn recursive_unless(mut self, has_other_target: bool) -> Self {
+        if has_other_target && self.recursion == Recursion::IfConfigured {
+            self.recursion = Recursion::Off;
+        }
+        self
+    }
+}
+
+fn run_options<'a>(
+    args: &'a GlobalArgs,
+    command: &CommandOptions<'a>,
+    working_dir: &'a Path,
+) -> RunOptions<'a> {
+    let shared = &args.shared;
+
+    RunOptions {
+        working_dir,
+        chdir: args.chdir.as_deref(),
+        config: args.config.as_deref(),
+        ignores_project_file: command.ignores_project_file,
+        tools: args.tool.map(ToolName::tools).unwrap_or_default(),
+
+        root_module: command.root_module,
+        roots: command.roots,
+        recursion: command.recursion,
+        excluded: command.excluded,
+        variables: command.variables,
+        allowed_env: command.allowed_env,
+
+        source: command.source,
+        platforms: command.platforms,
+        min_age: shared.min_age,
+        expired_keys: command.keys.policy(),
+        trust_filenames: shared.trust_filenames,
+
+        cache_dir: shared.cache_dir.as_deref(),
+        no_cache: shared.no_cache,
+        link_mode: shared.link_mode,
+
+        is_offline: args.offline,
+        jobs: shared.jobs,
+        ca_files: &shared.ca_file,
+        client_cert: shared.client_cert.as_deref(),
+        client_key: shared.client_key.as_deref(),
+        allowed_hosts: &shared.allow_host,
+    }
+}

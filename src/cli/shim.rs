@@ -1,0 +1,137 @@
+//! This program under the name `terraform` or `tofu`: its options and its output. `project::exec`
+//! decides what it installs, and whether the real tool starts.
+
+use std::ffi::OsString;
+use std::io::{IsTerminal as _, stderr};
+use std::path::Path;
+use std::process;
+
+use clap::Parser as _;
+
+use crate::address::Tool;
+use crate::cli::args::{ColorChoice, ToolName};
+use crate::cli::definition::{Cli, Command};
+use crate::cli::output::{Format, Printer, Verbosity, install_logger, tool_diagnostic};
+use crate::cli::panics::catch_panics;
+use crate::cli::run::{plain_printer, printer_options, with_session};
+use crate::context::resolve_mirror;
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::project::{
+    Invocation, NextStep, RealTool, ShimProgress, ToolCall, WorkingDir, install_for_call,
+};
+use crate::settings::Environment;
+
+/// Runs as the shim for `tool`, with its arguments. Returns only if the tool is not started.
+pub(super) fn run_shim(
+    tool: Tool,
+    args: &[OsString],
+    environment: &Environment,
+) -> process::ExitCode {
+    let code = catch_panics(|| shim(tool, args, environment)).unwrap_or_else(|error| {
+        plain_printer(Format::Text).error(&error);
+        error.exit_code()
+    });
+    process::ExitCode::from(code.number())
+}
+
+fn shim(tool: Tool, args: &[OsString], environment: &Environment) -> Result<ExitCode, Diagnostic> {
+    let real_tool = RealTool::for_call(tool, args, environment)?;
+    let tool = real_tool.tool;
+
+    let mut printer = plain_printer(Format::Text);
+    let Some(call) = ToolCall::parse(args, environment) else {
+        return Err(real_tool.run(args, None, &|error| printer.error(error)));
+    };
+
+    match prepare(tool, &call, environment, &mut printer) {
+        Ok(NextStep::RunTool { args: added, rollback }) => {
+            let args = call.with_flags(args, &added);
+            Err(real_tool.run(&args, rollback, &|error| printer.error(error)))
+        }
+        Ok(NextStep::Stop(errors)) => Ok(fail_like_tool(tool, &call, &errors, &printer)),
+        Err(error) if error.exit_code() == ExitCode::Interrupted => Err(error),
+        Err(error) => Ok(fail_like_tool(tool, &call, &[error], &printer)),
+    }
+}
+
+/// Prints `errors` where the tool's caller expects them. The tools exit with 1 after any error.
+fn fail_like_tool(
+    tool: Tool,
+    call: &ToolCall,
+    errors: &[Diagnostic],
+    printer: &Printer,
+) -> ExitCode {
+    if call.switch("json") == Some(true) {
+        for error in errors {
+            printer.json_line(&tool_diagnostic(tool, error));
+        }
+    } else {
+        printer.errors(errors);
+    }
+
+    ExitCode::Local
+}
+
+/// Installs what the call needs, with the options of `provender exec`. These also set up `printer`.
+fn prepare(
+    tool: Tool,
+    call: &ToolCall,
+    environment: &Environment,
+    printer: &mut Printer,
+) -> Result<NextStep, Diagnostic> {
+    let invocation = Invocation::from_environment(environment)?;
+    let mut cli = parse_options(&invocation)?;
+    let Ok(dir) = crate::fs::canonicalize(Path::new(".").join(&call.dir)) else {
+        return Ok(NextStep::run_tool(Vec::new()));
+    };
+
+    cli.global.format = Format::Text;
+    if call.switch("no-color") == Some(true) {
+        cli.global.color = ColorChoice::Never;
+    }
+    *printer = Printer::new(printer_options(&cli.global, environment));
+    install_logger(printer);
+
+    let dir = WorkingDir::new(dir, invocation.dir());
+    cli.global.chdir = Some(dir.project_dir.clone());
+    cli.global.tool = Some(match tool {
+        Tool::Terraform => ToolName::Terraform,
+        Tool::Tofu => ToolName::Tofu,
+    });
+
+    // Terragrunt labels every line on stderr as an error.
+    let progress = if stderr().is_terminal() || printer.verbosity() > Verbosity::Normal {
+        ShimProgress::Shown
+    } else {
+        ShimProgress::Hidden
+    };
+
+    with_session(&cli, &call.environment(environment), printer, async |session| {
+        install_for_call(session, call, &dir, progress).await
+    })
+}
+
+/// The options of `provender exec`, with absolute paths.
+fn parse_options(invocation: &Invocation) -> Result<Cli, Diagnostic> {
+    let args = invocation.args().iter().map(String::as_str).chain(["COMMAND"]);
+    let mut cli = Cli::try_parse_from(args).map_err(|_| Invocation::invalid())?;
+    let base = invocation.dir().unwrap_or(Path::new(""));
+
+    let shared = &mut cli.global.shared;
+    let paths = [
+        &mut cli.global.config,
+        &mut shared.cache_dir,
+        &mut shared.client_cert,
+        &mut shared.client_key,
+    ];
+    for path in paths.into_iter().flatten().chain(&mut shared.ca_file) {
+        *path = base.join(&*path);
+    }
+
+    if let Command::Exec(args) = &mut cli.command
+        && let Some(mirror) = &mut args.source.mirror
+    {
+        *mirror = resolve_mirror(base, mirror);
+    }
+    Ok(cli)
+}

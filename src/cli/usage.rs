@@ -1,0 +1,95 @@
+//! Command lines that run no command: help, the version, and usage errors.
+
+use std::ffi::OsString;
+use std::{io, process};
+
+use clap::CommandFactory as _;
+use clap::error::{ContextKind, ErrorKind};
+
+use crate::cli::compatibility::compat_hint;
+use crate::cli::definition::{Cli, innermost_command};
+use crate::cli::help::command_with_help;
+use crate::cli::output::{Format, is_safe_line};
+use crate::cli::run::{finish, plain_printer};
+use crate::diagnostic::{ExitCode, Hint, hint};
+
+/// Prints help, the version or a usage error. Uses clap's own output, which repeats arguments
+/// unchanged, unless that could break the layout, the format is JSON or there is a better hint.
+pub(super) fn report_usage(args: &[OsString], error: clap::Error) -> process::ExitCode {
+    // Only a command line that prints help pays for its layout.
+    let error = command_with_help().try_get_matches_from(args).err().unwrap_or(error);
+    if is_help_or_version(&error) {
+        return print_clap_message(&error);
+    }
+
+    let format = requested_format(args);
+    let hint = compat_hint(args);
+    let is_plain = args.iter().all(|arg| is_safe_line(&arg.to_string_lossy()));
+    if format == Format::Text && hint.is_none() && is_plain {
+        return print_clap_message(&error);
+    }
+
+    let hint = hint.unwrap_or_else(|| clap_hint(&error));
+    let failure = ExitCode::Usage.error(clap_message(&error)).hint(hint);
+    finish(&plain_printer(format), &command_name(args), Err(failure))
+}
+
+/// The format for the error of a command line that does not parse: JSON or text.
+pub(super) fn requested_format(args: &[OsString]) -> Format {
+    let options = args.split(|arg| arg == "--").next().unwrap_or_default();
+    let is_one_word = options.iter().any(|arg| arg == "--json" || arg == "--format=json");
+    let is_two_words = options.windows(2).any(|pair| pair == ["--format", "json"]);
+
+    if is_one_word || is_two_words { Format::Json } else { Format::Text }
+}
+
+/// As much of the command's name as clap recognizes.
+fn command_name(args: &[OsString]) -> String {
+    let matches = Cli::command().ignore_errors(true).try_get_matches_from(args);
+
+    innermost_command(&matches.unwrap_or_default()).0
+}
+
+/// Help and version go to stdout with exit code 0; anything else is a usage error. A closed pipe is
+/// not an error.
+#[expect(clippy::print_stderr, reason = "clap renders its own messages, before there is a printer")]
+fn print_clap_message(error: &clap::Error) -> process::ExitCode {
+    let is_help_or_version = is_help_or_version(error);
+    let code = match error.print() {
+        Err(cause) if cause.kind() != io::ErrorKind::BrokenPipe => {
+            eprintln!("error: cannot write to standard output: {cause}");
+            ExitCode::Local.number()
+        }
+        Ok(()) | Err(_) if is_help_or_version => 0,
+        Ok(()) | Err(_) => ExitCode::Usage.number(),
+    };
+    process::ExitCode::from(code)
+}
+
+fn is_help_or_version(error: &clap::Error) -> bool {
+    matches!(error.kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayVersion)
+}
+
+/// The message on one line, without the usage text that follows a blank line.
+fn clap_message(error: &clap::Error) -> String {
+    if error.kind() == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand {
+        return "a subcommand is required".to_owned();
+    }
+
+    let text = error.to_string();
+    let message = text.split("\n\n").next().unwrap_or_default();
+    let words: Vec<&str> = message.trim_start_matches("error: ").split_whitespace().collect();
+
+    words.join(" ")
+}
+
+/// The similar name that clap suggests, or else where to find help.
+fn clap_hint(error: &clap::Error) -> Hint {
+    let kinds =
+        [ContextKind::SuggestedArg, ContextKind::SuggestedSubcommand, ContextKind::SuggestedValue];
+
+    match kinds.into_iter().find_map(|kind| error.get(kind)) {
+        Some(similar) => hint!("did you mean `{similar}`?"),
+        None => hint!("see ", ["--help"]),
+    }
+}

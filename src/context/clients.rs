@@ -1,0 +1,248 @@
+//! Builds everything that fetches providers and modules for one tool, from its CLI configuration.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use crate::address::{ProviderAddr, Tool};
+use crate::archive::ModuleLimits;
+use crate::cache::PackageCache;
+use crate::configuration::plugin_dirs;
+use crate::context::credentials::CredentialsPaths;
+use crate::context::mirror_location::MirrorLocation;
+use crate::context::mirror_sources::Sources;
+use crate::context::options::not_a_directory;
+use crate::context::package_sources::PackageSources;
+use crate::context::purpose::{Purpose, SourceKind};
+use crate::context::run_context::RunContext;
+use crate::diagnostic::Diagnostic;
+use crate::fs::RootedPath;
+use crate::git::{GitClient, LfsPointers, secrets_in_address};
+use crate::http::{AccessRules, Client, RetryPolicy};
+use crate::module::{ModuleFetcher, ModuleMirror, ModuleResolver, ModuleVersionCache};
+use crate::provider::{
+    PackageSizes, PackageSource, PluginCache, PolicySource, ProviderFetcher, SeenSigners,
+    SignaturePolicy, UnlockedEntryPolicy,
+};
+use crate::report::Reporter;
+use crate::settings::{CliConfig, UnsupportedSetting, environment, home_dir, netrc_passwords};
+use crate::signature::{ExpiredKeyPolicy, GpgEnforcement};
+
+/// The clients that fetch providers and modules for one tool.
+pub(crate) struct Clients {
+    pub(crate) http: Client,
+    pub(crate) source: Box<dyn PackageSource>,
+    /// Providers under development, with the directories of their plugins.
+    pub(crate) dev_overrides: BTreeMap<ProviderAddr, PathBuf>,
+    /// The tools' plugin cache, if configured.
+    pub(crate) plugin_cache: Option<PluginCache>,
+    pub(crate) modules: ModuleResolver,
+    package_retry: RetryPolicy,
+    pub(crate) expired_keys: ExpiredKeyPolicy,
+    enforcement: GpgEnforcement,
+    signers: SeenSigners,
+}
+
+impl Clients {
+    /// A fetcher for providers, with the default signature policy of each source.
+    pub(crate) fn fetcher<'r>(
+        &'r self,
+        reporter: &'r dyn Reporter,
+        cache: Option<&'r PackageCache>,
+    ) -> ProviderFetcher<'r> {
+        ProviderFetcher {
+            http: &self.http,
+            retry: self.package_retry,
+            signatures: SignaturePolicy::SourceDefault,
+            expired_keys: self.expired_keys,
+            cache,
+            reporter,
+            sizes: PackageSizes::default(),
+            enforcement: self.enforcement,
+            signers: self.signers.clone(),
+        }
+    }
+}
+
+impl RunContext<'_> {
+    /// Builds the sources of providers and modules from the settings and the tool's CLI
+    /// configuration. Fails if a mirror that `purpose` needs is malformed or is a missing directory.
+    pub(crate) fn clients(&self, purpose: Purpose<'_>) -> Result<Clients, Diagnostic> {
+        let sources = &self.package_sources(purpose)?;
+        let Sources { providers, modules } = sources.build()?;
+
+        // OpenTofu uses `.netrc` for modules, but not to install providers (facts/providers 2.9).
+        let is_installing = sources.kind.uses_installation_methods() && purpose != Purpose::Resolve;
+        let uses_netrc = sources.tool == Tool::Terraform || !is_installing;
+
+        Ok(Clients {
+            source: Box::new(PolicySource::new(providers, self.policy())),
+            dev_overrides: sources.dev_overrides(),
+            plugin_cache: self.plugin_cache(&sources.config, sources.tool),
+            modules: self.module_resolver(sources, modules),
+            http: if uses_netrc { sources.http.clone() } else { sources.http.without_netrc() },
+            package_retry: RetryPolicy::new(self.settings.retry.package_retries),
+            expired_keys: self.expired_keys(sources.tool),
+            enforcement: self.enforcement(),
+            signers: self.shared.signers.clone(),
+        })
+    }
+
+    fn git(&self, sources: &PackageSources) -> GitClient {
+        let variable = |name| self.environment.non_empty(name);
+        let proxies = environment::PROXIES.into_iter().filter_map(variable);
+        let secrets = proxies.flat_map(secrets_in_address).chain(netrc_passwords(self.environment));
+
+        GitClient {
+            http: self.is_online().then(|| sources.http.clone()),
+            working_dir: self.dir.clone(),
+            home: home_dir(self.environment),
+            ssh_command: variable(environment::GIT_SSH_COMMAND).map(str::to_owned),
+            secrets: secrets.collect(),
+            terminal: self.console.prompt_terminal(),
+            temp_dir: self.temp_dir(),
+            stall_timeout: self.settings.retry.stall_timeout,
+            mirrored_lfs_pointers: match variable(environment::GIT_LFS_SKIP_SMUDGE) {
+                Some("1" | "true") => LfsPointers::Warn,
+                _ => LfsPointers::Refuse,
+            },
+            ..GitClient::default()
+        }
+    }
+
+    pub(crate) fn module_resolver(
+        &self,
+        sources: &PackageSources,
+        mirror: Option<Arc<dyn ModuleMirror>>,
+    ) -> ModuleResolver {
+        ModuleResolver {
+            mirror,
+            is_behind_mirror: sources.is_behind_mirror(),
+            registry: sources.module_registry(),
+            getter: ModuleFetcher {
+                http: self.is_online().then(|| sources.http.clone()),
+                oci: self.is_online().then(|| sources.remote.registry(&sources.http)),
+                retry: RetryPolicy::new(self.settings.retry.package_retries),
+                tool: sources.tool,
+                limits: ModuleLimits::default(),
+                git: self.git(sources),
+                environment: self.environment.clone(),
+            },
+            policy: self.policy(),
+            version_cache: ModuleVersionCache::default(),
+        }
+    }
+
+    pub(crate) fn source_kind(&self, purpose: Purpose<'_>) -> Result<SourceKind, Diagnostic> {
+        let configured = self.settings.configured_mirror(&self.project);
+        let configured = configured.map(|mirror| mirror.map(|setting| setting.value));
+
+        purpose.source_kind(self.settings.source.as_ref(), configured)
+    }
+
+    /// The first step of [`Self::clients`], for commands that need the parts.
+    pub(crate) fn package_sources(
+        &self,
+        purpose: Purpose<'_>,
+    ) -> Result<PackageSources, Diagnostic> {
+        self.package_sources_with(purpose, self.cli_config())
+    }
+
+    pub(crate) fn package_sources_with(
+        &self,
+        purpose: Purpose<'_>,
+        mut config: CliConfig,
+    ) -> Result<PackageSources, Diagnostic> {
+        let kind = self.source_kind(purpose)?;
+        if let SourceKind::Mirror(MirrorLocation::Dir(dir), _) = &kind
+            && purpose != Purpose::VerifyInstalled
+            && !dir.is_dir()
+        {
+            return Err(not_a_directory(dir));
+        }
+
+        let tool = self.tool;
+        if purpose == Purpose::VerifyRegistry {
+            self.remove_checkout_host_blocks(&mut config);
+        }
+        for warning in &config.warnings {
+            tracing::warn!("{warning}");
+        }
+        let needed = |it: &&UnsupportedSetting| self.is_online() && kind.uses_setting(it.setting);
+        for setting in config.unsupported.iter().filter(needed) {
+            tracing::warn!("{setting} is not supported yet");
+        }
+
+        let credentials = CredentialsPaths::new(self).credentials(self.environment, &config);
+        let with_token =
+            credentials.hosts().filter(|host| credentials.configured_token(host).is_some());
+        let access =
+            AccessRules::new(purpose.download_purpose(), self.settings.allowed_hosts.clone());
+        let access = access.with_tokens(with_token.map(|host| host.url("/")));
+        let http = self.build_http_client(self.netrc_logins(), access)?;
+
+        let keys = if let Purpose::Publish { keys } = purpose { keys } else { None };
+        let (mut known_signers, named) = self.signer_files(keys).read()?;
+        // The target mirror checks the providers in the `--keys` file, so the sources need not.
+        known_signers.remove_providers_in(&named);
+        self.shared.revocations.extend(known_signers.revoked().cloned());
+
+        let environment = self.environment;
+        let working_dir = &self.settings.working_dir;
+        let credentials = Arc::new(credentials);
+        let discovery = self.discovery(tool, &http, &config, Arc::clone(&credentials));
+        Ok(PackageSources {
+            kind,
+            discovery: Arc::new(discovery),
+            credentials,
+            http,
+            retry: RetryPolicy::new(self.settings.retry.registry_retries),
+            tool,
+            enforcement: self.enforcement(),
+            revocations: self.shared.revocations.clone(),
+            known_signers,
+            file_names: self.settings.file_names,
+            expired_keys: self.expired_keys(tool),
+            network_mode: self.settings.network_mode,
+            dir: self.dir.clone(),
+            remote: self.shared.remote.for_tool(tool),
+            mirrors: Arc::clone(&self.shared.mirrors),
+            checkout: self.settings.checkout.clone(),
+            plugin_dirs: plugin_dirs(environment),
+            implied_dirs: PackageSources::implied_dirs(&config, tool, environment, working_dir),
+            config,
+        })
+    }
+
+    fn remove_checkout_host_blocks(&self, config: &mut CliConfig) {
+        config.hosts.retain(|host, block| {
+            let is_in_checkout = self.settings.checkout.contains(&self.settings.working_dir.join(&block.location.file));
+            if is_in_checkout {
+                tracing::warn!(
+                    "ignoring the `host` block for `{host}` ({}), because a pull request could change it; move the file out of the checkout",
+                    block.location
+                );
+            }
+            !is_in_checkout
+        });
+    }
+
+    /// A relative path starts from `--chdir`, as with the tools.
+    fn plugin_cache(&self, config: &CliConfig, tool: Tool) -> Option<PluginCache> {
+        let unlocked = if config.plugin_cache_may_break_dependency_lock_file {
+            UnlockedEntryPolicy::Accept
+        } else {
+            UnlockedEntryPolicy::Reject
+        };
+        // Removes redundant components, because links will contain the path.
+        let dir: PathBuf = self.dir.join(config.plugin_cache_dir.as_ref()?).components().collect();
+        // Behind a link in the repository, entries are read but not written (promise 2).
+        let root = self
+            .settings
+            .checkout
+            .find_untrusted_symlink(&dir)
+            .and_then(Path::parent)
+            .unwrap_or(&dir);
+        Some(PluginCache::new(RootedPath::new(root).join_descendant(&dir), tool, unlocked))
+    }
+}

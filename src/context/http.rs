@@ -1,0 +1,100 @@
+//! Builds the HTTP client of a run from its certificates, proxies, timeouts and `.netrc`.
+
+use std::sync::Arc;
+
+use crate::address::Tool;
+use crate::context::run_context::RunContext;
+use crate::credentials::Credentials;
+use crate::diagnostic::{Diagnostic, ExitCode, ResultExt};
+use crate::http::{
+    AccessRules, BasicCredentials, Client, ClientOptions, NoProxy, Proxies, ProxyUrl, RetryPolicy,
+    TrustStore,
+};
+use crate::registry::DiscoveryClient;
+use crate::settings::{CliConfig, NetrcEntry, environment, read_netrc};
+
+impl RunContext<'_> {
+    /// A client for requests that need no passwords.
+    pub(crate) fn http_client(&self) -> Result<Client, Diagnostic> {
+        self.build_http_client(Vec::new(), AccessRules::default())
+    }
+
+    pub(super) fn build_http_client(
+        &self,
+        logins: Vec<BasicCredentials>,
+        access: AccessRules,
+    ) -> Result<Client, Diagnostic> {
+        let variable = |name| self.environment.non_empty(name);
+        let client = Client::new(ClientOptions {
+            trust_store: TrustStore::new(
+                variable(environment::SSL_CERT_FILE),
+                variable(environment::SSL_CERT_DIR),
+            ),
+            ca_files: self.settings.ca_files.clone(),
+            client_identity: self.settings.client_identity.clone(),
+            netrc_credentials: logins,
+            access: Arc::new(access),
+            request_timeout: Some(self.settings.retry.registry_timeout),
+            stall_timeout: self.settings.retry.stall_timeout,
+            proxies: self.proxies(),
+            is_offline: !self.is_online(),
+            ..ClientOptions::default()
+        });
+        client
+            .context("cannot set up the HTTP client")
+            .map_err(|it| it.with_exit_code(ExitCode::Local))
+    }
+
+    /// As in Go, the upper-case variable has precedence, and an invalid value means no proxy.
+    fn proxies(&self) -> Proxies {
+        let variable = |name: &str| {
+            let value = self.environment.non_empty(name);
+            value.or_else(|| self.environment.non_empty(&name.to_lowercase()))
+        };
+        let proxy = |name| {
+            let url = ProxyUrl::parse(variable(name)?);
+            if url.is_none() {
+                // The value may contain a password.
+                tracing::warn!(
+                    "ignoring `{name}`, which is not a URL such as `http://proxy.example.com:3128`"
+                );
+            }
+            url
+        };
+        Proxies {
+            https: proxy(environment::HTTPS_PROXY),
+            http: proxy(environment::HTTP_PROXY),
+            no_proxy: NoProxy::parse(variable(environment::NO_PROXY).unwrap_or_default()),
+        }
+    }
+
+    /// The logins in `.netrc`.
+    pub(super) fn netrc_logins(&self) -> Vec<BasicCredentials> {
+        let entries = read_netrc(self.environment).unwrap_or_else(|error| {
+            tracing::warn!("not using passwords: {error}");
+            Vec::new()
+        });
+        entries.into_iter().map(login_from_netrc).collect()
+    }
+
+    /// A service discovery client that obeys the `host` blocks of `config`.
+    pub(crate) fn discovery(
+        &self,
+        tool: Tool,
+        http: &Client,
+        config: &CliConfig,
+        credentials: impl Into<Arc<Credentials>>,
+    ) -> DiscoveryClient {
+        DiscoveryClient::new(
+            http.clone(),
+            credentials.into(),
+            config.hosts.clone(),
+            tool,
+            RetryPolicy::for_discovery(self.settings.retry.discovery_retries),
+        )
+    }
+}
+
+fn login_from_netrc(entry: NetrcEntry) -> BasicCredentials {
+    BasicCredentials { host: entry.machine, username: entry.login, password: entry.password }
+}

@@ -1,0 +1,160 @@
+//! Finds the mirror of a command, and decides where the command may write.
+
+use std::path::{Path, PathBuf};
+
+use crate::context::mirror_location::MirrorLocation;
+use crate::context::package_sources::is_same_dir;
+use crate::context::purpose::{Purpose, SourceKind};
+use crate::context::run_context::RunContext;
+use crate::context::settings::{Origin, Setting};
+use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use crate::fs::ResolvedPath;
+use crate::settings::{find_repository_root, home_dir, temp_dir};
+
+/// What a command does with a mirror.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum MirrorAccess {
+    Read,
+    Write,
+}
+
+impl RunContext<'_> {
+    /// The mirror that an argument names, or else `PROVENDER_MIRROR`, or else the project file.
+    pub(crate) fn mirror_location(
+        &self,
+        given: Option<&str>,
+        access: MirrorAccess,
+    ) -> Result<Option<MirrorLocation>, Diagnostic> {
+        if let Some(given) = given {
+            return MirrorLocation::parse(given, &self.dir).map(Some);
+        }
+        let Some(Setting { value, origin }) = self.settings.configured_mirror(&self.project)?
+        else {
+            return Ok(None);
+        };
+
+        // A file that came with the checkout is untrusted (promise 2).
+        if access == MirrorAccess::Write
+            && let Origin::Checkout(file) = &origin
+            && !self.is_in_repository(file.parent().unwrap_or(file), &value)
+        {
+            let name = file.user_display();
+            let file = file.display();
+            return Err(ExitCode::Usage
+                .error(format!("`{name}` names the mirror `{value}`, which is outside its repository, so it is only read"))
+                .hint(format!("to write there, name the mirror in the command or in `PROVENDER_MIRROR`, or pass `--config {file}`")));
+        }
+        Ok(Some(value))
+    }
+
+    /// Whether a mirror replaces all other sources of `install`. A malformed one counts.
+    pub(crate) fn installs_from_mirror(&self) -> bool {
+        matches!(self.source_kind(Purpose::Install), Ok(SourceKind::Mirror(..)) | Err(_))
+    }
+
+    /// For commands that look for newer versions: says so if a setting limits them to a mirror.
+    pub(crate) fn note_configured_mirror(&self) {
+        if self.settings.source.is_none() && self.installs_from_mirror() {
+            self.note(
+                "note: using only the configured mirror; pass `--no-mirror` to ask the registries",
+            );
+        }
+    }
+
+    /// Fails if `--from` names the mirror that the command adds to.
+    pub(crate) fn reject_as_source(&self, destination: &MirrorLocation) -> Result<(), Diagnostic> {
+        let is_same = match (self.settings.source_mirror(), destination) {
+            (Some(MirrorLocation::Dir(source)), MirrorLocation::Dir(dir)) => {
+                is_same_dir(source, dir)
+            }
+            (source, _) => source == Some(destination),
+        };
+
+        if is_same {
+            return Err(ExitCode::Usage
+                .error(format!("`{destination}` is both the source and the destination"))
+                .hint(
+                    "remove `--from` to ask the registries, or name another mirror with `--to`",
+                ));
+        }
+        Ok(())
+    }
+
+    /// Like [`Self::mirror_location`], but fails if nothing names a mirror. `option` is the
+    /// command's option for it.
+    pub(crate) fn required_mirror(
+        &self,
+        given: Option<&str>,
+        access: MirrorAccess,
+        option: &str,
+    ) -> Result<MirrorLocation, Diagnostic> {
+        self.mirror_location(given, access)?.ok_or_else(|| {
+            ExitCode::Usage.error("no mirror is specified").hint(format!(
+                "pass `{option} MIRROR`, set `PROVENDER_MIRROR`, or add `mirror = \"MIRROR\"` to `provender.hcl`"
+            ))
+        })
+    }
+
+    /// Keeps temporary files on the disk of the mirror in `dir`, if that is safe. Fails if they
+    /// would be in the mirror.
+    pub(crate) fn choose_temp_dir_for_mirror(&self, dir: &Path) -> Result<(), Diagnostic> {
+        let temp_dir = temp_dir(self.environment);
+        if resolve(&temp_dir).starts_with(resolve(dir)) {
+            return Err(ExitCode::Usage
+                .error(format!(
+                    "the temporary directory `{}` is in the mirror",
+                    temp_dir.user_display()
+                ))
+                .hint("temporary files can contain secrets; set `TMPDIR` to another directory"));
+        }
+
+        if self.may_write_beside(dir) {
+            self.shared.temp.prefer_beside(&resolve(dir));
+        }
+        Ok(())
+    }
+
+    /// Whether temporary files may lie beside the mirror in `dir`.
+    fn may_write_beside(&self, dir: &Path) -> bool {
+        // A file that came with the checkout does not choose where to write (promise 2).
+        if let Ok(Some(Setting { value, origin: Origin::Checkout(_) })) =
+            self.settings.configured_mirror(&self.project)
+            && value == MirrorLocation::Dir(dir.to_owned())
+        {
+            return false;
+        }
+
+        // In a working tree, the secrets that a killed run leaves could be committed (promise 5).
+        let existing = dir.ancestors().find(|dir| dir.is_dir()).unwrap_or(dir);
+        find_repository_root(existing, home_dir(self.environment).as_deref()).is_none()
+    }
+
+    /// Whether `location` is a directory in the working tree of the repository around `dir`.
+    fn is_in_repository(&self, dir: &Path, location: &MirrorLocation) -> bool {
+        let MirrorLocation::Dir(mirror) = location else {
+            return false;
+        };
+
+        let root = find_repository_root(dir, home_dir(self.environment).as_deref());
+        let root = root.unwrap_or_else(|| resolve(dir));
+        let is_inside = |resolved: ResolvedPath| {
+            let relative = resolved.target.strip_prefix(&root);
+            relative.is_ok_and(|path| {
+                path.iter().all(|name| name != ".." && !name.eq_ignore_ascii_case(".git"))
+            })
+        };
+        ResolvedPath::resolve(mirror).is_ok_and(is_inside)
+    }
+}
+
+/// The value of `--mirror` for a process in another directory than `base`.
+pub(crate) fn resolve_mirror(base: &Path, text: &str) -> String {
+    match MirrorLocation::parse(text, base) {
+        Ok(MirrorLocation::Dir(dir)) => dir.display().to_string(),
+        Ok(_) | Err(_) => text.to_owned(),
+    }
+}
+
+fn resolve(path: &Path) -> PathBuf {
+    ResolvedPath::resolve(path).map_or_else(|_| path.to_owned(), |resolved| resolved.target)
+}

@@ -1,0 +1,129 @@
+//! Where a mirror is.
+
+use std::fmt;
+use std::path::{Path, PathBuf};
+
+use url::Url;
+
+use crate::address::OciNameError;
+use crate::bucket::{BucketLocation, BucketLocationError};
+use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use crate::http::is_https_or_loopback;
+use crate::oci::OciMirrorLocation;
+use crate::secret::RedactedUrl;
+
+/// How many characters of an invalid URL a message shows.
+const MAX_SHOWN_LEN: usize = 200;
+
+/// The location of a mirror. `Display` masks the secrets in a URL.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum MirrorLocation {
+    Dir(PathBuf),
+    Bucket(BucketLocation),
+    Oci(Box<OciMirrorLocation>),
+    /// A web server. The path ends with a slash.
+    Http(Url),
+}
+
+impl MirrorLocation {
+    /// Parses `SCHEME://…` as a URL, and anything else as a directory relative to `base`. Fails for
+    /// a malformed URL or an unknown scheme.
+    pub(crate) fn parse(text: &str, base: &Path) -> Result<Self, Diagnostic> {
+        match text.split_once("://") {
+            None => Ok(Self::Dir(base.join(text))),
+            Some(("oci", _)) => Ok(Self::Oci(Box::new(parse_oci_url(text)?))),
+            Some(_) => match text.parse::<BucketLocation>() {
+                Ok(bucket) => Ok(Self::Bucket(bucket)),
+                Err(BucketLocationError::UnsupportedScheme(_)) => {
+                    parse_http_url(text).map(Self::Http)
+                }
+                Err(error) => Err(ExitCode::Usage
+                    .error(error.to_string())
+                    .hint("use a URL such as `s3://BUCKET/PREFIX`")),
+            },
+        }
+    }
+
+    /// Whether its files can be listed and written, which a web server does not allow.
+    pub(crate) fn has_file_access(&self) -> bool {
+        !matches!(self, Self::Http(_))
+    }
+}
+
+impl fmt::Display for MirrorLocation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Dir(dir) => dir.user_display().fmt(f),
+            Self::Bucket(bucket) => bucket.fmt(f),
+            Self::Oci(registry) => registry.fmt(f),
+            Self::Http(url) => RedactedUrl::new(url).fmt(f),
+        }
+    }
+}
+
+fn parse_oci_url(text: &str) -> Result<OciMirrorLocation, Diagnostic> {
+    text.parse().map_err(|error: OciNameError| {
+        let hint =
+            "use a URL such as `oci://REGISTRY/PREFIX`, and write templates in single quotes";
+        ExitCode::Usage.error(error.to_string()).hint(hint)
+    })
+}
+
+/// Plain http is accepted only on this machine, where `provender serve` needs no certificate.
+fn parse_http_url(text: &str) -> Result<Url, Diagnostic> {
+    let is_allowed =
+        |url: &Url| matches!(url.scheme(), "http" | "https") && is_https_or_loopback(url);
+
+    let Some(mut url) = Url::parse(text).ok().filter(is_allowed) else {
+        let text: String = text.chars().take(MAX_SHOWN_LEN).collect();
+        return Err(ExitCode::Usage
+            .error(format!("`{text}` is not the URL of a mirror"))
+            .hint("use a directory, or a URL that starts with `https://`, `s3://`, `gs://`, `az://` or `oci://`"));
+    };
+
+    if !url.path().ends_with('/') {
+        url.set_path(&format!("{}/", url.path()));
+    }
+    Ok(url)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn scheme_decides_the_kind_of_mirror() {
+        for (text, expected) in [
+            ("mirror", "dir"),
+            ("s3:mirror", "dir"),
+            (r"C:\mirror", "dir"),
+            ("s3://bucket/prefix", "bucket"),
+            ("az://container", "bucket"),
+            ("oci://r.example/m", "oci"),
+            ("https://m.example/a", "http"),
+            ("http://127.0.0.1:8080", "http"),
+            ("http://m.example", "invalid"),
+            ("ftp://m.example", "invalid"),
+            ("s3://", "invalid"),
+            ("oci://", "invalid"),
+        ] {
+            let kind = match MirrorLocation::parse(text, Path::new("base")) {
+                Ok(MirrorLocation::Dir(_)) => "dir",
+                Ok(MirrorLocation::Bucket(_)) => "bucket",
+                Ok(MirrorLocation::Oci(_)) => "oci",
+                Ok(MirrorLocation::Http(_)) => "http",
+                Err(_) => "invalid",
+            };
+
+            assert_eq!(kind, expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn url_is_shown_as_a_directory_without_its_password() {
+        let location = MirrorLocation::parse("https://me:hunter2@m.example/a", Path::new(""));
+        let shown = location.unwrap().to_string();
+
+        assert!(shown.ends_with("m.example/a/") && !shown.contains("hunter2"), "{shown}");
+    }
+}

@@ -1,0 +1,41 @@
+//! Turns the options and the environment of a run into what commands work with.
+//!
+//! `settings` resolves `options`, variables and project files once, and `run_context` adds the
+//! state of the run to make a [`RunContext`]. `clients` has the one constructor of package sources.
+//! `purpose` decides which they are, and `package_sources` builds them from installation methods.
+//!
+//! `http`, `credentials`, `signing` and `cache` build the parts that clients share. `mirror_choice`
+//! finds the mirror of a command, and `temp_dir` the directory for large temporary files.
+//!
+//! Higher layers supply two things: a [`Console`] for notes and progress, and a
+//! [`MirrorSourceFactory`] that reads mirrors.
+
+mod cache;
+mod clients;
+mod console;
+mod credentials;
+mod http;
+mod mirror_choice;
+mod mirror_location;
+mod mirror_sources;
+mod options;
+mod package_sources;
+mod purpose;
+mod remote_access;
+mod run_context;
+mod settings;
+mod signing;
+mod temp_dir;
+
+pub(crate) use clients::Clients;
+pub(crate) use console::Console;
+pub(crate) use credentials::CredentialsPaths;
+pub(crate) use mirror_choice::{MirrorAccess, resolve_mirror};
+pub(crate) use mirror_location::MirrorLocation;
+pub(crate) use mirror_sources::{MirrorSourceFactory, Sources};
+pub(crate) use options::{Recursion, RunOptions, SourceArg, not_a_directory};
+pub(crate) use package_sources::{NetworkMode, PackageSources};
+pub(crate) use purpose::{Purpose, SourceKind};
+pub(crate) use remote_access::RemoteAccess;
+pub(crate) use run_context::RunContext;
+pub(crate) use settings::parse_platforms;

@@ -1,0 +1,269 @@
+//! Builds package sources from the CLI configuration, in the order of its installation methods.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use url::Url;
+
+use crate::address::{ProviderAddr, RepositoryTemplate, Tool};
+use crate::context::mirror_location::MirrorLocation;
+use crate::context::mirror_sources::{MirrorSourceFactory, Sources};
+use crate::context::purpose::SourceKind;
+use crate::context::remote_access::RemoteAccess;
+use crate::credentials::Credentials;
+use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use crate::http::{Client, RetryPolicy};
+use crate::provider::{
+    AcceptedLayouts, ChainedSource, HashTrust, NetworkMirrorSource, OciMirrorSource, OfflineSource,
+    OriginPolicy, OriginSource, PackageSource, SourceChain, SourceFilter, SourceTrust,
+};
+use crate::registry::{
+    DiscoveryClient, ModuleRegistryClient, NetworkMirrorClient, ProviderRegistryClient,
+};
+use crate::settings::{
+    Checkout, CliConfig, Environment, InstallationMethod, InstallationMethodKind,
+    ProviderInstallation, implied_mirror_dirs,
+};
+use crate::signature::{
+    ExpiredKeyPolicy, FilenamePolicy, GpgEnforcement, KnownSigners, RevokedKeys,
+};
+
+/// Whether a run may use the network.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum NetworkMode {
+    Online,
+    /// Set by `--offline`.
+    Offline,
+}
+
+/// Builds provider sources from the CLI configuration and the clients of one tool.
+pub(crate) struct PackageSources {
+    pub(super) kind: SourceKind,
+    pub(crate) config: CliConfig,
+    pub(crate) http: Client,
+    pub(crate) credentials: Arc<Credentials>,
+    pub(crate) retry: RetryPolicy,
+    /// Shared by all sources, so that each host is asked only once.
+    pub(crate) discovery: Arc<DiscoveryClient>,
+    pub(crate) tool: Tool,
+    pub(crate) enforcement: GpgEnforcement,
+    pub(crate) expired_keys: ExpiredKeyPolicy,
+    pub(crate) file_names: FilenamePolicy,
+    /// The signers that packages from mirrors must have.
+    pub(crate) known_signers: KnownSigners,
+    pub(crate) revocations: RevokedKeys,
+    pub(crate) network_mode: NetworkMode,
+    /// Base of the relative paths in installation methods: the directory of the root module.
+    pub(crate) dir: PathBuf,
+    pub(crate) implied_dirs: Vec<PathBuf>,
+    /// The directories of `-plugin-dir`, or the name of the variable that cannot be parsed.
+    pub(crate) plugin_dirs: Result<Vec<PathBuf>, &'static str>,
+    pub(crate) remote: RemoteAccess,
+    pub(super) mirrors: Arc<dyn MirrorSourceFactory>,
+    pub(crate) checkout: Checkout,
+}
+
+impl PackageSources {
+    /// The implied local mirrors. Empty if installation methods are configured.
+    pub(crate) fn implied_dirs(
+        config: &CliConfig,
+        tool: Tool,
+        environment: &Environment,
+        working_dir: &Path,
+    ) -> Vec<PathBuf> {
+        if config.provider_installations.is_empty() {
+            implied_mirror_dirs(tool, environment, working_dir)
+        } else {
+            Vec::new()
+        }
+    }
+
+    /// Fails if `-plugin-dir` is malformed.
+    pub(super) fn build(&self) -> Result<Sources, Diagnostic> {
+        let providers: Box<dyn PackageSource> = match (&self.kind, self.installation()) {
+            (SourceKind::Registries, _) | (SourceKind::InstallationMethodsExcept(_), None) => {
+                self.registries()
+            }
+            (SourceKind::Mirror(location, layouts), _) => {
+                return Ok(self.mirrors.mirror(self, location, *layouts));
+            }
+            (SourceKind::NetworkMirror(url), _) => {
+                self.network_mirror(url.clone(), HashTrust::Matching)
+            }
+            (SourceKind::InstallationMethods, _) => Box::new(self.chain()?),
+            (SourceKind::InstallationMethodsExcept(target), Some(block)) => {
+                Box::new(self.configured_chain(block, Some(target)))
+            }
+        };
+        Ok(Sources { providers, modules: None })
+    }
+
+    /// The mirror, or else the installation methods in the order that the tools use.
+    pub(crate) fn chain(&self) -> Result<SourceChain, Diagnostic> {
+        if let SourceKind::Mirror(location, _) = &self.kind {
+            return Ok(self.mirror_chain(location));
+        }
+
+        let plugin_dirs =
+            self.plugin_dirs.as_ref().map_err(|variable| {
+                ExitCode::Usage.error(format!(
+                    "cannot read `-plugin-dir`: `{variable}` has an open quote or a shell operator"
+                )).hint("put arguments with characters such as `;` and `(` in single quotes")
+            })?;
+        if !plugin_dirs.is_empty() {
+            return Ok(self.plugin_dir_chain(plugin_dirs));
+        }
+        match self.installation() {
+            Some(block) => Ok(self.configured_chain(block, None)),
+            None => Ok(self.implied_chain()),
+        }
+    }
+
+    /// The first block; the tools ignore the others.
+    pub(crate) fn installation(&self) -> Option<&ProviderInstallation> {
+        self.config.provider_installations.first()
+    }
+
+    /// Whether the CLI configuration names mirrors and no registry.
+    pub(crate) fn is_behind_mirror(&self) -> bool {
+        let methods = self.installation().map_or(&[][..], |block| &block.methods);
+        let is_mirror = |method: &InstallationMethod| method.kind != InstallationMethodKind::Direct;
+        !methods.is_empty() && methods.iter().all(is_mirror)
+    }
+
+    /// Providers under development, with the directories of their plugins.
+    pub(crate) fn dev_overrides(&self) -> BTreeMap<ProviderAddr, PathBuf> {
+        let block = self.installation();
+        block.map_or_else(BTreeMap::new, |block| block.dev_overrides.clone())
+    }
+
+    /// A client for module registries, unless offline.
+    pub(crate) fn module_registry(&self) -> Option<ModuleRegistryClient> {
+        let discovery = Arc::clone(&self.discovery);
+        let client = || ModuleRegistryClient::new(self.http.clone(), discovery, self.retry);
+        (self.network_mode == NetworkMode::Online).then(client)
+    }
+
+    fn registries(&self) -> Box<dyn PackageSource> {
+        if self.network_mode == NetworkMode::Offline {
+            return Box::new(OfflineSource::for_origin(self.tool, self.enforcement));
+        }
+        let discovery = Arc::clone(&self.discovery);
+        let registry = ProviderRegistryClient::new(self.http.clone(), discovery, self.retry);
+        let rules = OriginPolicy {
+            tool: self.tool,
+            enforcement: self.enforcement,
+            file_names: self.file_names,
+            revoked_keys: self.revocations.clone(),
+        };
+        Box::new(OriginSource::new(registry, rules))
+    }
+
+    pub(crate) fn network_mirror(&self, url: Url, trust: HashTrust) -> Box<dyn PackageSource> {
+        if self.network_mode == NetworkMode::Offline {
+            return Box::new(OfflineSource::for_network_mirror());
+        }
+        let credentials = Arc::clone(&self.credentials);
+        let client = NetworkMirrorClient::new(self.http.clone(), url, credentials, self.retry);
+        Box::new(NetworkMirrorSource::new(client, trust))
+    }
+
+    pub(crate) fn oci_mirror(&self, template: &RepositoryTemplate) -> Box<dyn PackageSource> {
+        if self.network_mode == NetworkMode::Offline {
+            return Box::new(OfflineSource::for_network_mirror());
+        }
+        Box::new(OciMirrorSource::new(self.remote.registry(&self.http), template.clone()))
+    }
+
+    /// The mirror at `location` as the only installation method.
+    fn mirror_chain(&self, location: &MirrorLocation) -> SourceChain {
+        let link = ChainedSource {
+            name: format!("the mirror `{location}`"),
+            filter: SourceFilter::All,
+            source: self.mirrors.mirror(self, location, AcceptedLayouts::Any).providers,
+            trust: SourceTrust::Trusted,
+        };
+        SourceChain::new(vec![link], "`--mirror`".to_owned())
+    }
+
+    fn configured_chain(
+        &self,
+        block: &ProviderInstallation,
+        excluded_dir: Option<&Path>,
+    ) -> SourceChain {
+        let is_target = |method: &&InstallationMethod| match (&method.kind, excluded_dir) {
+            (InstallationMethodKind::FilesystemMirror { path }, Some(target)) => {
+                is_same_dir(&self.dir.join(path), target)
+            }
+            _ => false,
+        };
+        let methods = block.methods.iter().filter(|method| !is_target(method));
+        let links = methods.map(|method| self.chain_link(method)).collect();
+        SourceChain::new(links, format!("`{}`", block.location))
+    }
+
+    fn chain_link(&self, method: &InstallationMethod) -> ChainedSource {
+        let name = format!("{} ({})", method.kind, method.location);
+        let source: Box<dyn PackageSource> = match &method.kind {
+            InstallationMethodKind::Direct => self.registries(),
+            InstallationMethodKind::FilesystemMirror { path } => {
+                self.mirrors.directory(self, self.dir.join(path))
+            }
+            InstallationMethodKind::NetworkMirror { url, trust_all_hashes } => {
+                let trust = if *trust_all_hashes { HashTrust::All } else { HashTrust::Matching };
+                self.network_mirror(url.clone(), trust)
+            }
+            InstallationMethodKind::OciMirror { template } => self.oci_mirror(template),
+        };
+        let trust = if let InstallationMethodKind::FilesystemMirror { path } = &method.kind {
+            self.dir_trust(&self.dir.join(path))
+        } else {
+            SourceTrust::Trusted
+        };
+        ChainedSource { name, filter: SourceFilter::Patterns(method.clone()), source, trust }
+    }
+
+    fn dir_trust(&self, dir: &Path) -> SourceTrust {
+        if self.checkout.contains(dir) { SourceTrust::Checkout } else { SourceTrust::Trusted }
+    }
+
+    /// `-plugin-dir` replaces all other methods (facts/providers 6.10).
+    fn plugin_dir_chain(&self, dirs: &[PathBuf]) -> SourceChain {
+        const VARIABLES: &str = "`TF_CLI_ARGS` or `TF_CLI_ARGS_init`";
+        let link = |dir: &PathBuf| ChainedSource {
+            name: format!("`-plugin-dir={}` in {VARIABLES}", dir.display()),
+            filter: SourceFilter::PluginDir,
+            source: self.mirrors.directory(self, self.dir.join(dir)),
+            trust: self.dir_trust(&self.dir.join(dir)),
+        };
+        SourceChain::new(dirs.iter().map(link).collect(), VARIABLES.to_owned())
+    }
+
+    /// Without configured methods: the implied local mirrors, then the registry for providers that
+    /// are in none of these mirrors (facts/providers 6.7).
+    fn implied_chain(&self) -> SourceChain {
+        let mirror = |dir: &PathBuf| ChainedSource {
+            name: format!("the implied local mirror `{}`", dir.user_display()),
+            filter: SourceFilter::All,
+            source: self.mirrors.directory(self, dir.clone()),
+            trust: self.dir_trust(dir),
+        };
+        let mut links: Vec<ChainedSource> = self.implied_dirs.iter().map(mirror).collect();
+        links.push(ChainedSource {
+            name: "the provider's registry".to_owned(),
+            filter: SourceFilter::NotInLocalMirrors(self.implied_dirs.clone()),
+            source: self.registries(),
+            trust: SourceTrust::Trusted,
+        });
+        SourceChain::new(links, "the CLI configuration".to_owned())
+    }
+}
+
+/// Whether two paths lead to the same directory, following links. False if one of them is missing.
+pub(super) fn is_same_dir(one: &Path, other: &Path) -> bool {
+    match (crate::fs::canonicalize(one), crate::fs::canonicalize(other)) {
+        (Ok(one), Ok(other)) => one == other,
+        (Ok(_) | Err(_), Ok(_) | Err(_)) => false,
+    }
+}

@@ -1,0 +1,66 @@
+//! What a run needs besides its HTTP client to reach buckets and OCI registries.
+
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, OnceLock};
+
+use crate::address::Tool;
+use crate::context::temp_dir::TempLocation;
+use crate::http::{Client, RetryPolicy};
+use crate::oci::{OciClient, OciCredentialStore};
+use crate::settings::{CliConfig, Environment, RetrySettings, home_dir};
+
+/// The logins of one tool, and the directory for downloads. Clones share the logins.
+#[derive(Clone)]
+pub(crate) struct RemoteAccess {
+    pub(crate) environment: Environment,
+    pub(crate) tool: Tool,
+    working_dir: PathBuf,
+    temp: Arc<TempLocation>,
+    logins: Arc<OnceLock<Arc<OciCredentialStore>>>,
+}
+
+impl RemoteAccess {
+    /// Logins for OCI registries are read from the CLI configuration of `tool`.
+    pub(super) fn new(
+        environment: &Environment,
+        tool: Tool,
+        working_dir: &Path,
+        temp: &Arc<TempLocation>,
+    ) -> Self {
+        Self {
+            environment: environment.clone(),
+            tool,
+            working_dir: working_dir.to_owned(),
+            temp: Arc::clone(temp),
+            logins: Arc::default(),
+        }
+    }
+
+    /// The access of `tool`, whose CLI configuration may have other logins.
+    pub(super) fn for_tool(&self, tool: Tool) -> Self {
+        if tool == self.tool {
+            self.clone()
+        } else {
+            Self::new(&self.environment, tool, &self.working_dir, &self.temp)
+        }
+    }
+
+    /// A client for OCI registries with the user's logins.
+    pub(crate) fn registry(&self, http: &Client) -> OciClient {
+        let logins = self.logins.get_or_init(|| {
+            let home = home_dir(&self.environment);
+            let config =
+                CliConfig::load(self.tool, &self.environment, home.as_deref(), &self.working_dir);
+            Arc::new(OciCredentialStore::new(config.oci, &self.environment))
+        });
+        OciClient::new(http.clone(), self.retry(), Arc::clone(logins))
+    }
+
+    pub(crate) fn retry(&self) -> RetryPolicy {
+        RetryPolicy::new(RetrySettings::from_environment(&self.environment).package_retries)
+    }
+
+    pub(crate) fn temp_dir(&self) -> &Path {
+        self.temp.dir()
+    }
+}

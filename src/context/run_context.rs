@@ -1,0 +1,257 @@
+//! `RunContext`: the settings of a run, and the state that its steps share.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, OnceLock};
+
+use parking_lot::Mutex;
+
+use crate::address::{Hostname, ModuleRequest, Platform, ProviderRequest, Tool};
+use crate::configuration::{ChosenBy, RootModule, ToolChoice};
+use crate::context::cache::RunCache;
+use crate::context::console::Console;
+use crate::context::mirror_sources::MirrorSourceFactory;
+use crate::context::options::{RunOptions, not_a_directory};
+use crate::context::package_sources::NetworkMode;
+use crate::context::remote_access::RemoteAccess;
+use crate::context::settings::Settings;
+use crate::context::temp_dir::TempLocation;
+use crate::diagnostic::Diagnostic;
+use crate::provider::{ReleasePolicy, SeenSigners};
+use crate::report::Reporter;
+use crate::settings::{CliConfig, Environment, ProjectSettings, home_dir};
+use crate::signature::RevokedKeys;
+
+/// A run as one directory and tool see it, and the factory for its clients and caches.
+#[derive(Clone)]
+pub(crate) struct RunContext<'e> {
+    pub(crate) settings: Arc<Settings>,
+    pub(crate) environment: &'e Environment,
+    pub(super) console: Arc<dyn Console>,
+
+    /// Base of the relative paths in arguments, and the directory of the root module.
+    pub(crate) dir: PathBuf,
+    pub(crate) tool: Tool,
+    chosen_by: ChosenBy,
+    pub(crate) project: ProjectSettings,
+
+    pub(crate) cache: RunCache,
+    cache_dirs: OnceLock<Vec<PathBuf>>,
+    pub(crate) shared: Arc<SharedState>,
+}
+
+/// The state that all directories and tools of a run have in common.
+pub(crate) struct SharedState {
+    /// One for each distinct set of rules.
+    policies: Mutex<Vec<Arc<ReleasePolicy>>>,
+    /// The revoked keys that this run knows of.
+    pub(super) revocations: RevokedKeys,
+    /// The signers of everything that this run installs or locks.
+    pub(super) signers: SeenSigners,
+    pub(super) temp: Arc<TempLocation>,
+    pub(crate) remote: RemoteAccess,
+    pub(crate) mirrors: Arc<dyn MirrorSourceFactory>,
+}
+
+impl<'e> RunContext<'e> {
+    /// Resolves the options and reads the project file. Fails if `--chdir` is not a directory, a
+    /// `--var-file` is missing, or the project file or a `PROVENDER_*` variable is invalid.
+    pub(crate) fn new(
+        options: &RunOptions<'_>,
+        environment: &'e Environment,
+        console: Arc<dyn Console>,
+        mirrors: Arc<dyn MirrorSourceFactory>,
+    ) -> Result<Self, Diagnostic> {
+        let working_dir = options.working_dir;
+        let dir = options.dir();
+        if !dir.is_dir() {
+            return Err(not_a_directory(&dir));
+        }
+
+        let settings = Settings::new(options, environment, &dir, working_dir.to_owned())?;
+        let choice = settings.tool_for(&options.root_dir(&dir))?;
+
+        let temp = Arc::new(TempLocation::new(environment));
+        let shared = SharedState {
+            policies: Mutex::default(),
+            revocations: RevokedKeys::default(),
+            signers: SeenSigners::default(),
+            remote: RemoteAccess::new(environment, choice.tool, working_dir, &temp),
+            temp,
+            mirrors,
+        };
+
+        let context = Self {
+            environment,
+            console,
+            tool: choice.tool,
+            chosen_by: choice.chosen_by,
+            project: settings.project_files.for_run().clone(),
+            cache: RunCache::new(options, environment, &dir, working_dir, &settings.checkout)?,
+            cache_dirs: OnceLock::new(),
+            shared: Arc::new(shared),
+            dir,
+            settings: Arc::new(settings),
+        };
+        context.announce_tools([choice.tool]);
+        Ok(context)
+    }
+
+    /// Shows the progress of a run until it is dropped.
+    pub(crate) fn reporter(&self) -> Box<dyn Reporter> {
+        self.console.reporter(self.tool, self.settings.is_recursive)
+    }
+
+    /// Shows a message that is worth a line in a normal run.
+    pub(crate) fn note(&self, text: &str) {
+        self.console.note(text);
+    }
+
+    /// Tells the console the tools of the run's root modules.
+    pub(crate) fn announce_tools(&self, tools: impl IntoIterator<Item = Tool>) {
+        let mut tools = tools.into_iter();
+        let common = tools.next().filter(|first| tools.all(|tool| tool == *first));
+
+        self.console.set_only_tool(if self.settings.second_tool.is_some() { None } else { common });
+    }
+
+    /// Resolves the path of an argument relative to `--chdir`.
+    pub(crate) fn resolve_path(&self, path: &Path) -> PathBuf {
+        self.dir.join(path)
+    }
+
+    /// The tool of the command's root module, and what decided on it.
+    pub(crate) fn tool_choice(&self) -> ToolChoice {
+        ToolChoice { tool: self.tool, chosen_by: self.chosen_by }
+    }
+
+    /// A copy of the context for another tool.
+    pub(crate) fn with_tool(&self, choice: ToolChoice) -> Self {
+        Self { tool: choice.tool, chosen_by: choice.chosen_by, ..self.clone() }
+    }
+
+    /// A copy of the context with the tool and the project files of the root module in `dir`. Fails
+    /// if one of these files is invalid.
+    pub(crate) fn for_root(&self, dir: &Path, tool: ToolChoice) -> Result<Self, Diagnostic> {
+        let project = self.settings.project_files.for_dir(dir)?;
+        Ok(Self { project, ..self.with_tool(tool) })
+    }
+
+    /// A copy of the context whose relative paths start from `dir`.
+    pub(crate) fn with_dir(&self, dir: &Path) -> Self {
+        Self { dir: dir.to_owned(), ..self.clone() }
+    }
+
+    /// The root module in `dir`, with the variables of this run.
+    pub(crate) fn root_module(&self, dir: PathBuf, tool: ToolChoice) -> RootModule {
+        let mut root = RootModule::new(dir, self.environment, tool);
+        root.user_data_dir.take_if(|dir| {
+            self.settings.checkout.find_untrusted_symlink(&dir.join("locks")).is_some()
+        });
+        let home = home_dir(self.environment);
+        let root = if self.settings.is_recursive {
+            root.with_search_root(&self.dir, home.as_deref())
+        } else {
+            root
+        };
+        let root = root
+            .with_denied_dirs(self.cache_dirs())
+            .with_variables(self.settings.variables.clone());
+        let root = root.with_allowed_env(self.settings.unit_environment.allowed_names());
+        root.with_detected_kind(&self.settings.unit_environment)
+    }
+
+    /// The directories of the package cache and the plugin caches that are inside the checkout.
+    pub(crate) fn cache_dirs(&self) -> &[PathBuf] {
+        self.cache_dirs.get_or_init(|| {
+            let plugins =
+                Tool::ALL.into_iter().filter_map(|tool| self.cli_config_for(tool).plugin_cache_dir);
+            let dirs =
+                plugins.map(|dir| self.dir.join(dir)).chain(self.cache.dir().map(Path::to_owned));
+            dirs.filter(|dir| self.settings.checkout.contains(dir)).collect()
+        })
+    }
+
+    /// Parses a provider address from an argument.
+    pub(crate) fn parse_provider(&self, text: &str) -> Result<ProviderRequest, Diagnostic> {
+        let request = ProviderRequest::parse(text, self.tool)?;
+        self.warn_if_tool_is_assumed(request.addr.hostname());
+        Ok(request)
+    }
+
+    /// Parses a module address from an argument.
+    pub(crate) fn parse_module(&self, text: &str) -> Result<ModuleRequest, Diagnostic> {
+        let request = ModuleRequest::parse(text, self.tool)?;
+        self.warn_if_tool_is_assumed(request.addr.hostname());
+        Ok(request)
+    }
+
+    pub(crate) fn warn_if_tool_is_assumed(&self, host: &Hostname) {
+        if let Some(text) = self.tool_choice().default_tool_note(host) {
+            tracing::warn!("{text}");
+        }
+    }
+
+    /// The platforms of `--platform`, or else those of the project files.
+    pub(crate) fn named_platforms(&self) -> Option<&BTreeSet<Platform>> {
+        self.settings.platforms.as_ref().or(self.project.platforms())
+    }
+
+    /// The named platforms, or else the current one.
+    pub(crate) fn platforms(&self) -> BTreeSet<Platform> {
+        self.named_platforms().cloned().unwrap_or_else(|| [Platform::current()].into())
+    }
+
+    /// The rules that deny or hold back releases. Equal rules have one instance in a run.
+    pub(crate) fn policy(&self) -> Arc<ReleasePolicy> {
+        let settings = &self.settings;
+        let rules = self.project.rules(settings.min_age(), settings.project_files.for_run());
+
+        let mut policies = self.shared.policies.lock();
+        if let Some(known) = policies.iter().find(|policy| policy.rules == rules) {
+            return Arc::clone(known);
+        }
+
+        let policy = Arc::new(ReleasePolicy::new(rules));
+        policies.push(Arc::clone(&policy));
+        policy
+    }
+
+    /// Names the hosts whose releases had no date, so that their age was not checked.
+    pub(crate) fn note_undated_releases(&self) {
+        let notes: BTreeSet<String> = self
+            .shared
+            .policies
+            .lock()
+            .iter()
+            .filter_map(|policy| policy.undated_warning())
+            .collect();
+
+        for note in notes {
+            self.note(&note);
+        }
+    }
+
+    /// Reads the tool's CLI configuration from disk, on each call.
+    pub(crate) fn cli_config(&self) -> CliConfig {
+        self.cli_config_for(self.tool)
+    }
+
+    pub(super) fn cli_config_for(&self, tool: Tool) -> CliConfig {
+        CliConfig::load(
+            tool,
+            self.environment,
+            home_dir(self.environment).as_deref(),
+            &self.settings.working_dir,
+        )
+    }
+
+    /// How long the other side of a connection may be silent.
+    pub(crate) fn stall_timeout(&self) -> std::time::Duration {
+        self.settings.retry.stall_timeout
+    }
+
+    pub(crate) fn is_online(&self) -> bool {
+        self.settings.network_mode == NetworkMode::Online
+    }
+}

@@ -1,0 +1,348 @@
+//! `Settings`: the options, variables and project files of a run, resolved once.
+//!
+//! An option comes first, then its variable, then the project files.
+
+use std::collections::BTreeSet;
+use std::num::NonZeroUsize;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use crate::address::{DirPattern, Platform, Tool};
+use crate::configuration::{ToolChoice, UnitEnvironment, VariableArg};
+use crate::context::mirror_location::MirrorLocation;
+use crate::context::options::{Recursion, RunOptions, SourceArg};
+use crate::context::package_sources::NetworkMode;
+use crate::diagnostic::{Diagnostic, ExitCode, ResultExt, UserDisplay};
+use crate::http::{AllowedHosts, ClientIdentity};
+use crate::settings::{
+    Checkout, Environment, ProjectFiles, ProjectSettings, RetrySettings, environment, home_dir,
+    parse_duration,
+};
+use crate::signature::{ExpiredKeyPolicy, FilenamePolicy};
+
+const DEFAULT_JOBS: usize = 24;
+/// More would only exhaust open files.
+const MAX_JOBS: usize = 1000;
+
+/// A value, and where it came from.
+#[derive(Debug, Clone)]
+pub(super) struct Setting<T> {
+    pub(super) value: T,
+    pub(super) origin: Origin,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Origin {
+    CommandLine,
+    Variable,
+    /// The project file that `--config` or `PROVENDER_CONFIG` names.
+    NamedFile,
+    /// A project file that came with the checkout.
+    Checkout(PathBuf),
+}
+
+/// The choice of `--mirror` and `--no-mirror`, or of their variables.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum SourceOption {
+    /// Turns a configured mirror off.
+    NoMirror,
+    Mirror(MirrorLocation),
+}
+
+impl SourceOption {
+    fn from_argument(argument: SourceArg<'_>, dir: &Path) -> Result<Option<Self>, Diagnostic> {
+        Ok(match argument {
+            SourceArg::Configured => None,
+            SourceArg::Mirror(text) => Some(Self::Mirror(MirrorLocation::parse(text, dir)?)),
+            SourceArg::NoMirror => Some(Self::NoMirror),
+        })
+    }
+
+    fn from_environment(environment: &Environment, dir: &Path) -> Option<Result<Self, Diagnostic>> {
+        if matches!(environment.get(environment::PROVENDER_NO_MIRROR), Some("1" | "true")) {
+            return Some(Ok(Self::NoMirror));
+        }
+
+        let text = environment.non_empty(environment::PROVENDER_MIRROR)?;
+        Some(MirrorLocation::parse(text, dir).map(Self::Mirror))
+    }
+
+    pub(super) fn mirror(&self) -> Option<&MirrorLocation> {
+        match self {
+            Self::NoMirror => None,
+            Self::Mirror(location) => Some(location),
+        }
+    }
+}
+
+/// The settings of a run. They never change.
+pub(crate) struct Settings {
+    pub(crate) working_dir: PathBuf,
+    pub(crate) checkout: Checkout,
+    pub(crate) project_files: ProjectFiles,
+    /// The tool for root modules that do not indicate one.
+    pub(crate) default_tool: ToolChoice,
+    /// The second tool of `--tool both`.
+    pub(crate) second_tool: Option<Tool>,
+
+    /// Whether the command works on all root modules in `--chdir` and below.
+    pub(crate) is_recursive: bool,
+    /// The directories of `--root`, as absolute paths.
+    pub(crate) roots: Vec<PathBuf>,
+    /// Directories that a recursive command skips.
+    pub(crate) excluded: Vec<DirPattern>,
+    /// Whether `excluded` comes from `--exclude`, and not from project files.
+    pub(crate) has_exclude_option: bool,
+    pub(super) variables: Vec<VariableArg>,
+    pub(crate) unit_environment: UnitEnvironment,
+    /// `--platform`, if given.
+    pub(super) platforms: Option<BTreeSet<Platform>>,
+
+    /// The choice of the command line, if any.
+    pub(super) source: Option<SourceOption>,
+    /// The choice of the variables. An invalid value fails only the commands that use it.
+    mirror_variable: Option<Result<SourceOption, Diagnostic>>,
+    min_age: Option<Setting<Duration>>,
+    /// Which archive names to accept from registries.
+    pub(crate) file_names: FilenamePolicy,
+    pub(super) expired_keys: Option<ExpiredKeyPolicy>,
+
+    pub(crate) jobs: usize,
+    /// `--jobs`, if given.
+    pub(crate) explicit_jobs: Option<usize>,
+    pub(super) network_mode: NetworkMode,
+    pub(crate) retry: RetrySettings,
+    pub(super) ca_files: Vec<PathBuf>,
+    pub(super) client_identity: Option<ClientIdentity>,
+    pub(crate) allowed_hosts: AllowedHosts,
+}
+
+impl Settings {
+    /// `dir` is `--chdir`. Fails if a `--var-file` is missing, or if an option, a project file or a
+    /// `PROVENDER_*` variable is invalid.
+    pub(super) fn new(
+        options: &RunOptions<'_>,
+        environment: &Environment,
+        dir: &Path,
+        working_dir: PathBuf,
+    ) -> Result<Self, Diagnostic> {
+        let home = home_dir(environment);
+
+        let project_files = if options.ignores_project_file {
+            ProjectFiles::default()
+        } else {
+            project_files(options, environment, dir, &working_dir)?
+        };
+        let project = project_files.for_run();
+
+        let source = SourceOption::from_argument(options.source, dir)?;
+
+        let root = options.root_dir(dir);
+        let roots: Vec<PathBuf> = options.roots.iter().map(|root| dir.join(root)).collect();
+        let mut working_dirs: Vec<&Path> = vec![dir, &working_dir, &root];
+        working_dirs.extend(roots.iter().map(PathBuf::as_path));
+
+        Ok(Self {
+            checkout: Checkout::from_working_dirs(&working_dirs, home.as_deref()),
+            default_tool: default_tool(options, environment, project)?,
+            second_tool: options.tools.get(1).copied(),
+            is_recursive: is_recursive(options, project)?,
+            has_exclude_option: !options.excluded.is_empty(),
+            excluded: match options.excluded {
+                [] => project.excluded(dir),
+                patterns => patterns.to_vec(),
+            },
+            variables: resolve_variables(options.variables, dir)?,
+            unit_environment: UnitEnvironment::new(environment, &allowed_env(options, environment)),
+            platforms: match options.platforms {
+                [] => None,
+                texts => Some(parse_platforms(texts)?),
+            },
+            source,
+            mirror_variable: SourceOption::from_environment(environment, &working_dir),
+            min_age: if options.ignores_project_file {
+                None
+            } else {
+                min_age(options, environment)?
+            },
+            file_names: file_names(options, environment),
+            expired_keys: options.expired_keys,
+            jobs: options.jobs.map_or(DEFAULT_JOBS, |jobs| jobs.get().min(MAX_JOBS)),
+            explicit_jobs: options.jobs.map(NonZeroUsize::get),
+            network_mode: if options.is_offline {
+                NetworkMode::Offline
+            } else {
+                NetworkMode::Online
+            },
+            retry: RetrySettings::from_environment(environment),
+            ca_files: options.ca_files.iter().map(|file| dir.join(file)).collect(),
+            client_identity: client_identity(options, dir),
+            allowed_hosts: options.allowed_hosts.iter().cloned().collect(),
+            project_files,
+            roots,
+            working_dir,
+        })
+    }
+
+    /// Whether `--recursive` or `--root` selects the root modules, so that reports name them.
+    pub(crate) fn has_many_roots(&self) -> bool {
+        self.is_recursive || !self.roots.is_empty()
+    }
+
+    /// The mirror that the command line names as the source of packages.
+    pub(crate) fn source_mirror(&self) -> Option<&MirrorLocation> {
+        self.source.as_ref()?.mirror()
+    }
+
+    /// The mirror of `PROVENDER_MIRROR`, or else that of `project`. Fails if it is malformed.
+    pub(super) fn configured_mirror(
+        &self,
+        project: &ProjectSettings,
+    ) -> Result<Option<Setting<MirrorLocation>>, Diagnostic> {
+        if let Some(variable) = self.mirror_variable.clone().transpose()? {
+            let location = variable.mirror().cloned();
+            return Ok(location.map(|value| Setting { value, origin: Origin::Variable }));
+        }
+
+        let Some((text, file)) = project.mirror() else {
+            return Ok(None);
+        };
+        let value = MirrorLocation::parse(text, file.parent().unwrap_or(file))?;
+        let origin = if self.project_files.is_in_checkout() {
+            Origin::Checkout(file.to_owned())
+        } else {
+            Origin::NamedFile
+        };
+
+        Ok(Some(Setting { value, origin }))
+    }
+
+    /// The tool of the root module in `dir`. Fails if one of its project files is invalid.
+    pub(crate) fn tool_for(&self, dir: &Path) -> Result<ToolChoice, Diagnostic> {
+        let project = self.project_files.for_dir(dir)?;
+        Ok(self.default_tool.with_project(&project).for_root_module(dir))
+    }
+
+    /// The minimum age that replaces that of the project files.
+    pub(crate) fn min_age(&self) -> Option<Duration> {
+        self.min_age.as_ref().map(|setting| setting.value)
+    }
+}
+
+fn project_files(
+    options: &RunOptions<'_>,
+    environment: &Environment,
+    dir: &Path,
+    working_dir: &Path,
+) -> Result<ProjectFiles, Diagnostic> {
+    let home = home_dir(environment);
+
+    match (options.config, environment.non_empty(environment::PROVENDER_CONFIG)) {
+        (Some(path), _) => ProjectFiles::named(dir.join(path), home.as_deref()),
+        (None, Some(path)) => ProjectFiles::named(working_dir.join(path), home.as_deref()),
+        (None, None) => ProjectFiles::discover(dir, home.as_deref()),
+    }
+}
+
+fn default_tool(
+    options: &RunOptions<'_>,
+    environment: &Environment,
+    project: &ProjectSettings,
+) -> Result<ToolChoice, Diagnostic> {
+    if let Some(tool) = options.tools.first() {
+        return Ok(ToolChoice::explicit(*tool));
+    }
+
+    if let Some(text) = environment.non_empty(environment::PROVENDER_TOOL) {
+        let tool = text.parse::<Tool>().map(ToolChoice::explicit);
+        return tool.context("invalid value in the environment variable `PROVENDER_TOOL`");
+    }
+
+    Ok(match project.tool() {
+        Some((tool, file)) => ToolChoice::from_project_file(tool, file),
+        None => ToolChoice::detect_on_machine(environment, home_dir(environment).as_deref()),
+    })
+}
+
+fn is_recursive(options: &RunOptions<'_>, project: &ProjectSettings) -> Result<bool, Diagnostic> {
+    let is_recursive = match options.recursion {
+        Recursion::Off => false,
+        Recursion::On => true,
+        Recursion::IfConfigured => options.roots.is_empty() && project.is_recursive(),
+    };
+
+    if !is_recursive && !options.excluded.is_empty() {
+        return Err(ExitCode::Usage
+            .error("`--exclude` works only with `--recursive`")
+            .hint("add `--recursive`, or remove `--exclude`"));
+    }
+    Ok(is_recursive)
+}
+
+/// The names in `--allow-env`, and those in `PROVENDER_ALLOW_ENV`.
+fn allowed_env(options: &RunOptions<'_>, environment: &Environment) -> Vec<String> {
+    let variable = environment.get(environment::PROVENDER_ALLOW_ENV).unwrap_or_default();
+    let names = variable.split(',').map(str::trim).filter(|name| !name.is_empty());
+
+    names.map(str::to_owned).chain(options.allowed_env.iter().cloned()).collect()
+}
+
+fn min_age(
+    options: &RunOptions<'_>,
+    environment: &Environment,
+) -> Result<Option<Setting<Duration>>, Diagnostic> {
+    if let Some(value) = options.min_age {
+        return Ok(Some(Setting { value, origin: Origin::CommandLine }));
+    }
+
+    let name = environment::PROVENDER_MIN_AGE;
+    let age = environment.non_empty(name).map(parse_duration).transpose().map_err(|expected| {
+        ExitCode::Usage.error(format!("`{name}` is not valid: {expected}")).hint("set it to `7d`")
+    })?;
+
+    Ok(age.map(|value| Setting { value, origin: Origin::Variable }))
+}
+
+fn file_names(options: &RunOptions<'_>, environment: &Environment) -> FilenamePolicy {
+    let variable = environment.non_empty(environment::PROVENDER_TRUST_FILENAMES);
+    if options.trust_filenames || matches!(variable, Some("1" | "true")) {
+        FilenamePolicy::Any
+    } else {
+        FilenamePolicy::MustMatch
+    }
+}
+
+/// The values from `--var` and `--var-file`, with paths relative to `dir`.
+fn resolve_variables(
+    variables: &[VariableArg],
+    dir: &Path,
+) -> Result<Vec<VariableArg>, Diagnostic> {
+    let resolve_path = |variable: &VariableArg| match variable {
+        VariableArg::File(file) => {
+            let file = dir.join(file);
+            if file.is_dir() || !file.exists() {
+                let error = format!("`{}` is not a file", file.user_display());
+                return Err(ExitCode::Local.error(error));
+            }
+            Ok(VariableArg::File(file))
+        }
+        VariableArg::Value { .. } => Ok(variable.clone()),
+    };
+    variables.iter().map(resolve_path).collect()
+}
+
+/// The client certificate and its key.
+fn client_identity(options: &RunOptions<'_>, dir: &Path) -> Option<ClientIdentity> {
+    Some(ClientIdentity {
+        certificate: dir.join(options.client_cert?),
+        key: dir.join(options.client_key?),
+    })
+}
+
+/// Parses platforms. Without any, returns the current one.
+pub(crate) fn parse_platforms(texts: &[String]) -> Result<BTreeSet<Platform>, Diagnostic> {
+    if texts.is_empty() {
+        return Ok(BTreeSet::from([Platform::current()]));
+    }
+    Ok(texts.iter().map(|text| Platform::parse_argument(text)).collect::<Result<_, _>>()?)
+}

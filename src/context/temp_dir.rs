@@ -1,0 +1,88 @@
+//! Chooses the directory for large temporary files, such as clones and unpacked modules.
+//!
+//! The system's directory is often small or in memory, so a command that works on a directory
+//! mirror uses the mirror's parent. It never uses the mirror itself: a clone can hold credentials
+//! (promise 5).
+
+use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
+
+use crate::context::run_context::RunContext;
+use crate::diagnostic::UserDisplay;
+use crate::fs::{TempDir, available_space, is_mount_point};
+use crate::settings::{Environment, environment, temp_dir};
+
+/// With fewer free bytes beside the mirror, the system's directory is used if it has more.
+const LOW_SPACE: u64 = 1 << 30;
+
+/// The directory for the temporary files of a run.
+#[derive(Debug)]
+pub(super) struct TempLocation {
+    system: PathBuf,
+    mirror: OnceLock<PathBuf>,
+    /// Tested on first use; `None` if the mirror's parent is unsuitable.
+    beside_mirror: OnceLock<Option<PathBuf>>,
+}
+
+impl TempLocation {
+    pub(super) fn new(environment: &Environment) -> Self {
+        Self {
+            system: temp_dir(environment),
+            mirror: OnceLock::new(),
+            beside_mirror: OnceLock::new(),
+        }
+    }
+
+    /// `mirror` is absolute, has no symlinks, and need not exist. The first mirror of a run counts.
+    pub(super) fn prefer_beside(&self, mirror: &Path) {
+        self.mirror.get_or_init(|| mirror.to_owned());
+    }
+
+    pub(super) fn dir(&self) -> &Path {
+        let Some(mirror) = self.mirror.get() else { return &self.system };
+
+        let beside_mirror = self.beside_mirror.get_or_init(|| self.suitable_parent(mirror));
+        beside_mirror.as_deref().unwrap_or(&self.system)
+    }
+
+    fn suitable_parent(&self, mirror: &Path) -> Option<PathBuf> {
+        let parent = mirror.ancestors().skip(1).find(|dir| dir.is_dir())?;
+        if !is_writable(parent) {
+            return None;
+        }
+
+        let is_nearly_full = available_space(parent)
+            .zip(available_space(&self.system))
+            .is_some_and(|(beside, system)| beside < LOW_SPACE.min(system));
+
+        // The parent of a mount point is on another disk than the mirror.
+        if (is_nearly_full || is_mount_point(mirror)) && is_writable(&self.system) {
+            return None;
+        }
+        Some(parent.to_owned())
+    }
+}
+
+/// Also removes what killed runs left in `dir`.
+fn is_writable(dir: &Path) -> bool {
+    TempDir::create_scratch_in(dir).inspect_err(|error| tracing::info!("{error}")).is_ok()
+}
+
+impl RunContext<'_> {
+    /// The directory in which to create private temporary directories.
+    pub(crate) fn temp_dir(&self) -> PathBuf {
+        self.shared.temp.dir().to_owned()
+    }
+
+    /// For the start of a server. Only warns, because providers need no temporary directory.
+    pub(crate) fn warn_if_temp_dir_is_unusable(&self) {
+        let Err(error) = TempDir::create_scratch_in(self.shared.temp.dir()) else { return };
+
+        let variable = if cfg!(windows) { environment::TEMP } else { environment::TMPDIR };
+        tracing::warn!(
+            "cannot write temporary files to `{}` ({}), so pulling modules and serving git repositories will fail; set `{variable}` to a writable directory outside the mirror",
+            self.shared.temp.dir().user_display(),
+            error.source.kind(),
+        );
+    }
+}

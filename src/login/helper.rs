@@ -1,0 +1,37 @@
+//! `auth install-helper`: makes this program a credentials helper of the tools.
+
+use std::path::PathBuf;
+
+use serde::Serialize;
+
+use crate::context::RunContext;
+use crate::credentials::{HELPER_NAME, install_helper};
+use crate::diagnostic::Diagnostic;
+use crate::login::auth_session::AuthSession;
+use crate::process::current_program;
+use crate::settings::{helper_install_dir, home_dir};
+
+/// Where the helper is, and whether the tools use it.
+#[derive(Debug, Serialize)]
+pub(crate) struct InstalledHelper {
+    pub(crate) path: PathBuf,
+    /// File and line of the block that selects the helper. `None` if the user has to add it.
+    pub(crate) configured_in: Option<String>,
+    /// The main CLI configuration file, if it exists.
+    pub(crate) config_file: Option<PathBuf>,
+}
+
+/// Links this program where the tool looks for helpers. Fails without a home directory.
+pub(crate) fn install_as_helper(context: &RunContext<'_>) -> Result<InstalledHelper, Diagnostic> {
+    let auth = AuthSession::new(context)?;
+
+    let home = home_dir(context.environment);
+    let dir = helper_install_dir(context.tool, context.environment, home.as_deref());
+    let path = install_helper(&current_program()?, dir)?;
+
+    Ok(InstalledHelper {
+        path,
+        configured_in: auth.config.helpers.get(HELPER_NAME).map(|block| block.location.to_string()),
+        config_file: auth.main_file().cloned(),
+    })
+}

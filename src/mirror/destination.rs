@@ -1,0 +1,149 @@
+//! The mirror that `mirror` and `mirror copy` add to: which keys it trusts, and when they are saved.
+
+use std::path::Path;
+
+use crate::context::{Clients, MirrorAccess, Purpose, RunContext};
+use crate::diagnostic::Diagnostic;
+use crate::mirror::providers::{PresentCheck, ProviderMirror, ProviderOptions};
+use crate::mirror::trust::{NewKeyPolicy, TrustPolicy};
+use crate::mirror::{Mirror, Overwrite, UpdateMode, open_mirror};
+use crate::provider::{
+    MissingPlatformPolicy, PlatformChoice, ProviderFetcher, ProviderRequirement, SignaturePolicy,
+    add_for_new_providers, add_signers,
+};
+use crate::report::{Reporter, Summary};
+use crate::signature::{KnownSigners, KnownSignersFile};
+use crate::version::Prereleases;
+
+/// The mirror to add to, and what it accepts.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Destination<'a> {
+    /// `None` for the configured mirror.
+    pub location: Option<&'a str>,
+    pub signatures: SignaturePolicy,
+    pub new_keys: NewKeyPolicy,
+    /// The file that lists the signing keys of providers (`--keys`).
+    pub keys_file: Option<&'a Path>,
+    pub overwrite: Overwrite,
+    pub mode: UpdateMode,
+}
+
+/// Which packages to take of the providers that are required.
+#[derive(Clone)]
+pub(super) struct PackageSelection {
+    pub platforms: PlatformChoice,
+    pub missing_platform: MissingPlatformPolicy,
+    pub prereleases: Prereleases,
+}
+
+/// Adds providers to a destination, with the sources and the keys of one tool.
+pub(super) struct ProviderWriter<'a> {
+    context: &'a RunContext<'a>,
+    destination: Destination<'a>,
+    mirror: &'a Mirror,
+    trust: TrustPolicy,
+    pub clients: Clients,
+}
+
+impl Destination<'_> {
+    /// Opens the mirror, which may be new. Fails if it is also the source of the run.
+    pub(super) async fn open(&self, context: &RunContext<'_>) -> Result<Mirror, Diagnostic> {
+        // Only registries add keys, so with another source a missing file is a mistake.
+        if !reads_registries(context)
+            && let Some(file) = context.signer_files(self.keys_file).named
+        {
+            file.read_existing()?;
+        }
+
+        let location = context.required_mirror(self.location, MirrorAccess::Write, "--to")?;
+        context.reject_as_source(&location)?;
+        open_mirror(context, &location).await
+    }
+
+    pub(super) fn trust(&self, context: &RunContext<'_>) -> Result<TrustPolicy, Diagnostic> {
+        let files = context.signer_files(self.keys_file);
+
+        Ok(TrustPolicy {
+            is_strict: reads_registries(context),
+            new_keys: self.new_keys,
+            ..TrustPolicy::load(context, context.tool, &files)?
+        })
+    }
+}
+
+impl<'a> ProviderWriter<'a> {
+    pub(super) fn new(
+        context: &'a RunContext<'a>,
+        destination: Destination<'a>,
+        mirror: &'a Mirror,
+    ) -> Result<Self, Diagnostic> {
+        let clients = context.clients(Purpose::Publish { keys: destination.keys_file })?;
+        let trust = destination.trust(context)?;
+
+        Ok(Self { context, destination, mirror, trust, clients })
+    }
+
+    /// Adds the packages that the mirror lacks, and saves the keys that have signed them.
+    pub(super) async fn add(
+        &self,
+        requirements: &[ProviderRequirement],
+        selection: &PackageSelection,
+        reporter: &dyn Reporter,
+    ) -> Summary {
+        let Self { context, destination, mirror, trust, clients } = self;
+
+        let cache = context.existing_cache();
+        let fetcher = &ProviderFetcher {
+            signatures: destination.signatures,
+            ..clients.fetcher(reporter, cache.as_ref())
+        };
+        let options = ProviderOptions {
+            check: PresentCheck::Size,
+            overwrite: destination.overwrite,
+            missing_platform: selection.missing_platform,
+            mode: destination.mode.write_mode(),
+            collects_keys: destination.keys_file.is_some() && reads_registries(context),
+            jobs: context.settings.jobs,
+            tool: context.tool,
+        };
+
+        let providers =
+            ProviderMirror { mirror, source: &*clients.source, fetcher, trust, options };
+        let (mut summary, signers) = providers
+            .mirror_requirements(requirements, &selection.platforms, selection.prereleases)
+            .await;
+
+        if destination.mode == UpdateMode::Apply {
+            summary.failures.extend(self.save_signers(&signers).await.err());
+        }
+        summary
+    }
+
+    /// Further keys of a provider that a file already has are added only with `--accept-new-keys`.
+    async fn save_signers(&self, signers: &KnownSigners) -> Result<(), Diagnostic> {
+        let save = async |file: &KnownSignersFile| {
+            if self.destination.new_keys == NewKeyPolicy::Accept {
+                add_signers(file, signers).await
+            } else {
+                add_for_new_providers(file, signers.clone()).await
+            }
+        };
+
+        let files = self.context.signer_files(self.destination.keys_file);
+        if let Some(file) = &files.remembered
+            && let Err(error) = save(file).await
+        {
+            tracing::warn!("cannot save the signing keys: {error}");
+        }
+
+        match &files.named {
+            Some(file) => save(file).await,
+            None => Ok(()),
+        }
+    }
+}
+
+/// Whether packages come from their origins, and not from the mirror of `--from`.
+pub(super) fn reads_registries(context: &RunContext<'_>) -> bool {
+    context.settings.source_mirror().is_none()
+}

@@ -1,0 +1,138 @@
+//! Opens mirrors, each once per run.
+
+use std::any::Any;
+use std::sync::Arc;
+
+use tokio::sync::Mutex;
+
+use crate::address::Tool;
+use crate::bucket::BucketSettings;
+use crate::context::{MirrorLocation, RemoteAccess, RunContext, not_a_directory};
+use crate::credentials::Credentials;
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::http::Client;
+use crate::mirror::backend::{BucketStore, FileBackend, HttpBackend, MirrorWrite, OciBackend};
+use crate::mirror::{Mirror, ReadOnlyMirror};
+
+/// Opens a directory, bucket or OCI mirror, which may be new. Call it before building clients,
+/// since it decides on [`RunContext::temp_dir`].
+pub(crate) async fn open_mirror(
+    context: &RunContext<'_>,
+    location: &MirrorLocation,
+) -> Result<Mirror, Diagnostic> {
+    let MirrorLocation::Dir(dir) = location else {
+        let mirrors = OpenMirrors::from_context(context);
+        return mirrors.open(location, &context.shared.remote, &context.http_client()?).await;
+    };
+
+    context.choose_temp_dir_for_mirror(dir)?;
+
+    let mirror = Mirror::in_directory(dir);
+    mirror.backend().check().await?;
+    Ok(mirror)
+}
+
+/// Like [`open_mirror`], but fails if a directory does not exist.
+pub(crate) async fn existing_mirror(
+    context: &RunContext<'_>,
+    location: &MirrorLocation,
+) -> Result<Mirror, Diagnostic> {
+    if let MirrorLocation::Dir(dir) = location
+        && !dir.is_dir()
+    {
+        return Err(not_a_directory(dir));
+    }
+
+    open_mirror(context, location).await
+}
+
+/// Each tool opens a mirror with its own logins.
+type MirrorKey = (Tool, MirrorLocation);
+
+/// The mirrors that a run has opened. Clones share them.
+#[derive(Clone, Default)]
+pub(crate) struct OpenMirrors {
+    mirrors: Arc<Mutex<Vec<(MirrorKey, Mirror)>>>,
+    servers: Arc<Mutex<Vec<(MirrorKey, ReadOnlyMirror)>>>,
+}
+
+impl OpenMirrors {
+    /// The mirrors that the package sources of `context` use.
+    fn from_context(context: &RunContext<'_>) -> Self {
+        let factory: &dyn Any = &*context.shared.mirrors;
+        factory.downcast_ref::<Self>().cloned().unwrap_or_default()
+    }
+
+    /// Opens any mirror for reading. Only a web server gets a token from `credentials`.
+    pub(super) async fn open_read_only(
+        &self,
+        location: &MirrorLocation,
+        remote: &RemoteAccess,
+        http: &Client,
+        credentials: &Arc<Credentials>,
+    ) -> Result<ReadOnlyMirror, Diagnostic> {
+        let MirrorLocation::Http(url) = location else {
+            return Ok(self.open(location, remote, http).await?.into_read_only());
+        };
+
+        let key = (remote.tool, location.clone());
+        let mut servers = self.servers.lock().await;
+        if let Some((_, mirror)) = servers.iter().find(|(known, _)| *known == key) {
+            return Ok(mirror.clone());
+        }
+
+        let credentials = Arc::clone(credentials);
+        let server = HttpBackend::new(
+            url.clone(),
+            http.clone(),
+            credentials,
+            remote.retry(),
+            remote.temp_dir(),
+        )?;
+        let mirror = ReadOnlyMirror::from_server(server);
+        servers.push((key, mirror.clone()));
+        Ok(mirror)
+    }
+
+    /// Opens a directory, bucket or OCI mirror. Fails if it cannot be accessed, or is a web server.
+    pub(super) async fn open(
+        &self,
+        location: &MirrorLocation,
+        remote: &RemoteAccess,
+        http: &Client,
+    ) -> Result<Mirror, Diagnostic> {
+        let key = (remote.tool, location.clone());
+        let mut mirrors = self.mirrors.lock().await;
+        if let Some((_, mirror)) = mirrors.iter().find(|(known, _)| *known == key) {
+            return Ok(mirror.clone());
+        }
+
+        let mirror = connect(location, remote, http).await?;
+        mirror.backend().check().await?;
+        mirrors.push((key, mirror.clone()));
+        Ok(mirror)
+    }
+}
+
+async fn connect(
+    location: &MirrorLocation,
+    remote: &RemoteAccess,
+    http: &Client,
+) -> Result<Mirror, Diagnostic> {
+    let backend: Arc<dyn MirrorWrite> = match location.clone() {
+        MirrorLocation::Dir(dir) => return Ok(Mirror::in_directory(dir)),
+        MirrorLocation::Bucket(bucket) => {
+            let settings = BucketSettings::load(bucket.kind, &remote.environment).await?;
+            Arc::new(FileBackend(BucketStore::new(bucket, &settings, http, remote.temp_dir())?))
+        }
+        MirrorLocation::Oci(registry) => {
+            Arc::new(OciBackend::new(*registry, remote.registry(http), remote.temp_dir())?)
+        }
+        MirrorLocation::Http(_) => {
+            return Err(ExitCode::Usage
+                .error(format!("this command cannot use a mirror at `{location}`"))
+                .hint("use a directory, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX`"));
+        }
+    };
+    Ok(Mirror::new(backend))
+}

@@ -1,0 +1,279 @@
+//! `mirror prune`: removes the entries that nothing needs, of every kind.
+//!
+//! An entry first becomes [`Status::Pruned`], which hides it from clients. Its files are deleted after
+//! a grace period. Until then, a run of `mirror` that needs it lists it again without a download.
+
+mod needed;
+mod retention;
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use futures_util::TryStreamExt;
+use futures_util::future::BoxFuture;
+use jiff::{SignedDuration, Timestamp};
+use serde::Serialize;
+
+use crate::context::{MirrorAccess, RunContext};
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::mirror::index::entry_files;
+use crate::mirror::list::{ListedEntry, Listing, no_catalogs};
+use crate::mirror::policy::is_old_enough;
+use crate::mirror::prune::needed::Needed;
+use crate::mirror::prune::retention::{Retention, Step};
+use crate::mirror::{
+    Catalog, CatalogId, Entry, EntryId, Mirror, Snapshot, Status, Targets, UpdateMode,
+    existing_mirror,
+};
+use crate::report::{Action, pluralize};
+
+pub(crate) struct PruneRequest<'a> {
+    /// `None` for the configured mirror.
+    pub mirror: Option<&'a str>,
+    /// What to keep besides what the project file needs.
+    pub keep: Targets<'a>,
+    /// How long an entry stays after its last request.
+    pub unused_for: Duration,
+    /// How long the files of a pruned entry stay.
+    pub grace: Duration,
+    /// Whether the mirror may become empty.
+    pub allow_empty: bool,
+    pub mode: UpdateMode,
+    pub confirmation: Confirmation<'a>,
+}
+
+/// How the user agrees to a removal. A preview needs no confirmation.
+#[derive(Clone, Copy)]
+pub(crate) enum Confirmation<'a> {
+    Given,
+    /// Shows these entries to the user, and asks.
+    Ask(&'a dyn Fn(&[ListedEntry]) -> BoxFuture<'static, bool>),
+    /// There is no terminal, so the command fails.
+    Unavailable,
+}
+
+/// What `mirror prune` did, or would do.
+#[derive(Debug, Default, Serialize)]
+pub(crate) struct PruneReport {
+    pub dry_run: bool,
+    /// The entries that clients lose, and those pruned earlier whose files are deleted. Each has its
+    /// status from before the run.
+    #[serde(flatten)]
+    pub listing: Listing,
+    /// Whether no listed entry remains.
+    pub empties_mirror: bool,
+    /// Whether the user has seen the entries in a question.
+    #[serde(skip)]
+    pub was_shown: bool,
+    /// The error of `--check`.
+    #[serde(skip)]
+    pub difference: Option<Diagnostic>,
+}
+
+#[derive(Default)]
+struct PrunePlan {
+    report: PruneReport,
+    /// The entries that change.
+    entries: BTreeSet<(CatalogId, EntryId)>,
+    /// All catalogs, because an interrupted run may have left any of them unpublished.
+    catalogs: Vec<CatalogId>,
+}
+
+/// Prunes a mirror. Fails, and changes nothing, if a requirement is unknown, if the user does not
+/// confirm, or if the mirror would become empty by accident.
+pub(crate) async fn prune(
+    context: &RunContext<'_>,
+    request: &PruneRequest<'_>,
+) -> Result<PruneReport, Diagnostic> {
+    let is_applied = request.mode == UpdateMode::Apply;
+    let access = if is_applied { MirrorAccess::Write } else { MirrorAccess::Read };
+    let location = context.required_mirror(request.mirror, access, "--mirror")?;
+
+    // Also if there is nothing to remove, so that a scheduled job fails on its first day.
+    if is_applied && matches!(request.confirmation, Confirmation::Unavailable) {
+        return Err(ExitCode::Usage
+            .error("`--yes` is required without a terminal")
+            .hint("pass `--dry-run` to see what would be removed, or `--yes` to remove it"));
+    }
+
+    let mirror = existing_mirror(context, &location).await?;
+    let needed = Box::pin(Needed::find(context, &mirror, request.keep)).await?;
+    let retention = Retention {
+        providers: needed.providers,
+        modules: needed.modules,
+        rules: &context.policy().rules,
+        unused_for: request.unused_for.try_into().unwrap_or(SignedDuration::MAX),
+        grace: request.grace.try_into().unwrap_or(SignedDuration::MAX),
+        now: Timestamp::now(),
+        confirmed: None,
+    };
+
+    if is_applied {
+        apply(&mirror, retention, request).await
+    } else {
+        preview(&mirror, &retention, request.mode).await
+    }
+}
+
+async fn preview(
+    mirror: &Mirror,
+    retention: &Retention<'_>,
+    mode: UpdateMode,
+) -> Result<PruneReport, Diagnostic> {
+    let report = plan(mirror, retention, Action::WouldRemove).await?.report;
+
+    let count = report.listing.entries.len();
+    let difference = (mode == UpdateMode::Check && count > 0).then(|| {
+        let options = if report.empties_mirror { "--yes --allow-empty" } else { "--yes" };
+        ExitCode::Difference
+            .error(format!("the mirror has {}", pluralize(count, "unused version")))
+            .hint(format!("to prune it, pass `{options}` instead of `--check`"))
+    });
+
+    Ok(PruneReport { dry_run: true, difference, ..report })
+}
+
+async fn apply(
+    mirror: &Mirror,
+    mut retention: Retention<'_>,
+    request: &PruneRequest<'_>,
+) -> Result<PruneReport, Diagnostic> {
+    let PrunePlan { mut report, entries, catalogs } =
+        plan(mirror, &retention, Action::Removed).await?;
+
+    if report.empties_mirror && !request.allow_empty {
+        let location = mirror.backend().location();
+        return Err(ExitCode::Local
+            .error(format!("nothing in `{location}` is needed, so it would become empty"))
+            .hint("pass `--allow-empty` if that is what you want"));
+    }
+
+    if let Confirmation::Ask(confirm) = request.confirmation {
+        report.was_shown = !report.listing.entries.is_empty();
+        if report.was_shown && !confirm(&report.listing.entries).await {
+            return Err(ExitCode::Local.error("cancelled; nothing was removed"));
+        }
+        retention.confirmed = Some(entries);
+    }
+
+    if let Err(error) = prune_catalogs(mirror, &catalogs, &retention).await {
+        if !mirror.is_disk_full().await {
+            return Err(error);
+        }
+        prune_full_disk(mirror, &catalogs, &retention).await?;
+    }
+    Ok(report)
+}
+
+/// Reads all catalogs. The packages that clients lose are reported with `action`.
+async fn plan(
+    mirror: &Mirror,
+    retention: &Retention<'_>,
+    action: Action,
+) -> Result<PrunePlan, Diagnostic> {
+    let mut plan = PrunePlan::default();
+    let mut is_any_left = false;
+
+    let mut catalogs = mirror.read_all().await?;
+    while let Some(Snapshot { catalog, .. }) = catalogs.try_next().await? {
+        for (entry, step) in retention.steps(&catalog) {
+            if step == Step::Keep {
+                is_any_left |= entry.status.is_listed();
+                continue;
+            }
+
+            plan.entries.insert((catalog.id.clone(), entry.id()));
+            if !is_old_enough(entry, retention.now) {
+                plan.report.listing.add(&catalog, entry, action);
+            }
+        }
+        plan.catalogs.push(catalog.id.clone());
+    }
+
+    if plan.catalogs.is_empty() {
+        return Err(no_catalogs(mirror));
+    }
+
+    let hides_any = plan.report.listing.entries.iter().any(|entry| entry.status.is_listed());
+    plan.report.empties_mirror = hides_any && !is_any_left;
+    Ok(plan)
+}
+
+async fn prune_catalogs(
+    mirror: &Mirror,
+    ids: &[CatalogId],
+    retention: &Retention<'_>,
+) -> Result<(), Diagnostic> {
+    for id in ids {
+        prune_catalog(mirror, id, retention).await?;
+    }
+    Ok(())
+}
+
+/// Writing a catalog needs space, so this starts with the files that the run would delete last. If
+/// it is interrupted, entries that nothing needs lack their files until the next run (promise 10).
+async fn prune_full_disk(
+    mirror: &Mirror,
+    ids: &[CatalogId],
+    retention: &Retention<'_>,
+) -> Result<(), Diagnostic> {
+    for id in ids {
+        let catalog = mirror.read(id).await?.catalog;
+        let mut entries = retention.entries_to(Step::Delete, &catalog);
+        if retention.grace.is_zero() {
+            entries.extend(retention.entries_to(Step::Hide, &catalog));
+        }
+
+        let mut paths = Vec::new();
+        for entry in &entries {
+            paths.extend(entry_files(&catalog, entry).into_iter().map(|file| file.path));
+            paths.extend(
+                entry.files(id).into_iter().flat_map(|file| [file.other_path(), file.path]),
+            );
+        }
+        mirror.backend().delete(id, &paths).await?;
+    }
+
+    match prune_catalogs(mirror, ids, retention).await {
+        Err(error) if !retention.grace.is_zero() => Err(error.hint_first(
+            "pruned files are kept for a grace period; to delete them now, pass `--grace 0d`",
+        )),
+        result => result,
+    }
+}
+
+/// Decides again on the latest catalog. Files are deleted before their entries, so an interrupted run
+/// leaves no file that the catalog does not explain (promise 10). [`Mirror::update`] never lists the
+/// deleted ones again.
+async fn prune_catalog(
+    mirror: &Mirror,
+    id: &CatalogId,
+    retention: &Retention<'_>,
+) -> Result<(), Diagnostic> {
+    let mut snapshot = mirror.read(id).await?;
+    let hide = |catalog: &mut Catalog| {
+        for entry in retention.entries_to(Step::Hide, catalog) {
+            catalog.insert(Entry { status: Status::Pruned { at: retention.now }, ..entry });
+        }
+        Ok(())
+    };
+    mirror.update(&mut snapshot, hide).await?;
+
+    let expired = retention.entries_to(Step::Delete, &snapshot.catalog);
+    if expired.is_empty() {
+        return Ok(());
+    }
+
+    let files = expired.iter().flat_map(|entry| entry.files(id));
+    mirror.backend().delete(id, &files.map(|file| file.path).collect::<Vec<_>>()).await?;
+
+    let remove = |catalog: &mut Catalog| {
+        for entry in &expired {
+            if catalog.get(&entry.id()) == Some(entry) {
+                catalog.remove(&entry.id());
+            }
+        }
+        Ok(())
+    };
+    mirror.update(&mut snapshot, remove).await
+}

@@ -1,0 +1,170 @@
+//! Decides which entries of a catalog stay.
+
+use std::collections::BTreeSet;
+
+use jiff::tz::Offset;
+use jiff::{SignedDuration, Timestamp};
+
+use crate::mirror::policy::is_old_enough;
+use crate::mirror::{Catalog, CatalogId, Entry, EntryId, Status};
+use crate::provider::{ProviderRequirement, VersionChoice};
+use crate::settings::ReleaseRules;
+use crate::version::{Prereleases, Version};
+
+/// What to keep in a mirror.
+#[derive(Debug)]
+pub(super) struct Retention<'a> {
+    /// The versions in the mirror that these select are needed.
+    pub providers: Vec<ProviderRequirement>,
+    /// The modules, repositories and archives that are needed.
+    pub modules: BTreeSet<(CatalogId, EntryId)>,
+    /// A requirement does not select a version that these deny.
+    pub rules: &'a ReleaseRules,
+    /// How long an entry is needed after a run of `mirror` has requested it.
+    pub unused_for: SignedDuration,
+    /// How long the files of a pruned entry are kept.
+    pub grace: SignedDuration,
+    pub now: Timestamp,
+    /// If the user has confirmed a plan, its entries. All others stay.
+    pub confirmed: Option<BTreeSet<(CatalogId, EntryId)>>,
+}
+
+/// What happens to an entry.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Step {
+    Keep,
+    Hide,
+    /// Its files are deleted, then the entry.
+    Delete,
+}
+
+impl Retention<'_> {
+    pub(super) fn entries_to(&self, step: Step, catalog: &Catalog) -> Vec<Entry> {
+        self.steps(catalog)
+            .filter(|(_, planned)| *planned == step)
+            .map(|(entry, _)| entry.clone())
+            .collect()
+    }
+
+    pub(super) fn steps<'c>(
+        &self,
+        catalog: &'c Catalog,
+    ) -> impl Iterator<Item = (&'c Entry, Step)> {
+        let selected = self.selected_versions(catalog);
+        catalog.entries().map(move |entry| {
+            let key = (catalog.id.clone(), entry.id());
+            if self.confirmed.as_ref().is_some_and(|confirmed| !confirmed.contains(&key)) {
+                return (entry, Step::Keep);
+            }
+
+            (entry, self.step(entry, selected.contains(&key.1) || self.modules.contains(&key)))
+        })
+    }
+
+    fn step(&self, entry: &Entry, is_required: bool) -> Step {
+        match entry.status {
+            Status::Listed if !is_required && !self.is_recently_requested(entry) => Step::Hide,
+            Status::Pruned { at } if !is_required && self.now.duration_since(at) >= self.grace => {
+                Step::Delete
+            }
+            Status::HeldBack { .. } if is_old_enough(entry, self.now) => Step::Delete,
+            Status::Listed
+            | Status::Pruned { .. }
+            | Status::HeldBack { .. }
+            | Status::Denied { .. } => Step::Keep,
+        }
+    }
+
+    /// Only the day of a request is stored, so it counts from the end of that day.
+    fn is_recently_requested(&self, entry: &Entry) -> bool {
+        let since = self.now.checked_sub(self.unused_for).unwrap_or(Timestamp::MIN);
+        !self.unused_for.is_zero() && entry.requested >= Some(Offset::UTC.to_datetime(since).date())
+    }
+
+    /// The versions of a provider that the requirements select among those that clients see.
+    fn selected_versions(&self, catalog: &Catalog) -> BTreeSet<EntryId> {
+        let CatalogId::Provider(addr) = &catalog.id else { return BTreeSet::new() };
+        let listed = catalog.entries().rev().filter(|entry| entry.status.is_listed());
+        let listed = listed.filter_map(|entry| match entry.id() {
+            EntryId::Provider(version) => Some(version),
+            EntryId::Module(_) | EntryId::Source => None,
+        });
+        let newest_first: Vec<Version> =
+            listed.filter(|version| self.rules.check_provider(addr, version).is_ok()).collect();
+
+        let select = |requirement: &ProviderRequirement| match &requirement.choice {
+            VersionChoice::Exactly(version) => vec![version.clone()],
+            VersionChoice::Newest(latest) => {
+                let mut quota = latest.quota();
+                let matching =
+                    requirement.constraints.matching(&newest_first, Prereleases::ExactOnly);
+                matching.filter(|version| quota.try_take(*version)).cloned().collect()
+            }
+        };
+
+        let requirements = self.providers.iter().filter(|provider| provider.addr == *addr);
+        requirements.flat_map(select).map(EntryId::Provider).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::address::ProviderAddr;
+    use crate::mirror::Contents;
+    use crate::mirror::catalog::ProviderRelease;
+
+    #[test]
+    fn entries_are_hidden_first_and_deleted_after_the_grace_period() {
+        let day = |day: u8| format!("2026-03-{day:02}T12:00:00Z").parse::<Timestamp>().unwrap();
+        let retention = Retention {
+            providers: Vec::new(),
+            modules: BTreeSet::new(),
+            rules: &ReleaseRules::none(),
+            unused_for: SignedDuration::from_hours(10 * 24),
+            grace: SignedDuration::from_hours(5 * 24),
+            now: day(20),
+            confirmed: None,
+        };
+        for (status, requested, is_required, expected) in [
+            (Status::Listed, Some(10), false, Step::Keep),
+            (Status::Listed, Some(9), false, Step::Hide),
+            (Status::Listed, None, false, Step::Hide),
+            (Status::Listed, Some(1), true, Step::Keep),
+            (Status::Pruned { at: day(16) }, None, false, Step::Keep),
+            (Status::Pruned { at: day(15) }, None, false, Step::Delete),
+            (Status::Pruned { at: day(1) }, None, true, Step::Keep),
+            (Status::Denied { reason: None }, None, false, Step::Keep),
+            (Status::HeldBack { until: Some(day(21)) }, None, false, Step::Keep),
+            (Status::HeldBack { until: Some(day(19)) }, None, false, Step::Delete),
+        ] {
+            let contents = Contents::Provider(ProviderRelease::new(Version::new(1, 0, 0)));
+            let requested = requested.map(|day| jiff::civil::date(2026, 3, day));
+            let entry = Entry { status, requested, ..Entry::new(contents) };
+            assert_eq!(retention.step(&entry, is_required), expected, "{entry:?}");
+        }
+    }
+
+    #[test]
+    fn entry_that_arrives_during_the_question_is_kept() {
+        let addr = ProviderAddr::parse_canonical("example.com/acme/net").unwrap();
+        let [shown, later] = [1, 2].map(|major| {
+            Entry::new(Contents::Provider(ProviderRelease::new(Version::new(major, 0, 0))))
+        });
+
+        let mut catalog = Catalog::new(CatalogId::Provider(addr));
+        catalog.insert(shown.clone());
+        catalog.insert(later);
+
+        let retention = Retention {
+            providers: Vec::new(),
+            modules: BTreeSet::new(),
+            rules: &ReleaseRules::none(),
+            unused_for: SignedDuration::ZERO,
+            grace: SignedDuration::ZERO,
+            now: Timestamp::UNIX_EPOCH,
+            confirmed: Some([(catalog.id.clone(), shown.id())].into()),
+        };
+        assert_eq!(retention.entries_to(Step::Hide, &catalog), [shown]);
+    }
+}

@@ -1,0 +1,139 @@
+//! Builds the sources that read a mirror: that of `--mirror`, or a directory of the CLI
+//! configuration.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use crate::context::{MirrorSourceFactory, NetworkMode, PackageSources, Sources};
+use crate::diagnostic::UserDisplay;
+use crate::mirror::layout::CATALOGS_DIR;
+use crate::mirror::source::{
+    ListedArchives, MirrorModules, MirrorReader, MirrorSource, SourceOptions, Uncataloged,
+};
+use crate::mirror::trust::TrustPolicy;
+use crate::mirror::{Mirror, MirrorLocation, OpenMirrors};
+use crate::provider::{
+    AcceptedLayouts, FilesystemMirrorSource, HashTrust, OfflineSource, PackageSource,
+};
+
+impl MirrorSourceFactory for OpenMirrors {
+    fn mirror(
+        &self,
+        sources: &PackageSources,
+        location: &MirrorLocation,
+        layouts: AcceptedLayouts,
+    ) -> Sources {
+        SourceBuilder { mirrors: self, sources }.mirror(location, layouts)
+    }
+
+    fn directory(&self, sources: &PackageSources, dir: PathBuf) -> Box<dyn PackageSource> {
+        SourceBuilder { mirrors: self, sources }.directory(dir)
+    }
+}
+
+struct SourceBuilder<'a> {
+    mirrors: &'a OpenMirrors,
+    sources: &'a PackageSources,
+}
+
+impl SourceBuilder<'_> {
+    fn mirror(&self, location: &MirrorLocation, layouts: AcceptedLayouts) -> Sources {
+        let reader = self.reader(location);
+        let others: Box<dyn PackageSource> = match location {
+            MirrorLocation::Dir(dir) => return self.local_mirror(reader, dir.clone(), layouts),
+            MirrorLocation::Bucket(_) => Box::new(self.listed_archives(&reader, location)),
+            MirrorLocation::Oci(registry) => self.sources.oci_mirror(registry.template()),
+            MirrorLocation::Http(url) => {
+                self.sources.network_mirror(url.clone(), HashTrust::Matching)
+            }
+        };
+
+        if self.sources.network_mode == NetworkMode::Offline {
+            let providers = Box::new(OfflineSource::for_network_mirror());
+            return Sources { providers, modules: None };
+        }
+
+        let locks_archive_hash = !matches!(location, MirrorLocation::Bucket(_));
+        let options = SourceOptions { layouts, locks_archive_hash, locks_signed_hashes: true };
+        Sources {
+            providers: self.mirror_source(&reader, Uncataloged::WithoutCatalog(others), options),
+            modules: Some(Arc::new(MirrorModules::new(reader))),
+        }
+    }
+
+    fn directory(&self, dir: PathBuf) -> Box<dyn PackageSource> {
+        let mirror = Mirror::in_directory(&dir).into_read_only();
+        let reader = MirrorReader::new(dir.user_display().to_string(), async { Ok(mirror) });
+        let options = SourceOptions {
+            layouts: AcceptedLayouts::Any,
+            locks_archive_hash: false,
+            locks_signed_hashes: false,
+        };
+        self.directory_providers(&Arc::new(reader), dir, options)
+    }
+
+    fn local_mirror(
+        &self,
+        reader: Arc<MirrorReader>,
+        dir: PathBuf,
+        layouts: AcceptedLayouts,
+    ) -> Sources {
+        let has_catalogs = dir.join(CATALOGS_DIR).is_dir();
+        let options =
+            SourceOptions { layouts, locks_archive_hash: false, locks_signed_hashes: true };
+        Sources {
+            providers: self.directory_providers(&reader, dir, options),
+            modules: has_catalogs.then(|| Arc::new(MirrorModules::new(reader)) as Arc<_>),
+        }
+    }
+
+    fn directory_providers(
+        &self,
+        reader: &Arc<MirrorReader>,
+        dir: PathBuf,
+        options: SourceOptions,
+    ) -> Box<dyn PackageSource> {
+        let others = FilesystemMirrorSource::new(dir, options.layouts);
+        self.mirror_source(reader, Uncataloged::Always(Box::new(others)), options)
+    }
+
+    fn mirror_source(
+        &self,
+        reader: &Arc<MirrorReader>,
+        uncataloged: Uncataloged,
+        options: SourceOptions,
+    ) -> Box<dyn PackageSource> {
+        let reader = Arc::clone(reader);
+        let trust = Arc::new(TrustPolicy::for_sources(self.sources));
+
+        Box::new(MirrorSource { reader, uncataloged, trust, options })
+    }
+
+    fn listed_archives(
+        &self,
+        reader: &Arc<MirrorReader>,
+        location: &MirrorLocation,
+    ) -> ListedArchives {
+        let location = location.clone();
+        let mirrors = self.mirrors.clone();
+        let remote = self.sources.remote.clone();
+        let http = self.sources.http.clone();
+
+        ListedArchives::new(Arc::clone(reader), async move {
+            mirrors.open(&location, &remote, &http).await
+        })
+    }
+
+    fn reader(&self, location: &MirrorLocation) -> Arc<MirrorReader> {
+        let name = location.to_string();
+        let location = location.clone();
+        let mirrors = self.mirrors.clone();
+        let remote = self.sources.remote.clone();
+        let http = self.sources.http.clone();
+        let credentials = Arc::clone(&self.sources.credentials);
+
+        let open =
+            async move { mirrors.open_read_only(&location, &remote, &http, &credentials).await };
+        Arc::new(MirrorReader::new(name, open))
+    }
+}

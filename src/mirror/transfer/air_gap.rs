@@ -1,0 +1,182 @@
+//! The three commands that cross an air gap: `mirror receipt`, `mirror export` and `mirror import`.
+//!
+//! In their requests, `mirror` is `None` for the configured one, and paths are relative to `--chdir`.
+
+use std::path::Path;
+
+use futures_util::future::BoxFuture;
+use serde::Serialize;
+
+use crate::context::{MirrorAccess, RunContext};
+use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use crate::fs::{RootedPath, TempDir, read_capped, run_blocking, write_atomically};
+use crate::hash::Sha256Digest;
+use crate::mirror::policy::PolicyRun;
+use crate::mirror::transfer::Receipt;
+use crate::mirror::transfer::export::{Export, write_export};
+use crate::mirror::transfer::export_file::ExportFile;
+use crate::mirror::transfer::import::Importer;
+use crate::mirror::trust::{NewKeyPolicy, TrustPolicy};
+use crate::mirror::update::Update;
+use crate::mirror::{Overwrite, UpdateMode, UpdateReport, existing_mirror, open_mirror};
+use crate::provider::SignaturePolicy;
+
+const DIGEST_HINT: &str = "pass the digest that `mirror export` printed with `--digest sha256:…`; carry it separately from the file";
+
+#[derive(Debug)]
+pub(crate) struct ReceiptRequest<'a> {
+    pub mirror: Option<&'a str>,
+    /// `None` to return the receipt in the report.
+    pub file: Option<&'a Path>,
+}
+
+/// Has either the name of the written file or the receipt itself.
+#[derive(Debug, Serialize)]
+pub(crate) struct ReceiptReport {
+    pub file: Option<String>,
+    pub packages: usize,
+    pub receipt: Option<Receipt>,
+}
+
+/// Describes what a mirror has. The mirror need not exist yet.
+pub(crate) async fn receipt(
+    context: &RunContext<'_>,
+    request: &ReceiptRequest<'_>,
+) -> Result<ReceiptReport, Diagnostic> {
+    let location = context.required_mirror(request.mirror, MirrorAccess::Read, "--mirror")?;
+    let mirror = open_mirror(context, &location).await?;
+
+    let receipt = Receipt::from_mirror(&mirror, context.settings.jobs).await?;
+    let packages = receipt.count_packages();
+    let Some(file) = request.file else {
+        return Ok(ReceiptReport { file: None, packages, receipt: Some(receipt) });
+    };
+
+    let path = RootedPath::from_file(&context.resolve_path(file));
+    write_atomically(&path, receipt.render().as_bytes())?;
+    Ok(ReceiptReport { file: Some(file.display().to_string()), packages, receipt: None })
+}
+
+#[derive(Debug)]
+pub(crate) struct ExportRequest<'a> {
+    pub mirror: Option<&'a str>,
+    pub file: &'a Path,
+    /// The receipt of the mirror that will import the file.
+    pub since: Option<&'a Path>,
+}
+
+#[derive(Debug, Serialize)]
+pub(crate) struct ExportReport {
+    /// As in the request.
+    pub file: String,
+    #[serde(flatten)]
+    pub contents: Export,
+}
+
+/// Writes the contents of a mirror into one file, unless the receipt has all of them.
+pub(crate) async fn export(
+    context: &RunContext<'_>,
+    request: &ExportRequest<'_>,
+) -> Result<ExportReport, Diagnostic> {
+    let since = request.since.map(|path| read_receipt(&context.resolve_path(path))).transpose()?;
+
+    let location = context.required_mirror(request.mirror, MirrorAccess::Read, "--mirror")?;
+    let mirror = existing_mirror(context, &location).await?;
+
+    let target = RootedPath::from_file(&context.resolve_path(request.file));
+    let contents = write_export(&mirror, since.as_ref(), target, context.settings.jobs).await?;
+    Ok(ExportReport { file: request.file.display().to_string(), contents })
+}
+
+fn read_receipt(path: &Path) -> Result<Receipt, Diagnostic> {
+    let unusable = || {
+        ExitCode::Local
+            .error(format!("cannot use `{}` as a receipt", path.user_display()))
+            .hint("write one on the other side with `provender mirror receipt FILE`")
+    };
+
+    let document =
+        read_capped(path, Receipt::MAX_LEN).map_err(|error| unusable().caused_by(&error))?;
+    Receipt::parse(&document).map_err(|error| unusable().caused_by(&error))
+}
+
+pub(crate) struct ImportRequest<'a> {
+    pub mirror: Option<&'a str>,
+    pub file: &'a Path,
+    pub digest: DigestCheck<'a>,
+    pub overwrite: Overwrite,
+    pub mode: UpdateMode,
+}
+
+/// How an import learns that its file is unchanged (promise 7).
+#[derive(Clone, Copy)]
+pub(crate) enum DigestCheck<'a> {
+    Expect(Sha256Digest),
+    /// Asks the user whether the file's digest is the right one.
+    Ask(&'a dyn Fn(Sha256Digest) -> BoxFuture<'static, bool>),
+    /// There is no digest and no terminal, so the import fails.
+    Unavailable,
+}
+
+/// Verifies an exported file, and adds all of its contents to a mirror, or none.
+pub(crate) async fn import(
+    context: &RunContext<'_>,
+    request: &ImportRequest<'_>,
+) -> Result<UpdateReport, Diagnostic> {
+    let location = context.required_mirror(request.mirror, MirrorAccess::Write, "--mirror")?;
+    let file = open_export(context, request).await?;
+    let mirror = open_mirror(context, &location).await?;
+
+    // The mirror that wrote the export has pinned its keys, and the digest protects them.
+    let trust = TrustPolicy {
+        new_keys: NewKeyPolicy::Accept,
+        ..TrustPolicy::load(context, context.tool, &context.signer_files(None))?
+    };
+
+    let mode = request.mode.write_mode();
+    let reporter = context.reporter();
+    let importer = Importer {
+        mirror: &mirror,
+        trust: &trust,
+        signatures: SignaturePolicy::SourceDefault,
+        rules: &context.policy().rules,
+        reporter: &*reporter,
+        overwrite: request.overwrite,
+        mode,
+        jobs: context.settings.jobs,
+    };
+    let scratch = TempDir::create_scratch_in(&context.temp_dir())?;
+    let mut update = Update::from_transfer(Box::pin(importer.import(file, scratch.path())).await);
+
+    if update.summary.exit_code().is_none() {
+        let policy = PolicyRun::start(&mirror, context.policy(), mode).await?;
+        update.changes_status |= policy.changes_status();
+        policy.finish(&mut update.summary).await;
+    }
+    Ok(update.into_report(&mirror, request.mode).await)
+}
+
+async fn open_export(
+    context: &RunContext<'_>,
+    request: &ImportRequest<'_>,
+) -> Result<ExportFile, Diagnostic> {
+    let expected = match request.digest {
+        DigestCheck::Expect(digest) => Some(digest),
+        DigestCheck::Ask(_) => None,
+        DigestCheck::Unavailable => {
+            let message = "`--digest` is required without a terminal";
+            return Err(ExitCode::Usage.error(message).hint(DIGEST_HINT));
+        }
+    };
+
+    let path = context.resolve_path(request.file);
+    let file = run_blocking(move || ExportFile::open(&path, expected)).await?;
+
+    if let DigestCheck::Ask(confirm) = request.digest
+        && !confirm(file.digest()).await
+    {
+        let message = format!("the digest of `{}` was not confirmed", request.file.user_display());
+        return Err(ExitCode::Verification.error(message).hint(DIGEST_HINT));
+    }
+    Ok(file)
+}

@@ -1,0 +1,87 @@
+//! `mirror copy`: adds everything that another mirror has.
+
+use crate::context::RunContext;
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::mirror::destination::{PackageSelection, ProviderWriter};
+use crate::mirror::policy::PolicyRun;
+use crate::mirror::providers::requirements_without_catalog;
+use crate::mirror::transfer::import::{CopyFilter, Importer};
+use crate::mirror::update::Update;
+use crate::mirror::{Destination, MirrorLocation, UpdateReport, existing_mirror};
+use crate::provider::{MissingPlatformPolicy, PlatformChoice};
+use crate::version::Prereleases;
+
+/// Where to copy the source mirror of the run.
+#[derive(Debug)]
+pub(crate) struct CopyRequest<'a> {
+    pub destination: Destination<'a>,
+    /// Whether to take every platform instead of those of the run.
+    pub all_platforms: bool,
+    pub providers_only: bool,
+}
+
+/// Verifies and copies the packages of a mirror. Fails if its files cannot be listed.
+pub(crate) async fn copy(
+    context: &RunContext<'_>,
+    request: &CopyRequest<'_>,
+) -> Result<UpdateReport, Diagnostic> {
+    let destination = request.destination;
+    let mode = destination.mode.write_mode();
+
+    let source = source_location(context)?;
+    let mirror = destination.open(context).await?;
+    let source = existing_mirror(context, source).await?;
+    let uncataloged = requirements_without_catalog(&source).await?;
+
+    let policy = PolicyRun::start(&mirror, context.policy(), mode).await?;
+    let reporter = context.reporter();
+    let importer = Importer {
+        mirror: &mirror,
+        trust: &destination.trust(context)?,
+        signatures: destination.signatures,
+        rules: &context.policy().rules,
+        reporter: &*reporter,
+        overwrite: destination.overwrite,
+        mode,
+        jobs: context.settings.jobs,
+    };
+    let filter = CopyFilter {
+        platforms: (!request.all_platforms).then(|| context.platforms()),
+        providers_only: request.providers_only,
+    };
+    let mut update = Update::from_transfer(Box::pin(importer.copy(&source, &filter)).await?);
+
+    if !uncataloged.is_empty() {
+        let writer = ProviderWriter::new(context, destination, &mirror)?;
+        let selection = select_packages(filter);
+        update.summary.merge(Box::pin(writer.add(&uncataloged, &selection, &*reporter)).await);
+    }
+
+    update.changes_status |= policy.changes_status();
+    policy.finish(&mut update.summary).await;
+    Ok(update.into_report(&mirror, destination.mode).await)
+}
+
+fn source_location<'c>(context: &'c RunContext<'_>) -> Result<&'c MirrorLocation, Diagnostic> {
+    context.settings.source_mirror().filter(|source| source.has_file_access()).ok_or_else(|| {
+        ExitCode::Usage
+            .error("only a directory, a bucket or an OCI registry can be copied as a whole")
+            .hint(
+                "name the providers instead: `provender mirror hashicorp/aws --from URL --to DEST`",
+            )
+    })
+}
+
+/// Selects among the packages without a catalog what `filter` selects in catalogs.
+fn select_packages(filter: CopyFilter) -> PackageSelection {
+    let missing_platform = match filter.platforms {
+        Some(_) => MissingPlatformPolicy::Skip,
+        None => MissingPlatformPolicy::Error,
+    };
+
+    PackageSelection {
+        platforms: filter.platforms.map_or(PlatformChoice::All, PlatformChoice::Listed),
+        missing_platform,
+        prereleases: Prereleases::Included,
+    }
+}

@@ -1,0 +1,112 @@
+//! The mode and the report of the commands that add to a mirror.
+
+use std::collections::BTreeSet;
+
+use futures_util::TryStreamExt;
+use serde::Serialize;
+
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::mirror::{CatalogId, EntryId, Mirror, Snapshot};
+use crate::report::{Action, Summary, WriteMode};
+
+/// Whether a command changes the mirror.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum UpdateMode {
+    Apply,
+    DryRun,
+    /// A dry run that fails if there is something to do.
+    Check,
+}
+
+impl UpdateMode {
+    pub(super) fn write_mode(self) -> WriteMode {
+        match self {
+            Self::Apply => WriteMode::Write,
+            Self::DryRun | Self::Check => WriteMode::DryRun,
+        }
+    }
+}
+
+/// What `mirror`, `mirror copy` or `mirror import` did, or would do.
+#[derive(Debug, Serialize)]
+pub(crate) struct UpdateReport {
+    pub dry_run: bool,
+    #[serde(flatten)]
+    pub summary: Summary,
+    /// The error of `--check`.
+    #[serde(skip)]
+    pub difference: Option<Diagnostic>,
+}
+
+/// The results of a run so far.
+#[derive(Default)]
+pub(super) struct Update {
+    pub summary: Summary,
+    /// The entries that the requested modules need.
+    pub module_entries: BTreeSet<(CatalogId, EntryId)>,
+    /// Whether a version is newly denied or allowed.
+    pub changes_status: bool,
+}
+
+impl Update {
+    /// The results of an importer, which reports only the statuses that it changes.
+    pub(super) fn from_transfer(summary: Summary) -> Self {
+        Self { changes_status: !summary.policy.is_empty(), summary, ..Self::default() }
+    }
+
+    /// Adds the error of `--check` if the run would change what clients get.
+    pub(super) async fn into_report(self, mirror: &Mirror, mode: UpdateMode) -> UpdateReport {
+        let difference = match mode {
+            UpdateMode::Check => self.check(mirror).await.err(),
+            UpdateMode::Apply | UpdateMode::DryRun => None,
+        };
+
+        UpdateReport { dry_run: mode != UpdateMode::Apply, summary: self.summary, difference }
+    }
+
+    async fn check(&self, mirror: &Mirror) -> Result<(), Diagnostic> {
+        let summary = &self.summary;
+        let missing = summary.count(Action::WouldFetch) + summary.count_modules(Action::WouldFetch);
+
+        let reason = if missing > 0 {
+            "it lacks packages"
+        } else if self.changes_status {
+            "versions would be denied or allowed"
+        } else if self.keeps_unlisted(mirror).await? {
+            "it has packages that it does not list"
+        } else {
+            return Ok(());
+        };
+
+        Err(ExitCode::Difference
+            .error(format!("the mirror is not up to date: {reason}"))
+            .hint("run the command without `--check` to update it"))
+    }
+
+    /// Whether a requested package needs no download, but is pruned or in no catalog.
+    async fn keeps_unlisted(&self, mirror: &Mirror) -> Result<bool, Diagnostic> {
+        let mut kept = BTreeSet::new();
+        for package in self.summary.packages.iter().filter(|row| row.action == Action::Kept) {
+            // Only a catalog has a verdict.
+            if package.verdict.is_none() {
+                return Ok(true);
+            }
+            kept.insert((package.id.addr.to_string(), Some(package.id.version.to_string())));
+        }
+        for module in self.summary.modules.iter().filter(|row| row.action == Action::Kept) {
+            kept.insert((module.source.clone(), module.version.clone()));
+        }
+
+        let mut catalogs = mirror.read_all().await?;
+        while let Some(Snapshot { catalog, .. }) = catalogs.try_next().await? {
+            for entry in catalog.entries().filter(|entry| entry.status.is_pruned()) {
+                if kept.contains(&(catalog.name(), entry.id().version()))
+                    || self.module_entries.contains(&(catalog.id.clone(), entry.id()))
+                {
+                    return Ok(true);
+                }
+            }
+        }
+        Ok(false)
+    }
+}

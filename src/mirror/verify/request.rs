@@ -1,0 +1,217 @@
+//! `mirror verify`: checks a mirror, and with `--fix` repairs it and checks it again.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use crate::context::{Clients, MirrorAccess, Purpose, RunContext};
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::mirror::providers::{PresentCheck, ProviderMirror, ProviderOptions};
+use crate::mirror::trust::TrustPolicy;
+use crate::mirror::verify::fix::{MirrorRepairer, Repairs};
+use crate::mirror::verify::lock_files::{LockCheck, verify_mirrored};
+use crate::mirror::verify::run::{VerifyMirrorRequest, verify_mirror};
+use crate::mirror::{Mirror, MirrorLocation, existing_mirror};
+use crate::project::{LockFileLocation, find_lock_files, hashing_jobs, locks_request};
+use crate::provider::{ProviderFetcher, SignaturePolicy};
+use crate::report::{Finding, FixState, Fixability, Reporter, VerifyReport};
+
+#[derive(Debug)]
+pub(crate) struct VerifyRequest<'a> {
+    /// `None` for the configured mirror.
+    pub mirror: Option<&'a str>,
+    pub scope: VerifyScope<'a>,
+    pub fix: bool,
+}
+
+/// What to verify in a mirror.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum VerifyScope<'a> {
+    /// All files, against the catalogs and the signatures.
+    Everything { signatures: SignaturePolicy, keys_file: Option<&'a Path> },
+    /// The providers of these lock files, or if there are none, of the run's root modules.
+    Locked(&'a [PathBuf]),
+}
+
+/// Verifies a mirror. One on a web server can only be compared with lock files, and not repaired.
+pub(crate) async fn verify(
+    context: &RunContext<'_>,
+    request: &VerifyRequest<'_>,
+) -> Result<VerifyReport, Diagnostic> {
+    let access = if request.fix { MirrorAccess::Write } else { MirrorAccess::Read };
+    let location = context.required_mirror(request.mirror, access, "--mirror")?;
+
+    if request.fix && !location.has_file_access() {
+        return Err(ExitCode::Usage
+            .error(format!("`--fix` cannot repair `{location}`, because it is a URL"))
+            .hint("on the server, run `provender mirror verify --mirror DIR --fix` with the directory that it serves"));
+    }
+
+    match request.scope {
+        VerifyScope::Everything { .. } if !location.has_file_access() => Err(ExitCode::Usage
+            .error(format!("`{location}` is a URL, which can only be verified against a lock file"))
+            .hint("add the lock file: `--lock .terraform.lock.hcl`")),
+        VerifyScope::Everything { signatures, keys_file } => {
+            let mirror = existing_mirror(context, &location).await?;
+            let verifier = Verifier::new(context, keys_file, request.fix)?;
+            Box::pin(verifier.verify_everything(mirror, signatures)).await
+        }
+        VerifyScope::Locked(lock_files) => {
+            let locks = find_lock_files(context, lock_files).await?;
+            let verifier = Verifier::new(context, None, request.fix)?;
+            Box::pin(verifier.verify_locked(&location, &locks)).await
+        }
+    }
+}
+
+struct Verifier<'a> {
+    context: &'a RunContext<'a>,
+    trust: Arc<TrustPolicy>,
+    reporter: Box<dyn Reporter>,
+    fix: bool,
+}
+
+impl<'a> Verifier<'a> {
+    /// Fails if `keys_file` does not exist.
+    fn new(
+        context: &'a RunContext<'a>,
+        keys_file: Option<&Path>,
+        fix: bool,
+    ) -> Result<Self, Diagnostic> {
+        let signers = context.signer_files(keys_file);
+        if let Some(file) = &signers.named {
+            file.read_existing()?;
+        }
+
+        let trust = Arc::new(TrustPolicy::load(context, context.tool, &signers)?);
+        Ok(Self { context, trust, reporter: context.reporter(), fix })
+    }
+
+    async fn verify_everything(
+        &self,
+        mirror: Mirror,
+        signatures: SignaturePolicy,
+    ) -> Result<VerifyReport, Diagnostic> {
+        let request = VerifyMirrorRequest {
+            mirror,
+            trust: Arc::clone(&self.trust),
+            signatures,
+            jobs: hashing_jobs(self.context),
+        };
+
+        let (mut report, repairs) = verify_mirror(&request, &*self.reporter).await?;
+        if self.fix && report.is_fixable() {
+            let failures = Box::pin(self.repair(&request.mirror, repairs)).await?;
+
+            let (after, _) = verify_mirror(&request, &*self.reporter).await?;
+            report = after.after_fix(&report);
+            report.summary.failures.extend(failures);
+        }
+        Ok(report)
+    }
+
+    async fn verify_locked(
+        &self,
+        location: &MirrorLocation,
+        locks: &[LockFileLocation],
+    ) -> Result<VerifyReport, Diagnostic> {
+        let mirror = if location.has_file_access() {
+            Some(existing_mirror(self.context, location).await?)
+        } else {
+            None
+        };
+
+        let mut report = self.compare(location, mirror.as_ref(), locks).await?;
+        match &mirror {
+            None => report.fix_state = FixState::Unavailable,
+            Some(mirror) if self.fix && report.is_fixable() => {
+                let failures = Box::pin(self.add_locked_packages(mirror, &report)).await?;
+
+                report = self.compare(location, Some(mirror), locks).await?.after_fix(&report);
+                report.summary.failures.extend(failures);
+            }
+            Some(_) => {}
+        }
+
+        report.is_recursive = self.context.settings.is_recursive;
+        Ok(report)
+    }
+
+    /// Compares lock files with the mirror at `location`. `mirror` is `None` for a web server.
+    async fn compare(
+        &self,
+        location: &MirrorLocation,
+        mirror: Option<&Mirror>,
+        locks: &[LockFileLocation],
+    ) -> Result<VerifyReport, Diagnostic> {
+        let context = self.context;
+        let jobs = if mirror.is_some() { hashing_jobs(context) } else { context.settings.jobs };
+        let request = locks_request(context, locks, jobs)?;
+
+        let clients = context.clients(Purpose::VerifyMirror(location))?;
+        let check = LockCheck {
+            source: &*clients.source,
+            fetcher: &clients.fetcher(&*self.reporter, None),
+            mirror,
+            trust: &self.trust,
+            temp_dir: context.temp_dir(),
+        };
+        Ok(verify_mirrored(&check, &request).await)
+    }
+
+    /// Returns the errors of the repairs that failed. A catalog may name any origin, so these are
+    /// requested as for a third party (promise 6).
+    async fn repair(
+        &self,
+        mirror: &Mirror,
+        repairs: Repairs,
+    ) -> Result<Vec<Diagnostic>, Diagnostic> {
+        let clients = self.context.clients(Purpose::PublishOnRequest)?;
+        let cache = self.context.existing_cache();
+        let fetcher = clients.fetcher(&*self.reporter, cache.as_ref());
+
+        let repairer = MirrorRepairer {
+            mirror,
+            trust: &self.trust,
+            providers: &self.provider_mirror(mirror, &clients, &fetcher),
+            modules: &clients.modules,
+            temp_dir: &self.context.temp_dir(),
+        };
+        Ok(repairer.apply(repairs).await)
+    }
+
+    /// Adds the locked packages that are missing or damaged. Returns the errors of those that failed.
+    async fn add_locked_packages(
+        &self,
+        mirror: &Mirror,
+        report: &VerifyReport,
+    ) -> Result<Vec<Diagnostic>, Diagnostic> {
+        let packages = report
+            .remaining()
+            .filter(|finding| finding.fixability() == Fixability::Automatic)
+            .filter_map(Finding::package)
+            .collect();
+
+        let clients = self.context.clients(Purpose::Publish { keys: None })?;
+        let cache = self.context.existing_cache();
+        let fetcher = clients.fetcher(&*self.reporter, cache.as_ref());
+
+        let providers = self.provider_mirror(mirror, &clients, &fetcher);
+        let summary = providers.mirror_packages(packages).await;
+        Ok(summary.errors().cloned().collect())
+    }
+
+    fn provider_mirror<'m>(
+        &'m self,
+        mirror: &'m Mirror,
+        clients: &'m Clients,
+        fetcher: &'m ProviderFetcher<'m>,
+    ) -> ProviderMirror<'m> {
+        let options = ProviderOptions {
+            check: PresentCheck::Bytes,
+            jobs: self.context.settings.jobs,
+            ..ProviderOptions::default()
+        };
+
+        ProviderMirror { mirror, source: &*clients.source, fetcher, trust: &self.trust, options }
+    }
+}

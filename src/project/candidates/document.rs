@@ -1,0 +1,81 @@
+//! The serialized form of candidates.
+
+use jiff::Timestamp;
+use serde::{Serialize, Serializer};
+
+use crate::project::candidates::choice::{HeldBack, Obstacle};
+use crate::project::candidates::release::Release;
+use crate::project::candidates::report::Candidates;
+
+/// [`Candidates`] describes the fields.
+#[derive(Serialize)]
+struct CandidatesRow<'c> {
+    /// `provider` or `module`.
+    kind: &'static str,
+    address: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    key: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    root: Option<&'c str>,
+    constraints: &'c str,
+    current: Option<&'c Release>,
+    locked: Option<&'c Release>,
+    allowed: Option<&'c Release>,
+    compatible: Option<&'c Release>,
+    newest: Option<&'c Release>,
+    newer_prerelease: Option<&'c Release>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    held_back: Option<&'c HeldBack>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unchecked: Option<&'static str>,
+    behind: bool,
+}
+
+impl Serialize for Candidates {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let key = self.id.key().map(ToString::to_string);
+
+        let row = CandidatesRow {
+            kind: if key.is_some() { "module" } else { "provider" },
+            address: self.package.address(),
+            key,
+            root: self.root.as_deref(),
+            constraints: &self.constraints,
+            current: self.current.as_ref(),
+            locked: self.locked.as_ref(),
+            allowed: self.allowed.as_ref(),
+            compatible: self.compatible.as_ref(),
+            newest: self.newest.as_ref(),
+            newer_prerelease: self.newer_prerelease.as_ref(),
+            held_back: self.held_back.as_ref(),
+            unchecked: self.unchecked,
+            behind: self.is_behind,
+        };
+        row.serialize(serializer)
+    }
+}
+
+#[derive(Serialize)]
+struct HeldBackFields<'h> {
+    version: Option<&'h Release>,
+    reason: &'h str,
+    until: Option<Timestamp>,
+}
+
+impl Serialize for HeldBack {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let until = match &self.obstacle {
+            Obstacle::TooNew { until } => *until,
+            Obstacle::Other(_) => None,
+        };
+
+        let version = self.release.as_ref();
+        HeldBackFields { version, reason: self.obstacle.reason(), until }.serialize(serializer)
+    }
+}
+
+impl Serialize for Release {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(&self.name)
+    }
+}

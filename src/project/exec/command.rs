@@ -1,0 +1,150 @@
+//! Runs the user's command with the shims first on `PATH`.
+
+use std::convert::Infallible;
+use std::ffi::{OsStr, OsString};
+use std::path::{Path, PathBuf};
+
+use serde::Serialize;
+use tempfile::{NamedTempFile, TempPath};
+
+use crate::address::Tool;
+use crate::context::{RunContext, resolve_mirror};
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::fs;
+use crate::process::{current_program, replace_with, run_and_exit, user_command};
+use crate::project::exec::bypass::{warn_about_tool_variables, warn_about_unused_shims};
+use crate::project::exec::files::{ToolSearchPath, tool_named, write_shims};
+use crate::project::exec::invocation::Invocation;
+use crate::settings::{environment, user_data_dir};
+
+/// The command that `exec` runs.
+pub(crate) struct ExecRequest<'a> {
+    pub(crate) program: &'a OsStr,
+    pub(crate) args: &'a [OsString],
+    /// Our own command line up to `program`, which each shim parses again.
+    pub(crate) options: &'a [OsString],
+}
+
+/// The result of `exec --shims`.
+#[derive(Debug, Serialize)]
+pub(crate) struct ShimFiles {
+    /// An absolute path for each tool.
+    pub(crate) shims: Vec<PathBuf>,
+}
+
+/// Writes the shims for both tools into `dir`. Fails if it holds anything but shims.
+pub(crate) fn create_shims(dir: &Path) -> Result<ShimFiles, Diagnostic> {
+    let files = write_shims(&current_program()?, dir, &Tool::ALL)?;
+
+    Ok(ShimFiles { shims: files.iter().map(|file| fs::normalize_path(file)).collect() })
+}
+
+/// Runs the command, and exits as it does. Returns only if it cannot start.
+pub(crate) fn exec(
+    context: &RunContext<'_>,
+    request: &ExecRequest<'_>,
+) -> Result<Infallible, Diagnostic> {
+    Invocation::record_call(context.environment);
+
+    let mut command = user_command(request.program);
+    command.args(request.args).envs(absolute_variables(context));
+    if context.dir != context.settings.working_dir {
+        command.current_dir(&context.dir).env_remove(environment::PWD);
+    }
+
+    let mut marker = None;
+    if let Some(path) = path_with_shims(context, &current_program()?)? {
+        command.env(environment::PATH, path);
+        marker = detect_bypass(context, Path::new(request.program));
+    }
+
+    let invocation = Invocation::new(&context.dir, request.options, marker.as_deref());
+    command.env(environment::PROVENDER_EXEC, invocation.encode());
+
+    let Some(marker) = marker else {
+        return Err(replace_with(command));
+    };
+    Err(run_and_exit(command, move |_| {
+        if marker.close().is_ok() {
+            warn_about_unused_shims();
+        }
+    }))
+}
+
+/// Warns if `program` is known to bypass the shims. If only running it can tell, returns a file that
+/// the first shim removes.
+fn detect_bypass(context: &RunContext<'_>, program: &Path) -> Option<TempPath> {
+    let is_shim = program.components().count() == 1 && tool_named(program).is_some();
+    if is_shim || warn_about_tool_variables(context.environment, &context.dir) {
+        return None;
+    }
+
+    match NamedTempFile::with_prefix_in("provender-", context.temp_dir()) {
+        Ok(file) => Some(file.into_temp_path()),
+        Err(error) => {
+            tracing::info!("cannot check whether the command calls a shim: {error}");
+            None
+        }
+    }
+}
+
+/// Our variables with paths, made valid for shims that run in other directories.
+fn absolute_variables(context: &RunContext<'_>) -> Vec<(&'static str, OsString)> {
+    let base = &context.settings.working_dir;
+    let value = |name| context.environment.non_empty(name);
+
+    let paths = [environment::PROVENDER_CACHE_DIR, environment::PROVENDER_CONFIG].into_iter();
+    let paths = paths.filter_map(|name| Some((name, base.join(value(name)?).into())));
+
+    let name = environment::PROVENDER_MIRROR;
+    paths.chain(value(name).map(|mirror| (name, resolve_mirror(base, mirror).into()))).collect()
+}
+
+/// `PATH` with shims first. Only installed tools get one, because Terragrunt and scripts choose
+/// the tool by what they find.
+fn path_with_shims(
+    context: &RunContext<'_>,
+    program: &Path,
+) -> Result<Option<OsString>, Diagnostic> {
+    let search_path = ToolSearchPath::new(context.environment);
+    let tools: Vec<Tool> =
+        Tool::ALL.into_iter().filter(|tool| search_path.find(*tool).is_some()).collect();
+    if tools.is_empty() {
+        tracing::warn!(
+            "neither `terraform` nor `tofu` is on `PATH`, so there are no shims; start a version manager first, as in `mise exec -- provender exec -- COMMAND`"
+        );
+        return Ok(None);
+    }
+
+    let dir = shim_dir(context, program, &tools)?;
+    search_path.join(Some(&dir)).map(Some)
+}
+
+/// A directory with the shims, which later runs reuse. A checkout must not add programs to it
+/// (promise 1), and containers often have no writable home directory: then it is a new one.
+fn shim_dir(
+    context: &RunContext<'_>,
+    program: &Path,
+    tools: &[Tool],
+) -> Result<PathBuf, Diagnostic> {
+    let names: Vec<&str> = tools.iter().map(|tool| tool.name()).collect();
+    let name = format!("{}-{}", names.join("-"), fs::sha256_path_text(program));
+
+    let shared = user_data_dir(context.environment).map(|dir| dir.join("shims").join(name));
+    if let Some(dir) =
+        shared.filter(|dir| dir.is_absolute() && !context.settings.checkout.contains(dir))
+    {
+        match write_shims(program, &dir, tools) {
+            Ok(_) => return Ok(dir),
+            Err(error) => tracing::info!("{error}"),
+        }
+    }
+
+    let dir = tempfile::TempDir::with_prefix_in("provender-", context.temp_dir());
+    let dir = dir.map_err(|error| {
+        let hint = "set `HOME` or `TMPDIR` to a writable directory";
+        ExitCode::Local.error("cannot create the shims").caused_by(&error).hint(hint)
+    })?;
+    write_shims(program, dir.path(), tools)?;
+    Ok(dir.keep())
+}

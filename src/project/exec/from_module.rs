@@ -1,0 +1,42 @@
+//! `init -from-module=SOURCE`: copies a module into the empty working directory. If the tool did
+//! that, it would go on to install past the cache, the mirror and the policy.
+
+use std::path::Path;
+
+use crate::address::{ModuleSource, Tool};
+use crate::context::{Purpose, RunContext};
+use crate::diagnostic::{Diagnostic, ExitCode, ResultExt as _};
+use crate::fs::{file_names, is_temp_name, normalize_path, to_slash_string};
+use crate::module::copy_module;
+use crate::report::SilentReporter;
+
+/// Whether the tools would copy a module into `dir`.
+pub(super) fn is_empty_target(dir: &Path) -> Result<bool, Diagnostic> {
+    let is_ignored = |name: &String| name == ".terraform" || is_temp_name(name);
+    Ok(file_names(dir)?.iter().all(is_ignored))
+}
+
+/// The source in `text`. A relative path starts from the canonical directory `dir`.
+pub(super) fn parse_source(text: &str, dir: &Path, tool: Tool) -> Result<ModuleSource, Diagnostic> {
+    let source = if ModuleSource::is_local(text) {
+        ModuleSource::parse(&to_slash_string(&normalize_path(&dir.join(text))), tool)
+    } else {
+        ModuleSource::parse(text, tool)
+    };
+
+    source.map_err(|error| {
+        ExitCode::Usage.error("the source in `-from-module` is invalid").caused_by(&error)
+    })
+}
+
+pub(super) async fn copy_into(
+    context: &RunContext<'_>,
+    source: &ModuleSource,
+    dir: &Path,
+) -> Result<(), Diagnostic> {
+    let clients = context.clients(Purpose::Install)?;
+    let cache = context.writable_cache();
+    let fetcher = clients.fetcher(&SilentReporter, cache.as_ref());
+    let copied = copy_module(&clients.modules, &fetcher, source, dir).await;
+    copied.with_context(|| format!("cannot copy module `{}`", source.redacted()))
+}

@@ -1,0 +1,366 @@
+//! Installs what a call of `init` or `get` would download, and decides how the tool goes on.
+
+use std::ffi::OsString;
+
+use crate::address::Platform;
+use crate::configuration::{ModuleWalk, RootKind, RootModule, data_dir};
+use crate::context::{Purpose, RunContext};
+use crate::diagnostic::{Diagnostic, ExitCode, with_causes};
+use crate::fs::RootedPath;
+use crate::lockfile::LOCK_FILE_NAME;
+use crate::module::{ModulesDir, locked_versions_note, read_module_lock};
+use crate::project::exec::from_module::{copy_into, is_empty_target, parse_source};
+use crate::project::exec::restrictions::Restriction;
+use crate::project::exec::rollback::{LockFileState, Rollback};
+use crate::project::exec::tool_call::{ToolCall, ToolCommand};
+use crate::project::exec::working_dir::WorkingDir;
+use crate::project::{
+    DependencyScope, InstallRequest, RootContext, UnusedLocks, install_roots, read_locks,
+    root_requirements,
+};
+use crate::provider::{LockMode, ProvidersDir};
+use crate::report::{Action, Reporter, SilentReporter, Summary, Warnings};
+
+/// What a shim does after the installation.
+pub(crate) enum NextStep {
+    /// Runs the tool with `args` after the user's. `rollback` is for the case that it fails.
+    RunTool { args: Vec<OsString>, rollback: Option<Box<Rollback>> },
+    /// Fails with these errors, without starting the tool.
+    Stop(Vec<Diagnostic>),
+}
+
+impl NextStep {
+    pub(crate) fn run_tool(args: Vec<OsString>) -> Self {
+        Self::RunTool { args, rollback: None }
+    }
+}
+
+/// Whether a shim shows the progress of its installation.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ShimProgress {
+    Shown,
+    Hidden,
+}
+
+/// One run of `install`. Modules and providers get their own if their options differ.
+#[derive(Clone, Copy)]
+struct Pass<'a> {
+    scope: DependencyScope,
+    lock_mode: LockMode,
+    purpose: Purpose<'a>,
+}
+
+/// Whether the tool has to download modules after a failure.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Modules {
+    Done,
+    Incomplete,
+}
+
+/// The installation for one call of the tool.
+struct CallInstaller<'a> {
+    context: &'a RunContext<'a>,
+    call: &'a ToolCall,
+    root: RootModule,
+    has_module_lock: bool,
+    progress: ShimProgress,
+}
+
+/// Installs what `call` needs in `dir`. After an error, the tool must not start.
+pub(crate) async fn install_for_call(
+    context: &RunContext<'_>,
+    call: &ToolCall,
+    dir: &WorkingDir,
+    progress: ShimProgress,
+) -> Result<NextStep, Diagnostic> {
+    let context = &context.with_dir(&dir.path);
+    let installer = CallInstaller::new(context, call, dir, progress)?;
+
+    if let Err(error) = call.validate() {
+        return Ok(installer.leave_to_tool(vec![error], Modules::Incomplete));
+    }
+    let (ToolCommand::Init, Some(source)) = (call.command, call.value("from-module")) else {
+        return installer.install().await;
+    };
+
+    if !is_empty_target(&dir.path)? {
+        // The tool refuses before it downloads anything.
+        return Ok(NextStep::run_tool(Vec::new()));
+    }
+    match parse_source(source, &dir.path, context.tool) {
+        Ok(source) => copy_into(context, &source, &dir.path).await?,
+        Err(error) => return Ok(installer.leave_to_tool(vec![error], Modules::Incomplete)),
+    }
+
+    let mut step = CallInstaller::new(context, call, dir, progress)?.install().await?;
+    if let NextStep::RunTool { args, .. } = &mut step {
+        args.push("-from-module=".into());
+    }
+    Ok(step)
+}
+
+impl<'a> CallInstaller<'a> {
+    /// Fails if the module lock is broken, because the tool would ignore it (promise 4).
+    fn new(
+        context: &'a RunContext<'a>,
+        call: &'a ToolCall,
+        dir: &WorkingDir,
+        progress: ShimProgress,
+    ) -> Result<Self, Diagnostic> {
+        let read = |dir| context.root_module(dir, context.tool_choice());
+        let mut root = read(dir.path.clone());
+        // Terragrunt has put all files there, and among them its own.
+        root.kind = RootKind::Plain;
+        root.module_lock_owner = dir.unit.clone().map(read).map(Box::new);
+
+        let has_module_lock = read_module_lock(&root)?.is_some_and(|lock| !lock.calls.is_empty());
+        Ok(Self { context, call, root, has_module_lock, progress })
+    }
+
+    async fn install(&self) -> Result<NextStep, Diagnostic> {
+        let lock_path = self.root.dir.join(LOCK_FILE_NAME);
+        let before = LockFileState::read(&lock_path);
+
+        let mut installed = Vec::new();
+        let mut step = self.run_passes(&mut installed).await?;
+
+        // A lock file that cannot be read is not written, either.
+        if let NextStep::RunTool { rollback, .. } = &mut step
+            && let Ok(before) = before
+        {
+            let after = LockFileState::read(&lock_path)?;
+            if after != before {
+                *rollback = Some(Box::new(Rollback { lock_path, before, after, installed }));
+            }
+        }
+        Ok(step)
+    }
+
+    /// Adds the directories of the providers that it installs to `installed`.
+    async fn run_passes(&self, installed: &mut Vec<RootedPath>) -> Result<NextStep, Diagnostic> {
+        let providers_dir = ProvidersDir::new(self.root.data_dir.join("providers"));
+
+        for pass in self.passes() {
+            let summary = match self.run_pass(pass).await? {
+                Ok(summary) => summary,
+                Err(error) => return Ok(self.after_root_error(error, pass)),
+            };
+
+            let new = summary.packages.iter().filter(|package| package.action == Action::Installed);
+            installed.extend(new.map(|package| providers_dir.dir(&package.id)));
+
+            if summary.errors().next().is_some() {
+                return Ok(self.after_failures(&summary));
+            }
+            self.explain_module_lock(&summary, pass);
+        }
+
+        Ok(NextStep::run_tool(self.tool_args()))
+    }
+
+    fn passes(&self) -> Vec<Pass<'a>> {
+        let call = self.call;
+        let lock_mode = if call.upgrades() { LockMode::Upgrade } else { LockMode::Keep };
+        let modules =
+            Pass { scope: DependencyScope::Modules, lock_mode, purpose: Purpose::Install };
+        let skips_mirror =
+            call.value("plugin-dir").is_some() && self.context.installs_from_mirror();
+        // Unlike `--locked`, `-lockfile=readonly` requires no module lock.
+        let providers = Pass {
+            scope: DependencyScope::Providers,
+            lock_mode: if call.is_read_only() { LockMode::Locked } else { lock_mode },
+            purpose: if skips_mirror { Purpose::InstallFromPluginDirs } else { Purpose::Install },
+        };
+
+        if call.command == ToolCommand::Get {
+            return vec![modules];
+        }
+        if call.gets_modules() && !call.is_read_only() && !skips_mirror {
+            return vec![Pass { scope: DependencyScope::All, ..modules }];
+        }
+
+        let mut passes = Vec::new();
+        if call.gets_modules() {
+            passes.push(modules);
+        } else if self.has_module_lock && !self.lacks_modules() {
+            // The tool would accept modules that are not the locked ones (promise 4).
+            passes.push(Pass { lock_mode: LockMode::Keep, ..modules });
+        }
+
+        // The tool rejects this combination, but only after it has downloaded the modules.
+        if !(call.is_read_only() && call.upgrades()) {
+            passes.push(providers);
+        }
+        passes
+    }
+
+    /// Whether a called module has never been installed, so that `init -get=false` fails.
+    fn lacks_modules(&self) -> bool {
+        let required = root_requirements(&self.root, Warnings::Hide);
+        let manifest = ModulesDir::for_root(&self.root).read_manifest(self.root.tool);
+        let (Ok(required), Ok(manifest)) = (required, manifest) else {
+            return false;
+        };
+
+        required.not_installed.iter().any(|call| !manifest.records.contains_key(&call.key))
+    }
+
+    /// The outer error is one of the settings. The inner one concerns the whole root module.
+    async fn run_pass(&self, pass: Pass<'_>) -> Result<Result<Summary, Diagnostic>, Diagnostic> {
+        let context = self.context;
+        let clients = context.clients(pass.purpose)?;
+        let cache = context.writable_cache();
+        let reporter: Box<dyn Reporter> = match self.progress {
+            ShimProgress::Shown => context.reporter(),
+            ShimProgress::Hidden => Box::new(SilentReporter),
+        };
+
+        let request = InstallRequest {
+            roots: vec![RootContext::new(&clients, self.root.clone())],
+            platform: Platform::current(),
+            lock_mode: pass.lock_mode,
+            unused_locks: UnusedLocks::Keep,
+            link_mode: context.cache.link_mode,
+            jobs: context.settings.jobs,
+            scope: pass.scope,
+            temp_dir: context.temp_dir(),
+        };
+        Ok(install_roots(&clients.fetcher(&*reporter, cache.as_ref()), &request).await.remove(0))
+    }
+
+    /// Prints a note if the module lock has overruled an option of the call.
+    fn explain_module_lock(&self, summary: &Summary, pass: Pass<'_>) {
+        if !self.has_module_lock || summary.modules.is_empty() {
+            return;
+        }
+
+        // The progress includes this note.
+        if pass.lock_mode == LockMode::Upgrade && self.progress == ShimProgress::Hidden {
+            self.context.note(&locked_versions_note());
+        }
+
+        let has_installed = summary.modules.iter().any(|module| module.action == Action::Installed);
+        if has_installed && !self.call.gets_modules() {
+            self.context.note(
+                "note: modules were installed despite `-get=false`, to match the module lock",
+            );
+        }
+    }
+
+    fn after_root_error(&self, error: Diagnostic, pass: Pass<'_>) -> NextStep {
+        if error.exit_code() == ExitCode::Verification {
+            return NextStep::Stop(vec![error]);
+        }
+        if self.has_no_configuration() {
+            return NextStep::run_tool(Vec::new());
+        }
+
+        let modules = match pass.scope {
+            DependencyScope::Providers => Modules::Done,
+            DependencyScope::All | DependencyScope::Modules => Modules::Incomplete,
+        };
+        self.leave_to_tool(vec![error], modules)
+    }
+
+    /// Unlike `install`, the tools accept a directory without configuration.
+    fn has_no_configuration(&self) -> bool {
+        let Ok(walk) = ModuleWalk::start(&self.root, &self.root.inputs()) else {
+            return false;
+        };
+
+        let mut scans = walk.modules.values().map(|module| &module.scan);
+        walk.requirements().is_empty()
+            && scans.all(|scan| scan.declarations.files.is_empty() && scan.module_calls.is_empty())
+    }
+
+    /// The tool may try what this program cannot read or write, and reports an outdated lock file
+    /// itself. After any other failure it would bypass a check.
+    fn after_failures(&self, summary: &Summary) -> NextStep {
+        let mut errors: Vec<Diagnostic> = summary.errors().cloned().collect();
+        let unevaluated =
+            root_requirements(&self.root, Warnings::Hide).map(|required| required.failures);
+
+        let is_fatal = |error: &Diagnostic| {
+            !matches!(error.exit_code(), ExitCode::Local | ExitCode::Difference)
+                && !unevaluated.as_ref().is_ok_and(|failures| failures.contains(error))
+        };
+        if errors.iter().any(is_fatal) {
+            return NextStep::Stop(errors);
+        }
+        if let Some(restriction) = summary.modules.iter().find_map(Restriction::from_outcome) {
+            errors.push(restriction.error(self.context.tool));
+            return NextStep::Stop(errors);
+        }
+
+        let has_all_modules = unevaluated.is_ok_and(|failures| failures.is_empty())
+            && summary.modules.iter().all(|module| module.error.is_none());
+        self.leave_to_tool(
+            errors,
+            if has_all_modules { Modules::Done } else { Modules::Incomplete },
+        )
+    }
+
+    /// Lets the tool install the rest, unless that would leave a [`Restriction`] unchecked.
+    fn leave_to_tool(&self, mut errors: Vec<Diagnostic>, modules: Modules) -> NextStep {
+        let tool = self.context.tool;
+        let restriction = if self.has_module_lock && modules == Modules::Incomplete {
+            Some(Restriction::ModuleLock)
+        } else {
+            Restriction::from_settings(self.context)
+        };
+        if let Some(restriction) = restriction {
+            errors.push(restriction.error(tool));
+            return NextStep::Stop(errors);
+        }
+
+        if let Some(first) = errors.first() {
+            tracing::warn!("`{tool}` installs without `provender`: {}", with_causes(first));
+        }
+
+        let mut args = Vec::new();
+        if modules == Modules::Done && self.call.upgrades() {
+            args.push(self.call.keep_modules_flag().into());
+        }
+        NextStep::run_tool(args)
+    }
+
+    /// The arguments that make the tool use what is installed. The last value of a flag wins, also
+    /// over those from the environment.
+    fn tool_args(&self) -> Vec<OsString> {
+        let Self { context, call, .. } = self;
+        let is_init = call.command == ToolCommand::Init;
+        let mut args = Vec::new();
+
+        // The tool would download all modules again, and ignore the module lock and the policy.
+        if call.upgrades() {
+            let is_done = is_init && !call.is_read_only() && !self.leaves_upgrade_to_tool();
+            args.push(if is_done { "-upgrade=false" } else { call.keep_modules_flag() }.into());
+        }
+
+        // The tool asks the registry for versions even if everything is installed. That stays so if
+        // it can, because only the tool learns which providers a remote state needs.
+        let providers = data_dir(context.environment).join("providers");
+        if is_init
+            && (context.installs_from_mirror() || !context.is_online())
+            && call.value("plugin-dir").is_none()
+            && context.resolve_path(&providers).is_dir()
+        {
+            args.extend(["-plugin-dir".into(), providers.into()]);
+        }
+        args
+    }
+
+    /// Whether the tool has to finish `-upgrade`, because a state that only it reads may need a
+    /// locked provider.
+    fn leaves_upgrade_to_tool(&self) -> bool {
+        if Restriction::from_settings(self.context).is_some() {
+            return false;
+        }
+
+        let required = root_requirements(&self.root, Warnings::Hide);
+        let (Ok(required), Ok(locks)) = (required, read_locks(&self.root)) else {
+            return false;
+        };
+        locks.providers.keys().any(|addr| !required.requirements.contains_key(addr))
+    }
+}

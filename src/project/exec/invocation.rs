@@ -1,0 +1,76 @@
+//! The options of `provender exec`, which reach its shims in an environment variable.
+
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+
+use serde::Deserialize;
+use serde_json::json;
+
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::settings::{Environment, environment};
+
+/// How `provender exec` was called.
+#[derive(Debug, Deserialize)]
+pub(crate) struct Invocation {
+    /// The base of the relative paths in `args`. `None` if a shim runs without `exec`.
+    dir: Option<PathBuf>,
+    /// The command line up to the command to run.
+    args: Vec<String>,
+    /// A file that exists until the first call of a shim.
+    unused_marker: Option<PathBuf>,
+}
+
+impl Invocation {
+    pub(super) fn new(dir: &Path, args: &[OsString], unused_marker: Option<&Path>) -> Self {
+        let args = args.iter().map(|arg| arg.to_string_lossy().into_owned());
+        Self {
+            dir: Some(dir.to_owned()),
+            args: args.collect(),
+            unused_marker: unused_marker.map(Path::to_owned),
+        }
+    }
+
+    /// The value of [`environment::PROVENDER_EXEC`].
+    pub(super) fn encode(&self) -> String {
+        let dir = self.dir().map(Path::to_string_lossy);
+        let unused_marker = self.unused_marker.as_deref().map(Path::to_string_lossy);
+
+        json!({ "dir": dir, "args": self.args, "unused_marker": unused_marker }).to_string()
+    }
+
+    /// Tells the `provender exec` around this process, if there is one, that it is not bypassed.
+    pub(super) fn record_call(environment: &Environment) {
+        if let Ok(Self { unused_marker: Some(marker), .. }) = Self::from_environment(environment) {
+            let _already_removed = std::fs::remove_file(marker);
+        }
+    }
+
+    pub(crate) fn from_environment(environment: &Environment) -> Result<Self, Diagnostic> {
+        match environment.non_empty(environment::PROVENDER_EXEC) {
+            Some(text) => serde_json::from_str(text).map_err(|_| Self::invalid()),
+            None => Ok(Self {
+                dir: None,
+                args: ["provender", "exec"].map(str::to_owned).into(),
+                unused_marker: None,
+            }),
+        }
+    }
+
+    pub(crate) fn dir(&self) -> Option<&Path> {
+        self.dir.as_deref()
+    }
+
+    /// The command line of `provender exec`, up to the command to run.
+    pub(crate) fn args(&self) -> &[String] {
+        &self.args
+    }
+
+    /// The error for a variable that this program has not written.
+    pub(crate) fn invalid() -> Diagnostic {
+        let name = environment::PROVENDER_EXEC;
+
+        ExitCode::Usage
+            .error(format!("the environment variable `{name}` is invalid"))
+            .hint("unset it; only `provender exec` sets it")
+    }
+}

@@ -1,0 +1,70 @@
+//! The program that a shim starts in the end.
+
+use std::ffi::OsString;
+use std::process::Command;
+
+use crate::address::Tool;
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::fs::canonicalize;
+use crate::process::{replace_with, run_and_exit, user_command};
+use crate::project::exec::files::{ToolSearchPath, tool_named};
+use crate::project::exec::invocation::Invocation;
+use crate::project::exec::rollback::Rollback;
+use crate::settings::{Environment, environment};
+
+/// The `terraform` or `tofu` on `PATH` that is not a shim.
+pub(crate) struct RealTool {
+    /// May differ from the shim's name, since some systems have `terraform` as a link to `tofu`.
+    pub(crate) tool: Tool,
+    command: Command,
+}
+
+impl RealTool {
+    /// Finds the program for a call of the shim for `tool`, and records that a shim was used. Fails
+    /// if the program is not on `PATH`.
+    pub(crate) fn for_call(
+        tool: Tool,
+        args: &[OsString],
+        environment: &Environment,
+    ) -> Result<Self, Diagnostic> {
+        // Terragrunt looks for its default tool in this way, even if it then runs another program.
+        if args != ["-version"] {
+            Invocation::record_call(environment);
+        }
+
+        let search_path = ToolSearchPath::new(environment);
+        let program = search_path.find(tool).ok_or_else(|| {
+            let message = format!("this `{tool}` is a shim, and the real one is not on `PATH`");
+            ExitCode::Local.error(message).hint(format!("add the directory of `{tool}` to `PATH`"))
+        })?;
+
+        let mut command = user_command(program.as_os_str());
+        // The program may be a wrapper that searches `PATH` for the tool.
+        command.env(environment::PATH, search_path.join(None)?);
+
+        let target = canonicalize(&program).ok().and_then(|path| tool_named(&path));
+        Ok(Self { tool: target.unwrap_or(tool), command })
+    }
+
+    /// Runs the tool, and exits as it does. Returns only if it cannot start. `on_error` gets the
+    /// error of a `rollback` that fails.
+    pub(crate) fn run(
+        mut self,
+        args: &[OsString],
+        rollback: Option<Box<Rollback>>,
+        on_error: &dyn Fn(&Diagnostic),
+    ) -> Diagnostic {
+        self.command.args(args);
+        let Some(rollback) = rollback else {
+            return replace_with(self.command);
+        };
+
+        run_and_exit(self.command, |status| {
+            if !status.success()
+                && let Err(error) = rollback.apply()
+            {
+                on_error(&error.into());
+            }
+        })
+    }
+}

@@ -1,0 +1,56 @@
+//! Decides whether the tool may install by itself what a shim could not.
+
+use crate::address::Tool;
+use crate::context::RunContext;
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::git::parse_pinned_commit;
+use crate::report::ModuleOutcome;
+
+/// A rule for downloads that the tools do not apply.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Restriction {
+    /// Promise 4.
+    ModuleLock,
+    /// Promise 4.
+    PinnedCommit,
+    Mirror,
+    Offline,
+    ReleasePolicy,
+}
+
+impl Restriction {
+    /// The first restriction in the settings. These apply to modules and providers alike.
+    pub(super) fn from_settings(context: &RunContext<'_>) -> Option<Self> {
+        if context.installs_from_mirror() {
+            Some(Self::Mirror)
+        } else if !context.is_online() {
+            Some(Self::Offline)
+        } else if context.policy().rules.can_block() {
+            Some(Self::ReleasePolicy)
+        } else {
+            None
+        }
+    }
+
+    /// The restriction of a module that has failed, if its source names a full commit id.
+    pub(super) fn from_outcome(module: &ModuleOutcome) -> Option<Self> {
+        let (_, query) = module.source.split_once('?')?;
+        let is_pinned = url::form_urlencoded::parse(query.as_bytes())
+            .any(|(name, value)| name == "ref" && parse_pinned_commit(&value).is_some());
+
+        (is_pinned && module.error.is_some()).then_some(Self::PinnedCommit)
+    }
+
+    /// The error that follows those which have left this restriction unchecked.
+    pub(super) fn error(self, tool: Tool) -> Diagnostic {
+        let subject = match self {
+            Self::ModuleLock => "ignore the module lock",
+            Self::PinnedCommit => "not verify the pinned commit",
+            Self::Mirror => "ignore the mirror",
+            Self::Offline => "ignore `--offline`",
+            Self::ReleasePolicy => "ignore the release policy",
+        };
+
+        ExitCode::Local.error(format!("`{tool}` was not started, because it would {subject}"))
+    }
+}

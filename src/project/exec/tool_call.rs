@@ -1,0 +1,150 @@
+//! The command line of a call of `init` or `get`.
+
+use std::ffi::OsString;
+use std::path::PathBuf;
+
+use crate::configuration::{Flag, ParsedFlags, parse_flags, split_words};
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::settings::{Environment, environment};
+
+/// The commands of the tools that download packages.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum ToolCommand {
+    Init,
+    Get,
+}
+
+/// A call of a tool that downloads packages.
+#[derive(Debug)]
+pub(crate) struct ToolCall {
+    pub(super) command: ToolCommand,
+    /// `-chdir`; empty without it.
+    pub(crate) dir: PathBuf,
+    /// The arguments of the command, after those from the environment.
+    words: Vec<String>,
+    parsed: ParsedFlags,
+    /// A variable whose arguments are missing from `words`, because it cannot be split.
+    unreadable_variable: Option<String>,
+}
+
+impl ToolCall {
+    /// `None` for other commands and for help.
+    pub(crate) fn parse(args: &[OsString], environment: &Environment) -> Option<Self> {
+        let args: Vec<String> = args.iter().map(|arg| arg.to_string_lossy().into_owned()).collect();
+        let is_command = |arg: &String| !arg.is_empty() && !arg.starts_with('-');
+        let Some(position) = args.iter().position(is_command) else {
+            return Self::parse_without_command(args, environment);
+        };
+
+        let (options, rest) = args.split_at(position);
+        let (name, command_args) = rest.split_first()?;
+        let command = match name.as_str() {
+            "init" => ToolCommand::Init,
+            "get" => ToolCommand::Get,
+            _ => return None,
+        };
+
+        let mut words = Vec::new();
+        let mut unreadable_variable = None;
+        let own_variable = format!("{}_{name}", environment::TF_CLI_ARGS);
+        for variable in [own_variable.as_str(), environment::TF_CLI_ARGS] {
+            match split_words(environment.get(variable).unwrap_or_default()) {
+                Some(more) => words.extend(more),
+                None => unreadable_variable = Some(variable.to_owned()),
+            }
+        }
+        words.extend_from_slice(command_args);
+
+        let parsed =
+            parse_flags(options.iter().filter(|arg| !arg.is_empty()).chain(&words).cloned());
+        let is_help = |flag: &Flag| matches!(flag.name.as_str(), "h" | "help" | "v" | "version");
+        if parsed.flags.iter().any(is_help) {
+            return None;
+        }
+
+        let dir = options.iter().find_map(|arg| arg.strip_prefix("-chdir=")).unwrap_or_default();
+        Some(Self { command, dir: dir.into(), words, parsed, unreadable_variable })
+    }
+
+    /// If the command line has no command, the tools take it from `TF_CLI_ARGS`.
+    fn parse_without_command(args: Vec<String>, environment: &Environment) -> Option<Self> {
+        let added = split_words(environment.non_empty(environment::TF_CLI_ARGS)?)?;
+        let (chdir, flags): (Vec<_>, Vec<_>) =
+            args.into_iter().partition(|arg| arg.starts_with("-chdir="));
+
+        let args: Vec<OsString> =
+            [chdir, added, flags].into_iter().flatten().map(Into::into).collect();
+        Self::parse(&args, &Environment::default())
+    }
+
+    /// Fails if it is unknown what the arguments ask for. The errors quote no values, which may be
+    /// secrets.
+    pub(super) fn validate(&self) -> Result<(), Diagnostic> {
+        if let Some(variable) = &self.unreadable_variable {
+            let error = ExitCode::Usage.error(format!("cannot split `{variable}` into arguments"));
+            return Err(error.hint("close all quotes, and quote characters such as `;` and `(`"));
+        }
+        if self.parsed.is_malformed {
+            let error = ExitCode::Usage.error("an argument is not an option, or lacks its value");
+            return Err(error.hint("write `-NAME=VALUE`, and choose a directory with `-chdir=DIR`"));
+        }
+
+        Ok(())
+    }
+
+    /// The command line `args` of this call with the flags `added`, which must precede a `--`.
+    pub(crate) fn with_flags(&self, args: &[OsString], added: &[OsString]) -> Vec<OsString> {
+        let ends_flags = self.parsed.has_terminator && args.last().is_some_and(|arg| arg == "--");
+        let (flags, rest) = args.split_at(args.len() - usize::from(ends_flags));
+
+        [flags, added, rest].concat()
+    }
+
+    fn flag(&self, name: &str) -> Option<&Flag> {
+        self.parsed.flags.iter().rfind(|flag| flag.name == name)
+    }
+
+    /// The last value of a flag, unless it is empty.
+    pub(super) fn value(&self, name: &str) -> Option<&str> {
+        self.flag(name)?.value.as_deref().filter(|value| !value.is_empty())
+    }
+
+    /// The last value of a boolean flag, as Go parses it.
+    pub(crate) fn switch(&self, name: &str) -> Option<bool> {
+        let value = self.flag(name)?.value.as_deref();
+        Some(!matches!(value, Some("0" | "f" | "F" | "false" | "False" | "FALSE")))
+    }
+
+    /// Whether it asks for the newest versions.
+    pub(super) fn upgrades(&self) -> bool {
+        let name = match self.command {
+            ToolCommand::Init => "upgrade",
+            ToolCommand::Get => "update",
+        };
+        self.switch(name) == Some(true)
+    }
+
+    pub(super) fn is_read_only(&self) -> bool {
+        self.value("lockfile") == Some("readonly")
+    }
+
+    pub(super) fn gets_modules(&self) -> bool {
+        self.switch("get") != Some(false)
+    }
+
+    /// The flag that keeps an upgrade from replacing the installed modules.
+    pub(super) fn keep_modules_flag(&self) -> &'static str {
+        match self.command {
+            ToolCommand::Init => "-get=false",
+            ToolCommand::Get => "-update=false",
+        }
+    }
+
+    /// `base` with all arguments in `TF_CLI_ARGS_init`, where `install` finds `-var`, `-var-file`,
+    /// `-plugin-dir` and `-test-directory`.
+    pub(crate) fn environment(&self, base: &Environment) -> Environment {
+        let quote = |word: &String| format!("'{}'", word.replace('\'', r"'\''"));
+        let args = self.words.iter().map(quote).collect::<Vec<_>>().join(" ");
+        base.clone().with(environment::TF_CLI_ARGS, "").with(environment::TF_CLI_ARGS_INIT, &args)
+    }
+}

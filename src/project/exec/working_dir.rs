@@ -1,0 +1,35 @@
+//! The directory that a tool runs in, and where its module lock and project file are.
+
+use std::path::{Path, PathBuf};
+
+use crate::configuration::{is_working_copy, unit_of_working_copy};
+use crate::diagnostic::UserDisplay as _;
+
+/// Where a tool runs.
+pub(crate) struct WorkingDir {
+    pub(super) path: PathBuf,
+    /// The directory with the module lock, if Terragrunt has copied a unit to `path`.
+    pub(super) unit: Option<PathBuf>,
+    /// Where the search for the project file starts. It is never in a unit's downloaded source.
+    pub(crate) project_dir: PathBuf,
+}
+
+impl WorkingDir {
+    /// `path` is canonical. `exec_dir` is where `provender exec` has started its command.
+    pub(crate) fn new(path: PathBuf, exec_dir: Option<&Path>) -> Self {
+        if !is_working_copy(&path) {
+            return Self { project_dir: path.clone(), path, unit: None };
+        }
+
+        let unit = unit_of_working_copy(&path, exec_dir);
+        if unit.is_none() {
+            tracing::warn!(
+                "cannot find the Terragrunt unit of `{}`, so its module lock does not apply",
+                path.user_display()
+            );
+        }
+
+        let project_dir = unit.as_deref().or(exec_dir).or(path.ancestors().last());
+        Self { project_dir: project_dir.unwrap_or(&path).to_owned(), path, unit }
+    }
+}

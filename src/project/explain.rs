@@ -1,0 +1,113 @@
+//! `explain`: the sources, hosts and credentials that this project would use for a provider.
+
+use serde::Serialize;
+
+use crate::address::{Hostname, Platform, ProviderRequest};
+use crate::context::{NetworkMode, PackageSources, Purpose, RunContext};
+use crate::credentials::Credentials;
+use crate::diagnostic::Diagnostic;
+use crate::provider::{
+    ChainedSource, ExplainRequest, ExplainedHost, Explanation, SourceFilter, explain, explain_host,
+};
+use crate::registry::mirror_host;
+use crate::settings::InstallationMethodKind;
+
+/// The result of `explain`.
+#[derive(Debug, Serialize)]
+pub(crate) struct ExplainReport {
+    #[serde(flatten)]
+    pub(crate) explanation: Explanation,
+    /// The hosts that the installation methods contact.
+    pub(crate) hosts: Vec<HostReport>,
+}
+
+/// How a host is reached, and with which credentials.
+#[derive(Debug, Serialize)]
+pub(crate) struct HostReport {
+    pub(crate) host: Hostname,
+    /// The credentials source in words, never the token.
+    pub(crate) credentials: String,
+    /// File and line of the `host` block that replaces service discovery.
+    pub(crate) host_block: Option<String>,
+    /// How the registry was found. Empty if discovery is not used or not allowed.
+    #[serde(flatten)]
+    pub(crate) discovered: ExplainedHost,
+}
+
+/// A host that an installation method contacts.
+struct QueriedHost {
+    host: Hostname,
+    /// Whether the host is found by service discovery. Network mirrors have a URL instead.
+    uses_discovery: bool,
+}
+
+/// Fails only if the settings are invalid. A provider that is not found is part of the report.
+pub(crate) async fn explain_provider(
+    context: &RunContext<'_>,
+    request: ProviderRequest,
+    platform: Platform,
+) -> Result<ExplainReport, Diagnostic> {
+    let sources = context.package_sources(Purpose::Install)?;
+    let chain = sources.chain()?;
+
+    let request = ExplainRequest {
+        dev_override: sources.dev_overrides().remove(&request.addr),
+        request,
+        platform,
+        policy: context.policy(),
+    };
+    let explanation = explain(&chain, &request).await;
+
+    let mut hosts = Vec::new();
+    for (link, method) in chain.sources().iter().zip(&explanation.methods) {
+        if method.is_applicable
+            && let Some(queried) = queried_host(link, explanation.addr.hostname())
+        {
+            hosts.push(host_report(&sources, queried).await);
+        }
+    }
+
+    Ok(ExplainReport { explanation, hosts })
+}
+
+/// The host that an installation method contacts, if any.
+fn queried_host(link: &ChainedSource, provider_host: &Hostname) -> Option<QueriedHost> {
+    let registry = || Some(QueriedHost { host: provider_host.clone(), uses_discovery: true });
+    match &link.filter {
+        SourceFilter::All | SourceFilter::PluginDir => None,
+        SourceFilter::NotInLocalMirrors(_) => registry(),
+        SourceFilter::Patterns(method) => match &method.kind {
+            InstallationMethodKind::Direct => registry(),
+            InstallationMethodKind::NetworkMirror { url, .. } => {
+                Some(QueriedHost { host: mirror_host(url)?, uses_discovery: false })
+            }
+            InstallationMethodKind::FilesystemMirror { .. }
+            | InstallationMethodKind::OciMirror { .. } => None,
+        },
+    }
+}
+
+async fn host_report(sources: &PackageSources, queried: QueriedHost) -> HostReport {
+    let discovered = if queried.uses_discovery && sources.network_mode == NetworkMode::Online {
+        explain_host(&sources.discovery, &queried.host).await
+    } else {
+        ExplainedHost::default()
+    };
+    let block = if queried.uses_discovery { sources.config.hosts.get(&queried.host) } else { None };
+
+    HostReport {
+        credentials: describe_credentials(&sources.credentials, &queried.host).await,
+        host_block: block.map(|host| host.location.to_string()),
+        host: queried.host,
+        discovered,
+    }
+}
+
+/// The credentials source that would be used for a host, never the token.
+async fn describe_credentials(credentials: &Credentials, host: &Hostname) -> String {
+    match (credentials.for_host(host).await, credentials.source_without_usable_token(host)) {
+        (Some(host_credentials), _) => host_credentials.source.to_string(),
+        (None, Some(source)) => format!("none: {source} has no usable token"),
+        (None, None) => "none".to_owned(),
+    }
+}

@@ -1,0 +1,104 @@
+//! `install` for the root modules of a run.
+
+use std::time::{Duration, Instant};
+
+use serde::Serialize;
+
+use crate::address::Platform;
+use crate::configuration::RootKind;
+use crate::context::{Purpose, RunContext};
+use crate::diagnostic::Diagnostic;
+use crate::project::install::request::{InstallRequest, UnusedLocks};
+use crate::project::install::roots::{ensure_separate_data_dirs, install_roots};
+use crate::project::roots::{DependencyScope, RootContext, RootModules, RootsSummary, SearchMode};
+use crate::provider::LockMode;
+
+/// What to install in each root module.
+#[derive(Debug)]
+pub(crate) struct InstallOptions {
+    pub platform: Platform,
+    pub lock_mode: LockMode,
+    pub scope: DependencyScope,
+}
+
+impl InstallOptions {
+    /// The request for `roots`, with the settings of the run.
+    pub(crate) fn request<'s>(
+        &self,
+        context: &RunContext<'_>,
+        roots: Vec<RootContext<'s>>,
+    ) -> InstallRequest<'s> {
+        InstallRequest {
+            roots,
+            platform: self.platform.clone(),
+            lock_mode: self.lock_mode,
+            unused_locks: UnusedLocks::Remove,
+            link_mode: context.cache.link_mode,
+            jobs: context.settings.jobs,
+            scope: self.scope,
+            temp_dir: context.temp_dir(),
+        }
+    }
+}
+
+/// What `install` has done in each root module.
+#[derive(Debug, Serialize)]
+pub(crate) struct InstallReport {
+    #[serde(flatten)]
+    pub roots: RootsSummary,
+    #[serde(skip)]
+    pub duration: Duration,
+}
+
+/// Installs the modules and providers of the run's root modules.
+///
+/// Fails if there is no root module, or if the only one cannot be read. Other failures are in the
+/// report.
+pub(crate) async fn install(
+    context: &RunContext<'_>,
+    options: &InstallOptions,
+) -> Result<InstallReport, Diagnostic> {
+    let start = Instant::now();
+    let is_locked = options.lock_mode == LockMode::Locked;
+    if options.lock_mode == LockMode::Upgrade {
+        context.note_configured_mirror();
+    }
+
+    let mode = SearchMode::strict_if(is_locked);
+    let found = RootModules::find(context, mode, Purpose::Install).await?;
+    let reporter = context.reporter();
+    let cache = context.writable_cache();
+    let fetcher = found.fetcher(&*reporter, cache.as_ref());
+
+    let request = options.request(context, found.with_sources(context));
+    ensure_separate_data_dirs(request.roots.iter().map(|root| &root.module))?;
+
+    let marks = (!is_locked).then(|| found.mark_unfinished(context));
+    let results = Box::pin(install_roots(&fetcher, &request)).await;
+    note_cache_only_roots(context, &request.roots);
+
+    if let [Err(error)] = results.as_slice()
+        && !context.settings.has_many_roots()
+    {
+        return Err(error.clone());
+    }
+
+    let roots = RootsSummary::new("install", &request.roots, results);
+    if let (Some(marks), None) = (marks, roots.exit_code()) {
+        marks.remove();
+    }
+
+    Ok(InstallReport { roots, duration: start.elapsed() })
+}
+
+fn note_cache_only_roots(context: &RunContext<'_>, roots: &[RootContext<'_>]) {
+    if roots.iter().any(|root| root.module.is_unit()) {
+        context.note(
+            "note: for Terragrunt units this only fills the cache; use `provender exec -- terragrunt ...`",
+        );
+    }
+
+    if roots.iter().any(|root| root.module.kind == RootKind::Stack) {
+        context.note("note: for Terraform Stacks this only fills the cache");
+    }
+}

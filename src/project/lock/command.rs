@@ -1,0 +1,165 @@
+//! `lock` for the root modules of a run.
+
+use std::collections::BTreeSet;
+
+use serde::Serialize;
+
+use crate::address::{ModuleRequest, ProviderAddr};
+use crate::context::{Purpose, RunContext};
+use crate::diagnostic::{Diagnostic, ExitCode, hint};
+use crate::project::lock::request::{LockOptions, LockRequest};
+use crate::project::lock::run::lock_roots;
+use crate::project::resolve::{ModuleSelector, UnusedEntries};
+use crate::project::roots::{
+    DependencyScope, RootModules, RootsSummary, SearchMode, reject_directories,
+};
+use crate::report::WriteMode;
+
+/// Which dependencies to lock.
+#[derive(Debug)]
+pub(crate) struct LockSelection<'a> {
+    /// As the user wrote them. Everything is locked if this is empty.
+    pub addresses: &'a [String],
+    pub scope: DependencyScope,
+    /// `--upgrade`: selects the newest versions that the constraints allow.
+    pub is_upgrade: bool,
+    pub rules: LockRules,
+}
+
+/// Decides the sources of providers, and what happens to unused entries.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum LockRules {
+    Default,
+    /// `--prune`.
+    Prune,
+    /// Those of the tools' `providers lock`.
+    LikeTool,
+}
+
+/// What `lock` has done in each root module, or would do.
+#[derive(Debug, Serialize)]
+pub(crate) struct LockReport {
+    #[serde(flatten)]
+    pub roots: RootsSummary,
+    /// The lock files that would change; empty unless the run is a preview.
+    pub differences: Vec<LockDifference>,
+    #[serde(skip)]
+    pub write_mode: WriteMode,
+}
+
+/// How one lock file would change.
+#[derive(Debug, Serialize)]
+pub(crate) struct LockDifference {
+    /// Empty if the run has only one root module.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub root: String,
+    pub message: String,
+    /// Whether it is among the errors, too, as with `--check`.
+    #[serde(skip)]
+    pub is_error: bool,
+}
+
+impl LockReport {
+    fn new(roots: RootsSummary, options: &LockOptions) -> Self {
+        let mut differences = Vec::new();
+        for root in &roots.roots {
+            differences.extend(root.summary.differences.iter().map(|difference| LockDifference {
+                root: root.name.clone(),
+                message: difference.to_string(),
+                is_error: options.is_check,
+            }));
+        }
+
+        Self { roots, differences, write_mode: options.write_mode }
+    }
+
+    /// Whether a preview has found nothing to change.
+    pub(crate) fn is_up_to_date(&self) -> bool {
+        self.write_mode == WriteMode::DryRun
+            && self.differences.is_empty()
+            && self.roots.exit_code().is_none()
+    }
+}
+
+/// Locks the run's root modules. Fails if there is none, or if an address is invalid. Other
+/// failures are in the report.
+pub(crate) async fn lock(
+    context: &RunContext<'_>,
+    selection: &LockSelection<'_>,
+    options: LockOptions,
+) -> Result<LockReport, Diagnostic> {
+    reject_directories(context, selection.addresses)?;
+    if selection.is_upgrade {
+        context.note_configured_mirror();
+    }
+
+    let (purpose, unused_entries) = match selection.rules {
+        LockRules::Default => (Purpose::Resolve, UnusedEntries::RemoveIfSafe),
+        LockRules::Prune => (Purpose::Resolve, UnusedEntries::Remove),
+        LockRules::LikeTool => (Purpose::LockLikeTool, UnusedEntries::Ignore),
+    };
+    let mode = SearchMode::strict_if(options.is_check);
+    let found = RootModules::find(context, mode, purpose).await?;
+
+    let tool = found.tool().unwrap_or(context.tool_choice());
+    let targets = LockTargets::parse(&context.with_tool(tool), selection)?;
+    let request = LockRequest {
+        roots: found.with_sources(context),
+        only_providers: targets.providers,
+        only_modules: targets.modules,
+        scope: selection.scope,
+        is_upgrade: selection.is_upgrade,
+        unused_entries,
+        options,
+    };
+
+    let reporter = context.reporter();
+    let cache = context.writable_cache();
+    let fetcher = found.fetcher(&*reporter, cache.as_ref());
+
+    let writes = request.options.write_mode == WriteMode::Write;
+    let marks = writes.then(|| found.mark_unfinished(context));
+    let roots = Box::pin(lock_roots(&fetcher, &request)).await;
+    if let (Some(marks), None) = (marks, roots.exit_code()) {
+        marks.remove();
+    }
+
+    Ok(LockReport::new(roots, &request.options))
+}
+
+/// The providers and modules that the user names.
+#[derive(Default)]
+struct LockTargets {
+    providers: BTreeSet<ProviderAddr>,
+    modules: Vec<ModuleSelector>,
+}
+
+impl LockTargets {
+    /// Refuses versions, because they come from the configuration.
+    fn parse(context: &RunContext<'_>, selection: &LockSelection<'_>) -> Result<Self, Diagnostic> {
+        let mut targets = Self::default();
+        for text in selection.addresses {
+            if text.contains('@') {
+                return Err(version_error(text));
+            }
+
+            if selection.is_upgrade
+                && let Some(call) = ModuleSelector::parse_call(text)
+            {
+                targets.modules.push(call);
+            } else if selection.is_upgrade && ModuleRequest::looks_like_module(text) {
+                let addr = context.parse_module(text)?.addr;
+                targets.modules.push(ModuleSelector::Address(addr.to_string()));
+            } else {
+                targets.providers.insert(context.parse_provider(text)?.addr);
+            }
+        }
+        Ok(targets)
+    }
+}
+
+fn version_error(text: &str) -> Diagnostic {
+    ExitCode::Usage
+        .error(format!("`{text}` has a version, but `lock` takes versions from the configuration"))
+        .hint(hint!("remove the version").and(hint!("to change it, run ", ["upgrade", text])))
+}

@@ -1,0 +1,112 @@
+//! `outdated`: the candidates of each dependency, without any change.
+
+use std::collections::BTreeSet;
+
+use serde::Serialize;
+
+use crate::context::{Purpose, RunContext};
+use crate::diagnostic::{Diagnostic, ExitCode, Scope, hint};
+use crate::project::candidates::{
+    Candidates, Goal, Planner, RootPlan, UpgradeGoals, UpgradeRequest,
+};
+use crate::project::lock::LockOptions;
+use crate::project::resolve::ModuleFiles;
+use crate::project::roots::{RootModules, SearchMode, find_other_roots, reject_directories};
+use crate::report::{WriteMode, pluralize};
+
+/// The input of `outdated`.
+#[derive(Debug)]
+pub(crate) struct OutdatedOptions<'a> {
+    /// As the user wrote them. Everything is checked if this is empty.
+    pub addresses: &'a [String],
+    /// `--check`: a newer version within the constraints is an error.
+    pub is_check: bool,
+    /// `--all`.
+    pub shows_all: bool,
+}
+
+/// The candidates of all dependencies that the user asks for, whether outdated or not.
+#[derive(Debug, Serialize)]
+pub(crate) struct OutdatedReport {
+    /// Sorted by address, root module and key.
+    #[serde(rename = "outdated")]
+    pub rows: Vec<Candidates>,
+    /// How many module calls have a source that cannot be computed, and so have no row.
+    pub unknown_sources: usize,
+    /// Whether the text includes what is up to date or not checked.
+    #[serde(skip)]
+    pub shows_all: bool,
+    #[serde(skip)]
+    pub failures: Vec<Diagnostic>,
+}
+
+/// Plans an upgrade of the run's root modules and returns its candidates. Fails if no root module
+/// has a dependency that the user names.
+pub(crate) async fn outdated(
+    context: &RunContext<'_>,
+    options: &OutdatedOptions<'_>,
+) -> Result<OutdatedReport, Diagnostic> {
+    reject_directories(context, options.addresses)?;
+    context.note_configured_mirror();
+
+    let found = RootModules::find(context, SearchMode::Lenient, Purpose::Resolve).await?;
+    let roots = found.with_sources(context);
+    let named = options.addresses.iter().map(|address| (address.clone(), Goal::Compatible));
+    let request = UpgradeRequest {
+        roots: &roots,
+        goals: UpgradeGoals {
+            named: named.collect(),
+            excepted: Vec::new(),
+            default: Goal::Compatible,
+        },
+        options: LockOptions::new(context, WriteMode::DryRun),
+        find_other_roots: &|| find_other_roots(context, &roots),
+    };
+
+    let reporter = context.reporter();
+    let cache = context.writable_cache();
+    let fetcher = found.fetcher(&*reporter, cache.as_ref());
+
+    let files = ModuleFiles::PackagesOrInstalled;
+    let mut planner = Box::pin(Planner::new(&fetcher, &request, files)).await?;
+    Box::pin(planner.plan()).await;
+
+    Ok(OutdatedReport::new(&planner.roots, options))
+}
+
+impl OutdatedReport {
+    fn new(plans: &[RootPlan<'_>], options: &OutdatedOptions<'_>) -> Self {
+        let mut rows: Vec<_> = plans.iter().flat_map(RootPlan::candidates).collect();
+        rows.sort_by_cached_key(|row| (row.package.address(), row.root.clone(), row.id.clone()));
+
+        let mut failures: Vec<_> = plans.iter().flat_map(RootPlan::errors).collect();
+        if options.is_check {
+            failures.extend(check_error(&rows));
+        }
+
+        Self {
+            rows,
+            unknown_sources: plans.iter().map(RootPlan::unknown_sources).sum(),
+            shows_all: options.shows_all || !options.addresses.is_empty(),
+            failures,
+        }
+    }
+}
+
+/// The error of `--check`, if any row fails it.
+fn check_error(rows: &[Candidates]) -> Option<Diagnostic> {
+    let behind: Vec<_> = rows.iter().filter(|row| row.is_behind).collect();
+    let is_recursive = behind.first()?.root.is_some();
+
+    let packages: BTreeSet<_> = behind.iter().map(|row| row.package.to_string()).collect();
+    let packages = pluralize(packages.len(), "package");
+    let error =
+        ExitCode::Difference.error(format!("{packages} can be upgraded within the constraints"));
+
+    let error = error.hint(if behind.iter().all(|row| row.compatible >= row.allowed) {
+        hint!("run ", ["upgrade"], ", then commit the changes")
+    } else {
+        hint!("run ", ["lock", "--upgrade"], " to take all allowed versions, even new major ones")
+    });
+    Some(if is_recursive { error.with_scope(Scope::AllRoots) } else { error })
+}

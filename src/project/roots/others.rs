@@ -1,0 +1,57 @@
+//! Finds the root modules that are in the repository of a run, but not in the run.
+
+use std::collections::BTreeSet;
+
+use crate::configuration::{RootModuleSearch, RootModulesError, data_dir, find_root_modules};
+use crate::context::RunContext;
+use crate::fs;
+use crate::project::candidates::OtherRoots;
+use crate::project::roots::root_context::RootContext;
+
+/// The root modules in the repository of `roots`, besides these. Blocks.
+pub(crate) fn find_other_roots(context: &RunContext<'_>, roots: &[RootContext<'_>]) -> OtherRoots {
+    let settings = &context.settings;
+
+    // `--root` may lead into another repository than that of `--chdir`.
+    let start = match settings.roots.first() {
+        Some(root) if !settings.is_recursive => root,
+        Some(_) | None => &context.dir,
+    };
+    let Ok(dir) = fs::canonicalize(start) else { return OtherRoots::default() };
+
+    let mut repositories = roots.iter().map(|root| root.module.repository.dir());
+    let top = repositories.find(|top| dir.starts_with(top)).unwrap_or(&dir);
+    if settings.is_recursive && settings.excluded.is_empty() && top == dir {
+        return OtherRoots::default();
+    }
+
+    let search = RootModuleSearch {
+        top: top.to_owned(),
+        tool: settings.default_tool,
+        data_dir: data_dir(context.environment),
+        excluded: Vec::new(),
+        environment: context.environment.clone(),
+        unit_environment: settings.unit_environment.clone(),
+        project_files: settings.project_files.clone(),
+    };
+    let found = match find_root_modules(&search) {
+        Ok(found) => found.roots,
+        Err(RootModulesError::NotFound { .. }) => Vec::new(),
+        Err(error) => {
+            tracing::warn!(
+                "cannot find out whether other root modules use the same files: {error}"
+            );
+            Vec::new()
+        }
+    };
+
+    let in_run: BTreeSet<_> =
+        roots.iter().filter_map(|root| fs::canonicalize(&root.module.dir).ok()).collect();
+    let others = found.into_iter().filter(|root| !in_run.contains(&root.dir));
+    let others = others.map(|root| (root.name, context.root_module(root.dir, root.tool)));
+
+    let condition = if settings.excluded.is_empty() { "" } else { " without excluding it" };
+    let hint =
+        format!("run `provender upgrade --recursive` at the top of the repository{condition}");
+    OtherRoots { roots: others.collect(), hint }
+}

@@ -1,0 +1,261 @@
+//! Finds the root modules that a command works on, and builds their sources.
+
+use std::collections::BTreeSet;
+use std::path::{MAIN_SEPARATOR, Path};
+
+use crate::cache::PackageCache;
+use crate::configuration::{
+    DirectoryRole, DiscoveredRootModule, DiscoveredRootModules, RootModulesError, ToolChoice,
+};
+use crate::context::{Purpose, RunContext, not_a_directory};
+use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use crate::fs::{self, RootedPath};
+use crate::project::roots::sources::RootSources;
+use crate::project::{RootContext, discover_root_modules, warn_about_unknown_parts};
+use crate::provider::ProviderFetcher;
+use crate::report::{Reporter, pluralize};
+
+/// At least one root module, with the clients that serve each.
+pub(crate) struct RootModules {
+    roots: Vec<DiscoveredRootModule>,
+    sources: RootSources,
+}
+
+impl RootModules {
+    /// Finds the root modules of `--root` and `--recursive`, or else the one in `--chdir`.
+    pub(crate) async fn find(
+        context: &RunContext<'_>,
+        mode: SearchMode,
+        purpose: Purpose<'_>,
+    ) -> Result<Self, Diagnostic> {
+        let roots = select_root_modules(context, mode).await?;
+
+        let dirs = roots.iter().map(|root| (root.dir.as_path(), root.tool.tool));
+        let sources = RootSources::new(context, dirs, purpose)?;
+        Ok(Self { roots, sources })
+    }
+
+    /// Creates the data directories of the root modules that have no other sign of being one. If
+    /// this run writes only some lock files, the next would take the rest for libraries (promise 10).
+    pub(crate) fn mark_unfinished(&self, context: &RunContext<'_>) -> UnfinishedMarks {
+        let assumed = self.roots.iter().filter(|root| root.is_assumed && self.roots.len() > 1);
+        let dirs = assumed.map(|root| context.root_module(root.dir.clone(), root.tool).data_dir);
+        let dirs: Vec<_> = dirs.collect();
+        for error in dirs.iter().filter_map(|dir| fs::create_dir_all(dir).err()) {
+            tracing::info!("{error}: {}", error.source);
+        }
+        UnfinishedMarks(dirs)
+    }
+
+    /// The tool for addresses without a host: that of the root modules, if they agree.
+    pub(crate) fn tool(&self) -> Option<ToolChoice> {
+        let first = self.roots.first()?.tool;
+        self.roots.iter().all(|root| root.tool.tool == first.tool).then_some(first)
+    }
+
+    /// See [`RootSources::fetcher`].
+    pub(crate) fn fetcher<'r>(
+        &'r self,
+        reporter: &'r dyn Reporter,
+        cache: Option<&'r PackageCache>,
+    ) -> ProviderFetcher<'r> {
+        self.sources.fetcher(reporter, cache)
+    }
+
+    /// Each root module, paired with its sources.
+    pub(crate) fn with_sources(&self, context: &RunContext<'_>) -> Vec<RootContext<'_>> {
+        let modules = self.roots.iter().map(|root| {
+            let name = context.settings.has_many_roots().then(|| root.name.clone());
+            (name, context.root_module(root.dir.clone(), root.tool))
+        });
+
+        let contexts = self.sources.attach(modules);
+        warn_about_unknown_parts(contexts.iter().map(|root| &root.module));
+        contexts
+    }
+}
+
+/// The data directories from [`RootModules::mark_unfinished`].
+pub(crate) struct UnfinishedMarks(Vec<RootedPath>);
+
+impl UnfinishedMarks {
+    /// Removes those that are still empty, after a run without failures.
+    pub(crate) fn remove(self) {
+        for error in self.0.iter().filter_map(|dir| dir.remove_empty_dir().err()) {
+            tracing::debug!("{error}: {}", error.source);
+        }
+    }
+}
+
+/// Fails if an address names a directory: the user probably meant to choose a root module.
+pub(crate) fn reject_directories(
+    context: &RunContext<'_>,
+    addresses: &[String],
+) -> Result<(), Diagnostic> {
+    let is_directory = |text: &&String| context.resolve_path(Path::new(text)).is_dir();
+    let Some(text) = addresses.iter().find(is_directory) else {
+        return Ok(());
+    };
+    Err(ExitCode::Usage
+        .error(format!("`{text}` is a directory, not an address"))
+        .hint(format!("use `--root {text}` to work on the root module there")))
+}
+
+/// How the search for root modules treats a directory that it cannot read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum SearchMode {
+    /// It is an error. For commands that check.
+    Strict,
+    /// It is a warning.
+    Lenient,
+}
+
+impl SearchMode {
+    pub(crate) fn strict_if(is_strict: bool) -> Self {
+        if is_strict { Self::Strict } else { Self::Lenient }
+    }
+}
+
+/// The root modules of `--root`, and with `--recursive`, those in `--chdir` and below that are not
+/// excluded. Each appears once. Fails if a `--root` is not a directory.
+pub(crate) async fn find_root_modules(
+    context: &RunContext<'_>,
+    mode: SearchMode,
+) -> Result<Vec<DiscoveredRootModule>, RootModulesError> {
+    let mut found = Vec::new();
+    if context.settings.is_recursive || context.settings.roots.is_empty() {
+        found = search_root_modules(context, mode).await?;
+    }
+
+    Ok(add_named_roots(context, found)?)
+}
+
+/// The root modules of `--root` and `--recursive`, or else the one in `--chdir`.
+pub(crate) async fn select_root_modules(
+    context: &RunContext<'_>,
+    mode: SearchMode,
+) -> Result<Vec<DiscoveredRootModule>, Diagnostic> {
+    if context.settings.has_many_roots() {
+        return Ok(find_root_modules(context, mode).await?);
+    }
+
+    Ok(vec![DiscoveredRootModule {
+        name: String::new(),
+        dir: context.dir.clone(),
+        tool: context.tool_choice(),
+        is_assumed: false,
+    }])
+}
+
+/// Adds the root modules of `--root` that are not among `roots`.
+pub(crate) fn add_named_roots(
+    context: &RunContext<'_>,
+    mut roots: Vec<DiscoveredRootModule>,
+) -> Result<Vec<DiscoveredRootModule>, Diagnostic> {
+    if context.settings.roots.is_empty() {
+        return Ok(roots);
+    }
+
+    for dir in &context.settings.roots {
+        roots.push(named_root_module(context, dir)?);
+    }
+
+    let mut seen = BTreeSet::new();
+    roots.retain(|root| {
+        seen.insert(fs::canonicalize(&root.dir).unwrap_or_else(|_| root.dir.clone()))
+    });
+
+    context.announce_tools(roots.iter().map(|root| root.tool.tool));
+    Ok(roots)
+}
+
+fn named_root_module(
+    context: &RunContext<'_>,
+    dir: &Path,
+) -> Result<DiscoveredRootModule, Diagnostic> {
+    if !dir.is_dir() {
+        return Err(not_a_directory(dir));
+    }
+
+    let relative = fs::normalize_path(dir.strip_prefix(&context.dir).unwrap_or(dir));
+    Ok(DiscoveredRootModule {
+        name: relative.to_string_lossy().replace(MAIN_SEPARATOR, "/"),
+        dir: dir.to_owned(),
+        tool: context.settings.tool_for(dir)?,
+        is_assumed: false,
+    })
+}
+
+async fn search_root_modules(
+    context: &RunContext<'_>,
+    mode: SearchMode,
+) -> Result<Vec<DiscoveredRootModule>, RootModulesError> {
+    let discovered = search_directories(context, mode).await?;
+
+    let directories = discovered.directories.iter();
+    let libraries = directories.filter(|dir| dir.role == DirectoryRole::Library).count();
+    if libraries > 0 {
+        let libraries = pluralize(libraries, "library module");
+        context.note(&format!("note: skipped {libraries}; see `provender list --recursive`"));
+    }
+
+    Ok(discovered.roots)
+}
+
+/// Decides the role of each directory in `--chdir` and below, except the excluded ones.
+pub(crate) async fn search_directories(
+    context: &RunContext<'_>,
+    mode: SearchMode,
+) -> Result<DiscoveredRootModules, RootModulesError> {
+    let discovered = discover_root_modules(
+        &context.dir,
+        context.settings.default_tool,
+        context.environment,
+        &context.settings.excluded,
+        &context.settings.unit_environment,
+        &context.settings.project_files,
+    )
+    .await?;
+
+    // The patterns of a project file also apply to runs in directories that they do not match.
+    if context.settings.has_exclude_option {
+        for pattern in &discovered.unmatched {
+            context.note(&format!("note: `--exclude {pattern}` matches no directory"));
+        }
+    }
+
+    let discovered = match mode {
+        SearchMode::Strict => discovered.require_complete()?,
+        SearchMode::Lenient => discovered,
+    };
+    for skipped in &discovered.skipped {
+        let text = format!("skipping root modules: {skipped}");
+        tracing::warn!("{text}");
+    }
+    check_nested_project_files(context, &discovered.roots)?;
+
+    context.announce_tools(discovered.roots.iter().map(|root| root.tool.tool));
+    Ok(discovered)
+}
+
+/// Fails if a root module has an invalid project file, and names the settings that do not apply.
+fn check_nested_project_files(
+    context: &RunContext<'_>,
+    roots: &[DiscoveredRootModule],
+) -> Result<(), Diagnostic> {
+    let mut with_exclude = BTreeSet::new();
+    for root in roots {
+        let project = context.settings.project_files.for_dir(&root.dir)?;
+        for nested in project.files().iter().skip(context.project.files().len()) {
+            if !nested.file.exclude.is_empty() {
+                with_exclude.insert(nested.path.clone());
+            }
+        }
+    }
+
+    for path in with_exclude {
+        let path = path.user_display();
+        context.note(&format!("note: `exclude` in `{path}` applies only to runs in its directory"));
+    }
+    Ok(())
+}

@@ -1,0 +1,99 @@
+//! The package sources of several root modules. Those with equal settings share them.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use crate::address::{Platform, Tool};
+use crate::cache::PackageCache;
+use crate::configuration::{RootModule, ToolChoice, plugin_dirs};
+use crate::context::{Clients, Purpose, RunContext, SourceKind};
+use crate::diagnostic::Diagnostic;
+use crate::project::{RootContext, SourceId};
+use crate::provider::{ProviderFetcher, ReleasePolicy};
+use crate::report::Reporter;
+
+/// The clients and platforms for a list of root modules.
+pub(crate) struct RootSources {
+    /// Never empty. The index is the [`SourceId`].
+    clients: Vec<Clients>,
+    /// One for each root module.
+    roots: Vec<(SourceId, BTreeSet<Platform>)>,
+}
+
+/// Everything in which the clients of two root modules can differ.
+#[derive(PartialEq)]
+struct SourceKey {
+    tool: Tool,
+    kind: SourceKind,
+    /// The context has one instance for equal rules.
+    policy: *const ReleasePolicy,
+    /// The base of relative paths.
+    dir: PathBuf,
+}
+
+impl RootSources {
+    /// Builds the sources for `roots`, each a directory with its tool. Fails if a project file or
+    /// the location of a mirror is invalid.
+    pub(crate) fn new<'d>(
+        context: &RunContext<'_>,
+        roots: impl IntoIterator<Item = (&'d Path, Tool)>,
+        purpose: Purpose<'_>,
+    ) -> Result<Self, Diagnostic> {
+        let has_relative_plugin_dir = plugin_dirs(context.environment)
+            .is_ok_and(|dirs| dirs.iter().any(|dir| dir.is_relative()));
+
+        let mut sources = Self { clients: Vec::new(), roots: Vec::new() };
+        let mut keys = Vec::new();
+        for (dir, tool) in roots {
+            let mut context =
+                context.for_root(dir, ToolChoice { tool, ..context.tool_choice() })?;
+            let kind = context.source_kind(purpose)?;
+            if has_relative_plugin_dir && kind == SourceKind::InstallationMethods {
+                context = context.with_dir(dir);
+            }
+
+            let policy = Arc::as_ptr(&context.policy());
+            let key = SourceKey { tool, kind, policy, dir: context.dir.clone() };
+            let index = keys.iter().position(|known| *known == key).unwrap_or(keys.len());
+            if index == keys.len() {
+                keys.push(key);
+                sources.clients.push(context.clients(purpose)?);
+            }
+
+            sources.roots.push((SourceId(index), context.platforms()));
+        }
+
+        if sources.clients.is_empty() {
+            sources.clients.push(context.clients(purpose)?);
+        }
+        Ok(sources)
+    }
+
+    /// Pairs the root modules with their sources. They come in the order of [`Self::new`], each with
+    /// its name in reports.
+    pub(crate) fn attach(
+        &self,
+        roots: impl IntoIterator<Item = (Option<String>, RootModule)>,
+    ) -> Vec<RootContext<'_>> {
+        let contexts =
+            roots.into_iter().zip(&self.roots).map(|((name, module), (id, platforms))| {
+                RootContext {
+                    name,
+                    source_id: *id,
+                    platforms: platforms.clone(),
+                    ..RootContext::new(&self.clients[id.0], module)
+                }
+            });
+        contexts.collect()
+    }
+
+    /// The fetcher of the run, from which [`RootContext::fetcher`] derives that of each root module.
+    pub(crate) fn fetcher<'r>(
+        &'r self,
+        reporter: &'r dyn Reporter,
+        cache: Option<&'r PackageCache>,
+    ) -> ProviderFetcher<'r> {
+        self.clients[0].fetcher(reporter, cache)
+    }
+}

@@ -1,0 +1,68 @@
+//! The result of `tree`, and its serialized form.
+
+use serde::{Serialize, Serializer};
+
+use crate::diagnostic::Diagnostic;
+use crate::fs::to_slash_string;
+use crate::project::tree::dependency::{Dependency, RootTree};
+
+/// The trees of the root modules, as far as they can be resolved.
+#[derive(Debug, Serialize)]
+pub(crate) struct TreeReport {
+    #[serde(rename = "dependencies", serialize_with = "serialize_edges")]
+    pub trees: Vec<RootTree>,
+    /// Only with `--invert`: how many levels above the package the trees have.
+    #[serde(skip)]
+    pub inverted_depth: Option<usize>,
+    #[serde(skip)]
+    pub failures: Vec<Diagnostic>,
+}
+
+fn serialize_edges<S: Serializer>(trees: &[RootTree], serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.collect_seq(trees.iter().flat_map(DependencyRow::all_in))
+}
+
+/// An element of `dependencies`: an edge of the graph.
+#[derive(Debug, Serialize)]
+struct DependencyRow {
+    /// `provider` or `module`.
+    kind: &'static str,
+    address: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    key: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    root: Option<String>,
+    /// The key of a module; empty for the root module.
+    required_by: String,
+    constraints: String,
+    version: Option<String>,
+    file: String,
+    line: usize,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    newest: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    excludes_newest: Option<bool>,
+}
+
+impl DependencyRow {
+    fn all_in(tree: &RootTree) -> impl Iterator<Item = Self> {
+        tree.dependencies.iter().map(|dependency| Self::new(tree, dependency))
+    }
+
+    fn new(tree: &RootTree, dependency: &Dependency) -> Self {
+        let newer = dependency.newer.as_ref();
+        Self {
+            kind: if dependency.call.is_some() { "module" } else { "provider" },
+            address: dependency.address.clone(),
+            key: dependency.key().map(ToString::to_string),
+            root: tree.name.clone(),
+            required_by: dependency.required_by.to_string(),
+            constraints: dependency.constraints.clone(),
+            version: dependency.version.clone(),
+            file: to_slash_string(&dependency.location.file),
+            line: dependency.location.line,
+            newest: newer.map(|newer| newer.version.clone()),
+            excludes_newest: newer.map(|newer| newer.is_excluded),
+        }
+    }
+}

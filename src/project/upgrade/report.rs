@@ -1,0 +1,109 @@
+//! The result of `upgrade`, and its serialized form.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+
+use serde::{Serialize, Serializer};
+
+use crate::diagnostic::{Diagnostic, ExitCode, Scope, hint};
+use crate::project::candidates::{Candidates, EditedFile, HeldBack, Release};
+use crate::project::roots::RootsSummary;
+use crate::project::upgrade::changes::VersionChanges;
+use crate::report::{WriteMode, pluralize};
+
+/// What an upgrade has changed, or would change.
+pub(crate) struct UpgradeReport {
+    pub(crate) roots: RootsSummary,
+    pub(crate) files: Vec<EditedFile>,
+    /// The paths of `files` are shown relative to this directory.
+    pub(crate) dir: PathBuf,
+    pub(crate) changes: VersionChanges,
+    /// The rows that `outdated` would have shown.
+    pub(crate) candidates: Vec<Candidates>,
+    pub(crate) write_mode: WriteMode,
+    /// `--check`: a change is an error.
+    pub(super) is_check: bool,
+}
+
+impl UpgradeReport {
+    /// The error of `--check`, if a version or a configuration file would change.
+    pub(crate) fn check_error(&self) -> Option<Diagnostic> {
+        if !self.is_check {
+            return None;
+        }
+
+        let subject = match (self.changes.0.len(), self.files.len()) {
+            (0, 0) => return None,
+            (0, files) => pluralize(files, "file"),
+            (versions, _) => pluralize(versions, "version"),
+        };
+        let hint = hint!(
+            "run ",
+            ["upgrade"],
+            " with the same arguments but without `--check`, then commit the changes"
+        );
+
+        let error = ExitCode::Difference.error(format!("{subject} would change")).hint(hint);
+        Some(if self.roots.only().is_none() { error.with_scope(Scope::AllRoots) } else { error })
+    }
+
+    fn held_back_rows(&self) -> Vec<HeldBackRow<'_>> {
+        let mut grouped: BTreeMap<_, BTreeSet<String>> = BTreeMap::new();
+        for row in &self.candidates {
+            if let Some(held_back) = &row.held_back {
+                grouped.entry((&row.package, held_back)).or_default().extend(row.root.clone());
+            }
+        }
+
+        let rows = grouped.into_iter().map(|((package, held_back), roots)| HeldBackRow {
+            address: package.address(),
+            held_back,
+            roots,
+        });
+        rows.collect()
+    }
+}
+
+#[derive(Serialize)]
+struct UpgradeDocument<'r> {
+    upgrades: Vec<UpgradeRow<'r>>,
+    edited_files: Vec<String>,
+    held_back: Vec<HeldBackRow<'r>>,
+    #[serde(flatten)]
+    roots: &'r RootsSummary,
+}
+
+#[derive(Serialize)]
+struct UpgradeRow<'r> {
+    address: String,
+    old: Option<&'r Release>,
+    new: Option<&'r Release>,
+    roots: &'r BTreeSet<String>,
+}
+
+#[derive(Serialize)]
+struct HeldBackRow<'r> {
+    address: String,
+    #[serde(flatten)]
+    held_back: &'r HeldBack,
+    roots: BTreeSet<String>,
+}
+
+impl Serialize for UpgradeReport {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let upgrades = self.changes.0.iter().map(|(change, details)| UpgradeRow {
+            address: change.package.address(),
+            old: change.old.as_ref(),
+            new: change.new.as_ref(),
+            roots: &details.roots,
+        });
+
+        let document = UpgradeDocument {
+            upgrades: upgrades.collect(),
+            edited_files: self.files.iter().map(|file| file.path_from(&self.dir)).collect(),
+            held_back: self.held_back_rows(),
+            roots: &self.roots,
+        };
+        document.serialize(serializer)
+    }
+}

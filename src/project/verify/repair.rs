@@ -1,0 +1,109 @@
+//! `verify --fix`: reinstalls providers and modules as they are locked. Lock files do not change.
+
+use std::collections::BTreeSet;
+
+use crate::address::Platform;
+use crate::cache::remove_damaged_packages;
+use crate::context::{Purpose, RunContext};
+use crate::diagnostic::Diagnostic;
+use crate::fs::run_blocking;
+use crate::lockfile::LOCK_FILE_NAME;
+use crate::module::remove_install_records;
+use crate::project::install::{InstallOptions, ensure_separate_data_dirs, install_roots};
+use crate::project::roots::{DependencyScope, RootSources, RootsSummary};
+use crate::project::verify::targets::NamedRoot;
+use crate::provider::LockMode;
+use crate::report::{Finding, Fixability, Reporter};
+
+/// Its methods return the errors of the packages that could not be reinstalled.
+pub(super) struct Reinstaller<'a> {
+    pub context: &'a RunContext<'a>,
+    pub reporter: &'a dyn Reporter,
+    pub roots: &'a [NamedRoot],
+    pub platforms: &'a BTreeSet<Platform>,
+}
+
+impl Reinstaller<'_> {
+    pub(super) async fn repair(&self, findings: &[Finding]) -> Result<Vec<Diagnostic>, Diagnostic> {
+        ensure_separate_data_dirs(self.roots.iter().map(|(_, root)| root))?;
+
+        let (modules, providers): (Vec<_>, Vec<_>) =
+            findings.iter().partition(|finding| finding.subject.module.is_some());
+        let is_fixable = |finding: &&Finding| finding.fixability() == Fixability::Automatic;
+
+        let mut failures = Vec::new();
+        if modules.iter().any(is_fixable) {
+            failures.extend(self.repair_modules(&modules).await?);
+        }
+        if providers.iter().any(is_fixable) {
+            failures.extend(self.repair_providers(&providers).await?);
+        }
+        Ok(failures)
+    }
+
+    async fn repair_modules(&self, findings: &[&Finding]) -> Result<Vec<Diagnostic>, Diagnostic> {
+        let names: BTreeSet<_> = findings.iter().map(|finding| &finding.lock_name).collect();
+        let roots: Vec<_> = self.roots.iter().filter(|(name, _)| names.contains(name)).collect();
+        for installed in roots.iter().filter_map(|(_, root)| root.working_copy()) {
+            remove_install_records(&installed)?;
+        }
+
+        // Modules are the same on all platforms. Those without a lock entry are already reported,
+        // and must not stop the others.
+        let options = InstallOptions {
+            platform: Platform::current(),
+            lock_mode: LockMode::Keep,
+            scope: DependencyScope::Modules,
+        };
+        self.reinstall(&roots, &[options]).await
+    }
+
+    async fn repair_providers(&self, findings: &[&Finding]) -> Result<Vec<Diagnostic>, Diagnostic> {
+        let changed = findings.iter().copied().filter(|finding| finding.actual.is_some());
+        let damaged: Vec<_> = changed.filter_map(Finding::package).collect();
+        if !damaged.is_empty()
+            && let Some(cache) = self.context.writable_cache()
+        {
+            run_blocking(move || remove_damaged_packages(&cache, &damaged)).await?;
+        }
+
+        let locked = self.roots.iter().filter(|(_, root)| root.dir.join(LOCK_FILE_NAME).is_file());
+        let runs = self.platforms.iter().map(|platform| InstallOptions {
+            platform: platform.clone(),
+            lock_mode: LockMode::Locked,
+            scope: DependencyScope::Providers,
+        });
+        self.reinstall(&locked.collect::<Vec<_>>(), &runs.collect::<Vec<_>>()).await
+    }
+
+    async fn reinstall(
+        &self,
+        roots: &[&NamedRoot],
+        runs: &[InstallOptions],
+    ) -> Result<Vec<Diagnostic>, Diagnostic> {
+        // A unit's settings are those of its own directory, not those of its downloaded source.
+        let mut dirs = Vec::new();
+        let mut copies = Vec::new();
+        for (name, root) in roots {
+            if let Some(working_copy) = root.working_copy() {
+                dirs.push((root.dir.as_path(), root.tool));
+                copies.push((name.clone(), working_copy));
+            }
+        }
+
+        let sources = RootSources::new(self.context, dirs, Purpose::Install)?;
+        let cache = self.context.writable_cache();
+        let fetcher = sources.fetcher(self.reporter, cache.as_ref());
+
+        let mut failures = Vec::new();
+        for options in runs {
+            let request = options.request(self.context, sources.attach(copies.iter().cloned()));
+            let results = Box::pin(install_roots(&fetcher, &request)).await;
+
+            let installed = RootsSummary::new("install", &request.roots, results);
+            failures
+                .extend(installed.roots.into_iter().flat_map(|root| root.summary.into_errors()));
+        }
+        Ok(failures)
+    }
+}

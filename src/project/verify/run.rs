@@ -1,0 +1,170 @@
+//! `verify`: compares lock files with the installed packages, or with the published ones.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::num::NonZeroUsize;
+use std::path::PathBuf;
+use std::thread;
+
+use crate::address::Platform;
+use crate::configuration::ToolChoice;
+use crate::context::{Purpose, RunContext};
+use crate::diagnostic::Diagnostic;
+use crate::project::roots::{RootSources, SearchMode};
+use crate::project::verify::installed::{VerifyInstalledRequest, verify_installed};
+use crate::project::verify::lock_file::LockFileLocation;
+use crate::project::verify::lock_file_set::VerifyLocksRequest;
+use crate::project::verify::registry::{
+    PublishedProviders, VerifyPublishedRequest, verify_published,
+};
+use crate::project::verify::repair::Reinstaller;
+use crate::project::verify::targets::{NamedRoot, PublishedTargets, named_roots};
+use crate::report::{FindingKind, FixState, Reporter, VerifyReport};
+
+/// What the lock files are compared with.
+#[derive(Debug)]
+pub(crate) enum VerifyTarget<'a> {
+    /// The packages in the data directories. `fix` reinstalls those with problems.
+    Installed { platforms: BTreeSet<Platform>, fix: bool },
+    /// The packages in registries and other sources. Any `lock_files` replace those of the run's
+    /// root modules.
+    Published { lock_files: &'a [PathBuf] },
+}
+
+/// Verifies the run's root modules. Fails if they cannot be found, or if their settings are
+/// invalid. Other failures are in the report.
+pub(crate) async fn verify(
+    context: &RunContext<'_>,
+    target: &VerifyTarget<'_>,
+) -> Result<VerifyReport, Diagnostic> {
+    let report = match target {
+        VerifyTarget::Installed { platforms, fix } => {
+            Box::pin(check_and_fix(context, platforms, *fix)).await?
+        }
+        VerifyTarget::Published { lock_files } => {
+            Box::pin(check_published(context, lock_files)).await?
+        }
+    };
+
+    Ok(VerifyReport { is_recursive: context.settings.has_many_roots(), ..report })
+}
+
+async fn check_and_fix(
+    context: &RunContext<'_>,
+    platforms: &BTreeSet<Platform>,
+    fix: bool,
+) -> Result<VerifyReport, Diagnostic> {
+    if !fix && context.settings.source_mirror().is_some() {
+        context.note(
+            "note: this verifies installed packages; for the mirror, run `provender mirror verify`",
+        );
+    }
+
+    let roots = named_roots(context, SearchMode::Lenient).await?;
+    let reporter = context.reporter();
+    let check = || check_installed(context, &roots, platforms, &*reporter);
+    let mut report = check().await?;
+
+    if fix && report.is_fixable() {
+        let reinstaller = Reinstaller { context, reporter: &*reporter, roots: &roots, platforms };
+        let failures = reinstaller.repair(&report.findings).await?;
+
+        report = check().await?.after_fix(&report);
+        report.summary.failures.extend(failures);
+    }
+
+    let has_missing = report.remaining().any(|finding| finding.kind == FindingKind::Missing);
+    report.has_nothing_installed = has_missing && !roots.iter().any(has_installed_packages);
+    Ok(report)
+}
+
+fn has_installed_packages((_, root): &NamedRoot) -> bool {
+    ["providers", "modules"].iter().any(|dir| root.data_dir.join(dir).unchecked().exists())
+}
+
+async fn check_installed(
+    context: &RunContext<'_>,
+    roots: &[NamedRoot],
+    platforms: &BTreeSet<Platform>,
+    reporter: &dyn Reporter,
+) -> Result<VerifyReport, Diagnostic> {
+    let sources = root_sources(context, roots, Purpose::VerifyInstalled)?;
+    let request = VerifyInstalledRequest {
+        roots: sources.attach(roots.iter().cloned()),
+        platforms: platforms.clone(),
+        jobs: hashing_jobs(context),
+        temp_dir: context.temp_dir(),
+    };
+
+    let cache = context.existing_cache();
+    Ok(verify_installed(&sources.fetcher(reporter, cache.as_ref()), &request).await)
+}
+
+async fn check_published(
+    context: &RunContext<'_>,
+    lock_files: &[PathBuf],
+) -> Result<VerifyReport, Diagnostic> {
+    let PublishedTargets { locks, roots } = PublishedTargets::find(context, lock_files).await?;
+    let reporter = context.reporter();
+    let cache = context.writable_cache();
+
+    // Each tool has its own CLI configuration and its own rules for signatures.
+    let mut clients = Vec::new();
+    for tool in locks.iter().map(|lock| lock.tool).collect::<BTreeSet<_>>() {
+        let context = context.with_tool(ToolChoice { tool, ..context.tool_choice() });
+        clients.push((tool, context.clients(Purpose::VerifyRegistry)?));
+    }
+
+    let mut providers = Vec::new();
+    for (tool, clients) in &clients {
+        let locks: Vec<_> = locks.iter().filter(|lock| lock.tool == *tool).cloned().collect();
+        providers.push(PublishedProviders {
+            source: &*clients.source,
+            fetcher: clients.fetcher(&*reporter, cache.as_ref()),
+            request: locks_request(context, &locks, context.settings.jobs)?,
+        });
+    }
+
+    let sources = root_sources(context, &roots, Purpose::VerifyRegistry)?;
+    let request = VerifyPublishedRequest {
+        providers,
+        modules: sources.attach(roots),
+        jobs: context.settings.jobs,
+        temp_dir: context.temp_dir(),
+    };
+
+    let report = verify_published(request).await;
+    Ok(VerifyReport { fix_state: FixState::Unavailable, ..report })
+}
+
+/// The sources of `roots`, to be attached in the same order.
+fn root_sources(
+    context: &RunContext<'_>,
+    roots: &[NamedRoot],
+    purpose: Purpose<'_>,
+) -> Result<RootSources, Diagnostic> {
+    let dirs = roots.iter().map(|(_, root)| (root.dir.as_path(), root.tool));
+    RootSources::new(context, dirs, purpose)
+}
+
+/// Checks each lock file for the platforms of its own project files.
+pub(crate) fn locks_request(
+    context: &RunContext<'_>,
+    locks: &[LockFileLocation],
+    jobs: usize,
+) -> Result<VerifyLocksRequest, Diagnostic> {
+    let mut platforms = BTreeMap::new();
+    for lock in locks {
+        let dir = lock.path.parent().unwrap_or(&lock.path);
+        let context = context.for_root(dir, context.tool_choice())?;
+        platforms.insert(lock.path.clone(), context.platforms());
+    }
+
+    Ok(VerifyLocksRequest { locks: locks.to_vec(), platforms, jobs })
+}
+
+/// How many files to read and hash at once: `--jobs`, or else the number of processors, because
+/// more would only wait for each other.
+pub(crate) fn hashing_jobs(context: &RunContext<'_>) -> usize {
+    let processors = || thread::available_parallelism().map_or(1, NonZeroUsize::get);
+    context.settings.explicit_jobs.unwrap_or_else(processors)
+}

@@ -1,0 +1,68 @@
+//! `versions`: the versions of a provider or module that this project's sources have.
+
+use serde::Serialize;
+
+use crate::address::ModuleRequest;
+use crate::context::{Purpose, RunContext};
+use crate::diagnostic::Diagnostic;
+use crate::module::list_module_versions;
+use crate::provider::list_versions;
+
+/// The versions that match the requested constraints, newest first.
+#[derive(Debug, Serialize)]
+#[serde(tag = "kind", rename_all = "lowercase")]
+pub(crate) enum VersionsReport {
+    Provider { address: String, versions: Vec<VersionRow> },
+    Module { address: String, versions: Vec<VersionRow> },
+}
+
+/// `protocols` and `platforms` are empty for a module.
+#[derive(Debug, Default, Serialize)]
+pub(crate) struct VersionRow {
+    pub(crate) version: String,
+    /// Plugin protocol versions, as written by the registry.
+    pub(crate) protocols: Vec<String>,
+    /// In the form `OS_ARCH`.
+    pub(crate) platforms: Vec<String>,
+}
+
+/// `address` names a provider or a registry module, and may end with `@CONSTRAINT`.
+pub(crate) async fn available_versions(
+    context: &RunContext<'_>,
+    address: &str,
+) -> Result<VersionsReport, Diagnostic> {
+    if ModuleRequest::looks_like_module(address) {
+        module_versions(context, address).await
+    } else {
+        provider_versions(context, address).await
+    }
+}
+
+async fn provider_versions(
+    context: &RunContext<'_>,
+    address: &str,
+) -> Result<VersionsReport, Diagnostic> {
+    let request = context.parse_provider(address)?;
+    let clients = context.clients(Purpose::Resolve)?;
+    let listing = list_versions(&*clients.source, &request).await?;
+
+    let rows = listing.versions.into_iter().map(|available| VersionRow {
+        version: available.version.to_string(),
+        platforms: available.platforms.iter().map(ToString::to_string).collect(),
+        protocols: available.protocols,
+    });
+    Ok(VersionsReport::Provider { address: listing.addr.to_string(), versions: rows.collect() })
+}
+
+async fn module_versions(
+    context: &RunContext<'_>,
+    address: &str,
+) -> Result<VersionsReport, Diagnostic> {
+    let request = context.parse_module(address)?;
+    let clients = context.clients(Purpose::Resolve)?;
+    let listing = list_module_versions(&clients.modules, &request, context.tool).await?;
+
+    let versions = listing.versions.iter().map(ToString::to_string);
+    let rows = versions.map(|version| VersionRow { version, ..VersionRow::default() });
+    Ok(VersionsReport::Module { address: listing.addr.to_string(), versions: rows.collect() })
+}

@@ -1,0 +1,233 @@
+//! The serialized form of outcomes, summaries and findings. The manual describes the fields.
+
+use std::collections::BTreeMap;
+
+use serde::{Serialize, Serializer};
+
+use crate::diagnostic::Diagnostic;
+use crate::report::action::Action;
+use crate::report::finding::Finding;
+use crate::report::module_outcome::ModuleOutcome;
+use crate::report::outcome::{PackageOutcome, Summary};
+use crate::report::policy_outcome::PolicyOutcome;
+use crate::report::verification::VerifyReport;
+use crate::signature::Verdict;
+
+/// The packages of one or more summaries, and their totals.
+#[derive(Debug, Serialize)]
+pub(crate) struct SummaryDocument {
+    packages: Vec<PackageRow>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    policy: Vec<PolicyRow>,
+    #[serde(rename = "summary")]
+    pub(crate) totals: Totals,
+}
+
+impl SummaryDocument {
+    pub(crate) fn new(summaries: &[&Summary]) -> Self {
+        let mut packages = Vec::new();
+        for summary in summaries {
+            packages.extend(summary.packages.iter().map(PackageRow::from_provider));
+            packages.extend(summary.modules.iter().map(PackageRow::from_module));
+        }
+
+        let mut document = Self::from_rows(packages);
+        for summary in summaries {
+            document.policy.extend(summary.policy.iter().map(PolicyRow::new));
+            document.totals.failed += summary.failures.len();
+        }
+        document
+    }
+
+    pub(crate) fn from_rows(packages: Vec<PackageRow>) -> Self {
+        Self { totals: Totals::new(&packages), packages, policy: Vec::new() }
+    }
+}
+
+impl Serialize for Summary {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        SummaryDocument::new(&[self]).serialize(serializer)
+    }
+}
+
+impl Serialize for Action {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self.name())
+    }
+}
+
+#[derive(Debug, Serialize)]
+pub(crate) struct Totals {
+    /// The number of packages for each action that occurs.
+    #[serde(flatten)]
+    actions: BTreeMap<Action, usize>,
+    /// Includes the failures that concern no single package.
+    failed: usize,
+    /// The size of the new packages. One that several root modules use counts once.
+    bytes: u64,
+}
+
+impl Totals {
+    fn new(packages: &[PackageRow]) -> Self {
+        let mut actions = BTreeMap::new();
+        let mut sizes = BTreeMap::new();
+        for row in packages {
+            *actions.entry(row.action).or_default() += 1;
+
+            if matches!(row.action, Action::Installed | Action::Mirrored | Action::WouldFetch)
+                && let Some(size) = row.size
+            {
+                sizes.insert((&row.address, &row.version, &row.platform), size);
+            }
+        }
+
+        let failed = actions.remove(&Action::Failed).unwrap_or(0);
+        Self { actions, failed, bytes: sizes.values().sum() }
+    }
+}
+
+/// What happened to a provider package or a module.
+#[derive(Debug, Serialize)]
+pub(crate) struct PackageRow {
+    /// `provider` or `module`.
+    kind: &'static str,
+    /// For a module, its source.
+    address: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    version: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    platform: Option<String>,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    key: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    root: Option<String>,
+    action: Action,
+    verdict: Option<&'static str>,
+    signed_by: Option<String>,
+    size: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    error: Option<ErrorRow>,
+}
+
+impl PackageRow {
+    pub(crate) fn from_provider(outcome: &PackageOutcome) -> Self {
+        let (verdict, signed_by) = match &outcome.verdict {
+            Some(Verdict::Signed { key_id, .. }) => (Some("signed"), Some(key_id.clone())),
+            Some(Verdict::Checksum) => (Some("checksum"), None),
+            Some(Verdict::Unauthenticated) => (Some("unauthenticated"), None),
+            None => (None, None),
+        };
+
+        Self {
+            kind: "provider",
+            address: outcome.id.addr.to_string(),
+            version: Some(outcome.id.version.to_string()),
+            platform: Some(outcome.id.platform.to_string()),
+            key: String::new(),
+            root: outcome.root.clone(),
+            action: outcome.action,
+            verdict,
+            signed_by,
+            size: outcome.size,
+            error: outcome.error.as_ref().map(ErrorRow::new),
+        }
+    }
+
+    fn from_module(outcome: &ModuleOutcome) -> Self {
+        Self {
+            kind: "module",
+            address: outcome.source.clone(),
+            version: outcome.version.clone(),
+            platform: None,
+            key: outcome.key.clone(),
+            root: outcome.root.clone(),
+            action: outcome.action,
+            verdict: None,
+            signed_by: None,
+            size: None,
+            error: outcome.error.as_ref().map(ErrorRow::new),
+        }
+    }
+}
+
+/// The error of a package or a root module. The errors of the whole run have its causes and hints.
+#[derive(Debug, Serialize)]
+pub(crate) struct ErrorRow {
+    kind: &'static str,
+    exit_code: u8,
+    message: String,
+}
+
+impl ErrorRow {
+    pub(crate) fn new(error: &Diagnostic) -> Self {
+        let code = error.exit_code();
+        Self { kind: code.kind(), exit_code: code.number(), message: error.to_string() }
+    }
+}
+
+/// A version that a mirror denies, holds back or allows again.
+#[derive(Debug, Serialize)]
+struct PolicyRow {
+    address: String,
+    version: String,
+    decision: &'static str,
+    message: String,
+}
+
+impl PolicyRow {
+    fn new(outcome: &PolicyOutcome) -> Self {
+        let PolicyOutcome { address, version, decision, description } = outcome.clone();
+        Self { address, version, decision: decision.name(), message: description }
+    }
+}
+
+#[derive(Serialize)]
+struct VerifyDocument<'r> {
+    #[serde(flatten)]
+    summary: &'r Summary,
+    findings: &'r [Finding],
+}
+
+impl Serialize for VerifyReport {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        VerifyDocument { summary: &self.summary, findings: &self.findings }.serialize(serializer)
+    }
+}
+
+#[derive(Serialize)]
+struct FindingRow<'f> {
+    kind: &'static str,
+    address: Option<String>,
+    version: Option<String>,
+    platform: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    key: Option<String>,
+    path: Option<String>,
+    got: Option<&'f str>,
+    expected: Option<&'f str>,
+    explanation: Option<&'f str>,
+    exit_code: u8,
+    fixed: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    root: Option<String>,
+}
+
+impl Serialize for Finding {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let row = FindingRow {
+            kind: self.kind.name(),
+            address: self.subject.address(),
+            version: self.subject.version_text(),
+            platform: self.subject.platform.as_ref().map(ToString::to_string),
+            key: self.subject.module_key().cloned(),
+            path: self.path.as_ref().map(|path| path.to_string_lossy().into_owned()),
+            got: self.actual.as_deref(),
+            expected: self.expected.as_deref(),
+            explanation: self.explanation.as_deref(),
+            exit_code: self.kind.exit_code().number(),
+            fixed: self.fixed,
+            root: self.lock_name.clone(),
+        };
+        row.serialize(serializer)
+    }
+}

@@ -1,0 +1,101 @@
+//! Builds the clients with which `serve` asks its upstreams.
+
+use std::sync::Arc;
+
+use crate::address::Tool;
+use crate::context::{PackageSources, Purpose, RunContext};
+use crate::diagnostic::Diagnostic;
+use crate::http::RetryPolicy;
+use crate::module::{ModuleFetcher, ModuleResolver, ModuleVersionCache};
+use crate::provider::{OriginPolicy, OriginSource};
+use crate::registry::{DiscoveryClient, ModuleRegistryClient, ProviderRegistryClient};
+use crate::server::pull_through::{OriginFactory, Origins, Upstreams};
+use crate::settings::InstallationMethodKind;
+
+/// Reads the CLI configuration once. Upstreams may be on a private network, and the locations
+/// that they name may not (promise 6).
+pub(crate) fn origin_factory(
+    context: &RunContext<'_>,
+    upstreams: &Upstreams,
+) -> Result<OriginFactory, Diagnostic> {
+    let config = context.cli_config().without_server_settings(context.tool, context.environment);
+    let sources = context.package_sources_with(Purpose::PublishOnRequest, config)?;
+    warn_about_ignored_config(context, &sources, upstreams);
+
+    let template = context.module_resolver(&sources, None);
+    template.trust_hosts(upstreams.hosts());
+    let mut getter = template.getter;
+    getter.git.terminal = None;
+    getter.git.bypasses_servers = true;
+
+    let policy = OriginPolicy {
+        // Only OpenTofu's registry may omit signatures, whichever tool this machine has.
+        tool: Tool::Tofu,
+        enforcement: sources.enforcement,
+        file_names: context.settings.file_names,
+        revoked_keys: sources.revocations.clone(),
+    };
+    let discovery_retry = RetryPolicy::for_discovery(context.settings.retry.discovery_retries);
+    let expired_keys = context.expired_keys(context.tool);
+    let PackageSources { config, http, credentials, retry, tool, remote, .. } = sources;
+
+    Ok(OriginFactory::new(move || {
+        let credentials = Arc::clone(&credentials);
+        let hosts = config.hosts.clone();
+        let discovery =
+            Arc::new(DiscoveryClient::new(http.clone(), credentials, hosts, tool, discovery_retry));
+
+        let providers = ProviderRegistryClient::new(http.clone(), Arc::clone(&discovery), retry);
+        let modules = ModuleResolver {
+            registry: Some(ModuleRegistryClient::new(http.clone(), discovery, retry)),
+            getter: ModuleFetcher { oci: Some(remote.registry(&http)), ..getter.clone() },
+            mirror: None,
+            policy: Arc::default(),
+            is_behind_mirror: false,
+            version_cache: ModuleVersionCache::default(),
+        };
+
+        Origins {
+            source: Box::new(OriginSource::new(providers, policy.clone())),
+            modules,
+            tool,
+            http: http.clone(),
+            package_retry: getter.retry,
+            expired_keys,
+            enforcement: policy.enforcement,
+        }
+    }))
+}
+
+/// Names the settings that work for the tools on this machine, but not for the server.
+fn warn_about_ignored_config(
+    context: &RunContext<'_>,
+    sources: &PackageSources,
+    upstreams: &Upstreams,
+) {
+    if let Some(block) = sources.installation()
+        && block.methods.iter().any(|method| {
+            method.kind != InstallationMethodKind::Direct
+                || !method.include.is_empty()
+                || !method.exclude.is_empty()
+        })
+    {
+        tracing::warn!(
+            "ignoring `provider_installation` in {}: the server asks the origin registries; \
+             if it cannot reach them, set `HTTPS_PROXY`, or fill its mirror with \
+             `provender mirror copy`",
+            block.location
+        );
+    }
+
+    for host in upstreams.registries() {
+        let is_allowed = context.settings.allowed_hosts.names_host(&host.url("/"));
+
+        if !is_allowed && sources.credentials.configured_token(host).is_some() {
+            tracing::warn!(
+                "ignoring the token for `{host}`: pass `--allow-host {host}` to let every \
+                 client read what it opens"
+            );
+        }
+    }
+}

@@ -1,0 +1,69 @@
+//! `mirror settings`: the settings for a mirror whose files a web server hands out.
+
+use std::path::Path;
+
+use serde::Serialize;
+
+use crate::address::Hostname;
+use crate::context::{MirrorAccess, RunContext};
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::mirror::existing_mirror;
+use crate::server::settings::{BaseUrl, ClientSettings};
+
+/// Stands for the directory in the nginx configuration of a mirror that is not on this machine.
+const EXAMPLE_ROOT: &str = "/srv/mirror";
+
+#[derive(Debug)]
+pub(crate) struct SettingsRequest<'a> {
+    /// `None` for the configured mirror.
+    pub mirror: Option<&'a str>,
+    /// Where the web server has the mirror's files.
+    pub url: &'a BaseUrl,
+    /// The registries to redirect although that hides their other services.
+    pub include: &'a [Hostname],
+    pub kind: SettingsKind,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum SettingsKind {
+    /// The CLI configuration of clients.
+    CliConfig,
+    /// A `server` block for nginx.
+    Nginx,
+}
+
+#[derive(Debug, Serialize)]
+pub(crate) struct SettingsReport {
+    pub kind: SettingsKind,
+    /// The text of the file.
+    pub content: String,
+    /// Whether the mirror has git repositories, which a web server cannot serve to git.
+    pub has_repositories: bool,
+}
+
+/// Reads the catalogs of a mirror. Fails if an included host is not one of its registries.
+pub(crate) async fn mirror_settings(
+    context: &RunContext<'_>,
+    request: &SettingsRequest<'_>,
+) -> Result<SettingsReport, Diagnostic> {
+    let location = context.required_mirror(request.mirror, MirrorAccess::Read, "--mirror")?;
+    let mirror = existing_mirror(context, &location).await?;
+
+    let mut settings = ClientSettings::read(&mirror).await?;
+    for host in request.include {
+        settings.include(host).map_err(|error| ExitCode::Usage.error(error.to_string()))?;
+    }
+
+    let content = match request.kind {
+        SettingsKind::CliConfig => settings.cli_config(request.url),
+        SettingsKind::Nginx => {
+            let dir = mirror.backend().local_dir().and_then(|dir| std::path::absolute(dir).ok());
+            let root = dir.as_deref().and_then(Path::to_str).unwrap_or(EXAMPLE_ROOT);
+            settings.nginx(request.url, root)
+        }
+    };
+
+    let has_repositories = settings.has_repositories();
+    Ok(SettingsReport { kind: request.kind, content, has_repositories })
+}

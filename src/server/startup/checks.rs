@@ -1,0 +1,59 @@
+//! What `provender serve` checks at its start, so that the operator hears of it before a client does.
+//!
+//! The results are warnings, since the server can still hand out what it has stored.
+
+use crate::context::RunContext;
+use crate::diagnostic::with_causes;
+use crate::git::GitClient;
+use crate::mirror::{CatalogId, Mirror};
+use crate::server::startup::request::PullThroughRequest;
+use crate::settings::Environment;
+
+/// Warns about the options that a server without pull-through ignores.
+pub(super) fn warn_about_unused_options(context: &RunContext<'_>, pull: &PullThroughRequest) {
+    let options = [
+        ("--pull-through", pull.is_explicit),
+        ("--upstream", !pull.upstreams.is_empty()),
+        ("--list-ttl", pull.list_ttl.is_some()),
+        ("--max-size", pull.max_size.is_some()),
+        ("--allow-host", !context.settings.allowed_hosts.is_empty()),
+    ];
+    let reason = if context.is_online() {
+        "it needs `--pull-through`"
+    } else {
+        "`--offline` turns pull-through off"
+    };
+
+    for (name, is_given) in options {
+        if is_given {
+            tracing::warn!("ignoring `{name}`: {reason}");
+        }
+    }
+}
+
+/// Warns if a server that pulls through cannot write its mirror, or lacks a recent `git`.
+pub(super) async fn check_pulling(mirror: &Mirror, git: &GitClient) {
+    if let Err(error) = mirror.check_writable().await {
+        let cause = with_causes(&error);
+        tracing::warn!("pulls will fail until this user can write to the mirror: {cause}");
+    }
+
+    if let Err(error) = git.check_version().await {
+        tracing::warn!("modules from git cannot be pulled: {}", with_causes(&error));
+    }
+}
+
+/// Warns if the mirror has repositories, and `git` is not installed.
+pub(super) async fn check_serving(mirror: &Mirror, environment: &Environment) {
+    if environment.find_program("git").is_some() {
+        return;
+    }
+
+    match mirror.backend().catalog_ids().await {
+        Ok(ids) if ids.iter().any(|id| matches!(id, CatalogId::Repository(_))) => {
+            tracing::warn!("clients cannot clone the mirror's repositories; install `git`");
+        }
+        Ok(_) => {}
+        Err(error) => tracing::warn!("{}", with_causes(&error)),
+    }
+}

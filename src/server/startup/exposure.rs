@@ -1,0 +1,68 @@
+//! Refuses a server that would expose tokens or private packages.
+
+use url::Url;
+
+use crate::context::RunContext;
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::http::{is_https_or_loopback, is_loopback, is_private_ip, resolve_host};
+use crate::server::host_check::HostCheck;
+use crate::server::pull_through::Upstreams;
+use crate::server::settings::BaseUrl;
+use crate::server::startup::request::ServeRequest;
+
+/// Fails if the server is unsafe to start (promises 5 and 6). Otherwise returns the host names
+/// under which it may respond.
+pub(super) async fn check_exposure(
+    context: &RunContext<'_>,
+    request: &ServeRequest,
+    pulls: bool,
+) -> Result<HostCheck, Diagnostic> {
+    let public_url = request.public_url.as_ref().map(BaseUrl::as_url);
+    let listens_locally = request.listen.ip().to_canonical().is_loopback();
+
+    if request.tokens.is_some() {
+        if !public_url.map_or(request.tls.is_some() || listens_locally, is_https_or_loopback) {
+            return Err(ExitCode::Usage
+                .error("clients would send their tokens over the network without TLS")
+                .hint("add `--tls-cert` and `--tls-key`, or name a proxy that has TLS with `--public-url https://HOST`"));
+        }
+        return Ok(HostCheck::AnyName);
+    }
+
+    let private_access = if pulls { find_private_access(context, request).await } else { None };
+    let Some(private_access) = private_access else {
+        return Ok(HostCheck::AnyName);
+    };
+
+    if !listens_locally || !public_url.is_none_or(is_loopback) {
+        return Err(ExitCode::Usage
+            .error(format!("other machines could use {private_access} without a token"))
+            .hint("add `--token-file FILE`, or accept only this machine"));
+    }
+
+    // A web page could otherwise read private sources through a server on loopback.
+    Ok(HostCheck::OwnNames)
+}
+
+/// Describes the first private source that clients could read through the server.
+async fn find_private_access(context: &RunContext<'_>, request: &ServeRequest) -> Option<String> {
+    if !context.settings.allowed_hosts.is_empty() {
+        return Some("the access that `--allow-host` grants".to_owned());
+    }
+
+    for upstream in &request.pull.upstreams {
+        let host = upstream.for_comparison();
+
+        if !Upstreams::is_default(upstream) && may_be_private(host).await {
+            return Some(format!("the upstream `{host}`, which has no public address,"));
+        }
+    }
+    None
+}
+
+/// A name that does not resolve now may lead to a private address later.
+async fn may_be_private(host: &str) -> bool {
+    let Ok(url) = Url::parse(&format!("https://{host}/")) else { return true };
+    let addresses = resolve_host(&url).await;
+    addresses.is_empty() || addresses.iter().any(is_private_ip)
+}

@@ -1,0 +1,74 @@
+//! Starts a server. `options` resolves the `request` and reads the `token_files`, `exposure` refuses
+//! what is unsafe, and `checks` warns about what will not work.
+
+mod checks;
+mod exposure;
+mod options;
+mod request;
+mod token_files;
+
+use std::path::{Path, PathBuf};
+
+pub(crate) use request::{PullThroughRequest, ServeRequest};
+pub(crate) use token_files::TokenFiles;
+
+use crate::context::RunContext;
+use crate::diagnostic::Diagnostic;
+use crate::server::listener::Server;
+use crate::server::settings::{BaseUrl, ClientSetup};
+use crate::server::startup::checks::{check_pulling, check_serving};
+use crate::server::startup::options::resolve_options;
+
+/// Describes a server that has begun to accept connections.
+pub(crate) struct ServerStart {
+    /// The location of the mirror.
+    pub(crate) mirror: String,
+    /// Where a client on this machine reaches the server.
+    pub(crate) url: BaseUrl,
+    /// The hosts that it pulls from; empty without pull-through.
+    pub(crate) upstreams: Vec<String>,
+    pub(crate) project_file: Option<PathBuf>,
+    /// The steps that set up a client, as plain text.
+    pub(crate) instructions: String,
+}
+
+/// Serves until `stop` resolves, then waits for the running requests.
+///
+/// Fails before calling `on_start` if the mirror, a file or the address cannot be used, or if the
+/// server would expose tokens or private packages.
+pub(crate) async fn serve(
+    context: &RunContext<'_>,
+    request: ServeRequest,
+    stop: impl Future<Output = ()>,
+    on_start: &dyn Fn(&ServerStart),
+) -> Result<(), Diagnostic> {
+    let (mirror, options) = resolve_options(context, request).await?;
+    let pulls = options.pull_through.is_some();
+
+    context.warn_if_temp_dir_is_unusable();
+    if pulls {
+        check_pulling(&mirror, &options.git).await;
+    } else {
+        check_serving(&mirror, context.environment).await;
+    }
+
+    let location = mirror.backend().location();
+    let public_url = options.public_url.clone();
+    let requires_token = options.access.current().requires_token();
+    let hosts = options.pull_through.iter().flat_map(|pull| pull.upstreams.hosts());
+    let upstreams = hosts.map(ToString::to_string).collect();
+
+    let server = Server::bind(mirror, options).await?;
+    let setup = ClientSetup { url: public_url.as_ref().unwrap_or(server.url()), requires_token };
+    let start = ServerStart {
+        mirror: location,
+        url: server.url().clone(),
+        upstreams,
+        project_file: context.project.path().map(Path::to_owned),
+        instructions: setup.instructions(pulls),
+    };
+
+    // In this order, signals are caught before anybody learns the address.
+    tokio::join!(server.run(stop), async { on_start(&start) });
+    Ok(())
+}

@@ -1,0 +1,131 @@
+//! Turns a request into the mirror and the options of a server.
+
+use std::path::Path;
+use std::time::Duration;
+
+use crate::context::{MirrorAccess, RunContext};
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::git::GitClient;
+use crate::mirror::trust::TrustPolicy;
+use crate::mirror::{Mirror, MirrorLocation, existing_mirror, open_mirror};
+use crate::server::activity::{Activity, ActivityMode};
+use crate::server::listener::ServerOptions;
+use crate::server::origin_factory::origin_factory;
+use crate::server::policy::{LivePolicy, PolicyFiles};
+use crate::server::pull_through::{PullThroughOptions, Upstreams};
+use crate::server::startup::checks::warn_about_unused_options;
+use crate::server::startup::exposure::check_exposure;
+use crate::server::startup::request::{PullThroughRequest, ServeRequest};
+use crate::server::startup::token_files::load_access;
+use crate::server::tls::TlsFiles;
+use crate::settings::{PROJECT_FILE_NAME, home_dir, user_data_dir};
+use crate::signature::SignerFiles;
+
+const DEFAULT_LIST_TTL: Duration = Duration::from_secs(5 * 60);
+
+/// Opens the mirror, and reads the files that `request` names.
+pub(super) async fn resolve_options(
+    context: &RunContext<'_>,
+    request: ServeRequest,
+) -> Result<(Mirror, ServerOptions), Diagnostic> {
+    let (mirror, pull_through) = open_served_mirror(context, &request).await?;
+    let pulls = pull_through.is_some();
+
+    let host_check = check_exposure(context, &request, pulls).await?;
+    let mode = activity_mode(context, request.mirror.as_deref(), pulls);
+    let temp_dir = context.temp_dir();
+
+    let options = ServerOptions {
+        access: load_access(request.tokens)?,
+        host_check,
+        activity: Activity::new(mirror.clone(), mode),
+        policy: load_policy(context, request.keys.as_deref())?,
+        pull_through,
+        access_log: request.access_log,
+        public_url: request.public_url,
+        listen: request.listen,
+        tls: request.tls.map(TlsFiles::load).transpose()?,
+        timeout: context.stall_timeout(),
+        git: GitClient { working_dir: temp_dir.clone(), temp_dir, ..GitClient::default() },
+    };
+
+    if !pulls {
+        warn_about_unused_options(context, &request.pull);
+    }
+    Ok((mirror, options))
+}
+
+/// The mirror, and where it gets what it lacks.
+async fn open_served_mirror(
+    context: &RunContext<'_>,
+    request: &ServeRequest,
+) -> Result<(Mirror, Option<PullThroughOptions>), Diagnostic> {
+    let pull = &request.pull;
+    let access = if pull.is_enabled() { MirrorAccess::Write } else { MirrorAccess::Read };
+
+    let location = match context.mirror_location(request.mirror.as_deref(), access)? {
+        Some(named) if pull.is_enabled() => named,
+        Some(named) => return Ok((existing_mirror(context, &named).await?, None)),
+        None => default_mirror(context)?,
+    };
+
+    let mirror = open_mirror(context, &location).await?;
+    let options = context.is_online().then(|| pull_through_options(context, pull)).transpose()?;
+    Ok((mirror, options))
+}
+
+fn default_mirror(context: &RunContext<'_>) -> Result<MirrorLocation, Diagnostic> {
+    let dir = user_data_dir(context.environment).ok_or_else(|| {
+        let error = ExitCode::Usage.error("no mirror is named, and there is no home directory");
+        error.hint("run `provender serve MIRROR --pull-through`")
+    })?;
+    Ok(MirrorLocation::Dir(context.resolve_path(&dir).join("mirror")))
+}
+
+fn pull_through_options(
+    context: &RunContext<'_>,
+    pull: &PullThroughRequest,
+) -> Result<PullThroughOptions, Diagnostic> {
+    let upstreams = if pull.has_default_upstreams {
+        Upstreams::new(&pull.upstreams)
+    } else {
+        Upstreams::only(&pull.upstreams)
+    };
+
+    Ok(PullThroughOptions {
+        origins: origin_factory(context, &upstreams)?,
+        upstreams,
+        ttl: pull.list_ttl.unwrap_or(DEFAULT_LIST_TTL),
+        max_size: pull.max_size,
+    })
+}
+
+fn load_policy(context: &RunContext<'_>, keys: Option<&Path>) -> Result<LivePolicy, Diagnostic> {
+    let mut project_files: Vec<_> =
+        context.project.files().iter().map(|file| file.path.clone()).collect();
+    let has_project_file = !project_files.is_empty();
+    if !has_project_file {
+        project_files.push(context.dir.join(PROJECT_FILE_NAME));
+    }
+
+    let trust = TrustPolicy::load(context, context.tool, &SignerFiles::default())?;
+    LivePolicy::load(PolicyFiles {
+        project_files,
+        has_project_file,
+        home: home_dir(context.environment),
+        min_age: context.settings.min_age(),
+        signers: context.signer_files(keys),
+        trust: TrustPolicy { is_strict: true, ..trust },
+    })
+}
+
+/// `mirror` is the argument of the command.
+fn activity_mode(context: &RunContext<'_>, mirror: Option<&str>, pulls: bool) -> ActivityMode {
+    if pulls {
+        ActivityMode::PullThrough
+    } else if context.mirror_location(mirror, MirrorAccess::Write).is_ok() {
+        ActivityMode::Record
+    } else {
+        ActivityMode::ReadOnly
+    }
+}

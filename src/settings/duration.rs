@@ -1,0 +1,43 @@
+//! Parses durations such as `7d`, for options, variables and the project file.
+
+use std::time::Duration;
+
+/// Parses `30s`, `10m`, `2h`, `90d` or `2w`. Only `0` needs no unit.
+pub(crate) fn parse_duration(text: &str) -> Result<Duration, String> {
+    if text == "0" {
+        return Ok(Duration::ZERO);
+    }
+
+    let invalid =
+        || "expected a whole number with a unit, e.g. `30s`, `10m`, `2h` or `7d`".to_owned();
+    let digits = text.trim_end_matches(|c: char| c.is_ascii_alphabetic());
+    let seconds = match &text[digits.len()..] {
+        "s" => 1,
+        "m" => 60,
+        "h" => 60 * 60,
+        "d" => 24 * 60 * 60,
+        "w" => 7 * 24 * 60 * 60,
+        _ => return Err(invalid()),
+    };
+
+    let number: u32 = digits.parse().map_err(|_| invalid())?;
+    Ok(Duration::from_secs(u64::from(number) * seconds))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn durations_need_a_unit() {
+        for (text, hours) in
+            [("0", 0), ("3600s", 1), ("120m", 2), ("3h", 3), ("2d", 48), ("1w", 168)]
+        {
+            assert_eq!(parse_duration(text), Ok(Duration::from_secs(hours * 3600)), "{text}");
+        }
+
+        for text in ["", "30", "h", "-1d", "1.5h", "2 h", "2y", "99999999999d"] {
+            assert!(parse_duration(text).is_err(), "{text}");
+        }
+    }
+}

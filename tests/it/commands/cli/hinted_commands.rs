@@ -1,0 +1,146 @@
+//! For the most common errors, the command in the hint removes the error.
+
+use std::fs;
+
+use crate::commands::fixture::{Fixture, HOST, only_file};
+use crate::commands::install::modules::{far, scene};
+use crate::support::{Outcome, ProviderSpec, TestRegistry};
+
+const NET: &str = "registry.example.test/acme/net";
+
+fn run(fixture: &Fixture, line: &str) -> Outcome {
+    fixture.cx.run(line.split(' '))
+}
+
+/// The arguments of the first `provender` command in the hints.
+fn hinted_command(outcome: &Outcome) -> &str {
+    let hints = outcome.stderr.lines().filter(|line| line.starts_with("hint: "));
+    let mut literals = hints.flat_map(|hint| hint.split('`').skip(1).step_by(2));
+
+    let arguments = literals.find_map(|literal| literal.strip_prefix("provender "));
+    arguments.unwrap_or_else(|| panic!("no command in a hint\n{outcome}"))
+}
+
+/// Asserts that `line` fails with `code` and `message`, and succeeds after the hinted command.
+#[track_caller]
+fn assert_hint_works(fixture: &Fixture, line: &str, code: i32, message: &str) {
+    let failure = run(fixture, line).expect_code(code);
+    assert!(failure.stderr.contains(message), "{failure}");
+
+    run(fixture, hinted_command(&failure)).expect_code(0);
+
+    run(fixture, line).expect_code(0);
+}
+
+/// A root module that has locked the newest `acme/net`, 2.0.0.
+fn locked() -> Fixture {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "")]);
+    run(&fixture, "lock").expect_code(0);
+    fixture
+}
+
+#[test]
+fn hint_creates_a_missing_lock_file() {
+    let fixture = Fixture::standard();
+    fixture.root([("acme/net", "")]);
+
+    assert_hint_works(&fixture, "verify --registry", 1, "does not exist");
+}
+
+#[test]
+fn hint_locks_a_new_provider_in_its_root_module() {
+    let fixture = locked();
+    fixture.root_in("envs/prod", [("acme/net", "")]);
+    fixture.backend_in("envs/prod");
+
+    assert_hint_works(&fixture, "install --locked --recursive", 11, "is not locked");
+}
+
+#[test]
+fn hint_locks_a_new_module() {
+    let fixture = scene();
+    fixture.cx.write("main.tf", far());
+
+    assert_hint_works(&fixture, "lock --check", 11, "module `far`");
+}
+
+#[test]
+fn hint_follows_a_changed_constraint() {
+    let fixture = locked();
+    fixture.root([("acme/net", "~> 1.0")]);
+
+    assert_hint_works(&fixture, "install", 11, "but the configuration requires");
+}
+
+#[test]
+fn hint_removes_an_unused_lock_entry() {
+    let fixture = locked();
+    fixture.root([]);
+
+    assert_hint_works(&fixture, "install --locked", 11, "no longer required");
+}
+
+#[test]
+fn hint_replaces_a_denied_version() {
+    let fixture = locked();
+    fixture.cx.write("provender.hcl", format!("deny \"{NET}@2.0.0\" {{ reason = \"broken\" }}\n"));
+
+    assert_hint_works(&fixture, "install", 12, "is denied");
+}
+
+#[test]
+fn hint_installs_a_missing_module() {
+    let fixture = scene();
+    fixture.cx.write("main.tf", far());
+
+    assert_hint_works(&fixture, "providers lock", 1, "is not installed");
+}
+
+#[test]
+fn hint_adds_a_provider_to_the_mirror() {
+    let fixture = scene();
+    run(&fixture, &format!("mirror {NET} --to mirror")).expect_code(0);
+    fixture.root([("acme/dns", "")]);
+
+    assert_hint_works(&fixture, "install --mirror mirror", 12, "does not have");
+}
+
+#[test]
+fn hint_adds_a_module_to_the_mirror() {
+    let fixture = scene();
+    run(&fixture, &format!("mirror {NET} --to mirror")).expect_code(0);
+    fixture.cx.write("main.tf", far());
+
+    assert_hint_works(&fixture, "install --mirror mirror", 12, "does not have");
+}
+
+#[test]
+fn hint_repairs_a_damaged_mirror() {
+    let fixture = Fixture::standard();
+    fixture.mirror([NET]).expect_code(0);
+    fs::write(only_file(&fixture.mirrored("net"), ".zip"), "damaged").unwrap();
+
+    assert_hint_works(&fixture, "mirror export all.tar --mirror mirror", 10, ".zip");
+}
+
+#[test]
+fn hint_logs_in_to_a_private_registry() {
+    let net = ProviderSpec::new("acme/net").version("1.0.0");
+    let registry = TestRegistry::builder().provider(net).bearer_token("secret-token");
+    let mut fixture = Fixture::from_builder(registry);
+
+    // With this variable, the credentials file is not read.
+    fixture.cx.env_remove("TF_CLI_CONFIG_FILE");
+    fs::write(fixture.cx.home().join(".terraformrc"), fixture.registry.host_block(HOST)).unwrap();
+
+    let failure = fixture.run(["versions", NET]).expect_code(4);
+
+    // The test has no browser, so it supplies the token itself.
+    let arguments = hinted_command(&failure).split(' ').chain(["--token-stdin"]);
+    let mut login = fixture.cx.spawn_interactive(arguments);
+    login.send_line("secret-token");
+    login.wait().expect_code(0);
+
+    fixture.run(["versions", NET]).expect_code(0);
+}

@@ -1,0 +1,104 @@
+//! What the subcommands of `mirror` share: their names, previews and JSON results.
+
+use super::policy::{NET, deny, mirrored};
+use super::prune::{expire_requests, prune};
+use crate::commands::fixture::Fixture;
+use crate::support::{Outcome, tree};
+
+fn run(fixture: &Fixture, line: &str) -> Outcome {
+    fixture.cx.run(line.split(' '))
+}
+
+/// Asserts that `--check` fails until the command has run, and that previews change nothing.
+#[track_caller]
+fn assert_check_fails_until_applied(fixture: &Fixture, line: &str) {
+    let before = tree::tree_with_digests(&fixture.cx.work_dir());
+    run(fixture, &format!("{line} --dry-run")).expect_code(0);
+    run(fixture, &format!("{line} --check")).expect_code(11);
+    assert_eq!(tree::tree_with_digests(&fixture.cx.work_dir()), before, "{line}");
+
+    run(fixture, line).expect_code(0);
+    run(fixture, &format!("{line} --check")).expect_code(0);
+}
+
+#[test]
+fn word_without_a_namespace_gets_a_suggestion() {
+    let fixture = Fixture::standard();
+
+    for (line, hint) in [
+        ("mirror prnue", "did you mean `mirror prune`?"),
+        ("mirror verfy --fix", "did you mean `mirror verify`?"),
+        ("mirror --mirror m list", "write `list` directly after `mirror`"),
+        ("mirror aws@5.0.0 --to m", "such as `hashicorp/aws`"),
+        ("mirror --from a --to m", "`provender mirror copy --from"),
+    ] {
+        let refused = run(&fixture, line).expect_code(2);
+        assert!(refused.stderr.contains(hint), "{line}: {refused}");
+    }
+}
+
+#[test]
+fn check_fails_while_packages_are_missing_or_unused() {
+    let fixture = mirrored();
+    let export = run(&fixture, "mirror export a.tar --mirror mirror --json").result();
+    let digest = export["digest"].as_str().unwrap();
+    expire_requests(&fixture);
+
+    for line in [
+        &format!("mirror {NET} --platform linux_amd64 --mirror added"),
+        "mirror copy --from mirror --to copied",
+        &format!("mirror import a.tar --digest {digest} --mirror imported"),
+        "mirror prune --mirror mirror --yes --allow-empty",
+    ] {
+        assert_check_fails_until_applied(&fixture, line);
+    }
+}
+
+#[test]
+fn check_fails_if_only_a_status_would_change() {
+    let fixture = mirrored();
+    let line = format!("mirror {NET} --all-versions --to mirror");
+
+    prune(&fixture, ["--yes", "--allow-empty", "--unused-for", "0d"]).expect_code(0);
+    assert_check_fails_until_applied(&fixture, &line);
+
+    deny(&fixture, "1.2.0");
+    assert_check_fails_until_applied(&fixture, &line);
+}
+
+#[test]
+fn json_names_the_subcommand_and_has_its_result() {
+    let fixture = mirrored();
+
+    for (line, key) in [
+        ("list", "entries"),
+        ("verify", "findings"),
+        ("prune --dry-run", "empties_mirror"),
+        ("export a.tar", "digest"),
+        ("receipt", "receipt"),
+        ("settings https://m.example/", "content"),
+    ] {
+        let outcome =
+            run(&fixture, &format!("mirror {line} --mirror mirror --json")).expect_code(0);
+        let name = line.split(' ').next().unwrap();
+
+        assert_eq!(outcome.json()["command"], format!("mirror {name}"));
+        assert!(!outcome.result()[key].is_null(), "{outcome}");
+    }
+}
+
+#[test]
+fn root_selects_lock_files_for_verify_and_prune() {
+    let fixture = mirrored();
+    let required = format!("net = {{ source = \"{NET}\", version = \"1.0.0\" }}");
+    let config = format!("terraform {{\n  required_providers {{\n    {required}\n  }}\n}}\n");
+    fixture.cx.write("env/main.tf", config);
+    run(&fixture, "lock -C env --platform linux_amd64").expect_code(0);
+    let verify = "mirror verify --mirror mirror --root env --platform linux_amd64";
+
+    prune(&fixture, ["--yes", "--unused-for", "0d", "--root", "env"]).expect_code(0);
+    run(&fixture, verify).expect_code(0);
+
+    prune(&fixture, ["--yes", "--unused-for", "0d", "--allow-empty"]).expect_code(0);
+    run(&fixture, verify).expect_code(11);
+}
