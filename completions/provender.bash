@@ -58,6 +58,9 @@ _provender() {
             provender,outdated)
                 cmd="provender__subcmd__outdated"
                 ;;
+            provender,publish)
+                cmd="provender__subcmd__publish"
+                ;;
             provender,serve)
                 cmd="provender__subcmd__serve"
                 ;;
@@ -175,6 +178,9 @@ _provender() {
             provender__subcmd__help,outdated)
                 cmd="provender__subcmd__help__subcmd__outdated"
                 ;;
+            provender__subcmd__help,publish)
+                cmd="provender__subcmd__help__subcmd__publish"
+                ;;
             provender__subcmd__help,serve)
                 cmd="provender__subcmd__help__subcmd__serve"
                 ;;
@@ -217,6 +223,9 @@ _provender() {
             provender__subcmd__help__subcmd__mirror,copy)
                 cmd="provender__subcmd__help__subcmd__mirror__subcmd__copy"
                 ;;
+            provender__subcmd__help__subcmd__mirror,delete)
+                cmd="provender__subcmd__help__subcmd__mirror__subcmd__delete"
+                ;;
             provender__subcmd__help__subcmd__mirror,export)
                 cmd="provender__subcmd__help__subcmd__mirror__subcmd__export"
                 ;;
@@ -240,6 +249,9 @@ _provender() {
                 ;;
             provender__subcmd__mirror,copy)
                 cmd="provender__subcmd__mirror__subcmd__copy"
+                ;;
+            provender__subcmd__mirror,delete)
+                cmd="provender__subcmd__mirror__subcmd__delete"
                 ;;
             provender__subcmd__mirror,export)
                 cmd="provender__subcmd__mirror__subcmd__export"
@@ -269,7 +281,7 @@ _provender() {
 
     case "${cmd}" in
         provender)
-            opts="-C -q -v -h -V --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version install exec mirror serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help"
+            opts="-C -q -v -h -V --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 1 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1085,7 +1097,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__help)
-            opts="install exec mirror serve lock outdated upgrade tree list verify versions explain cache login logout auth completions man help"
+            opts="install exec mirror serve publish lock outdated upgrade tree list verify versions explain cache login logout auth completions man help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1379,7 +1391,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__help__subcmd__mirror)
-            opts="list verify prune copy export import receipt settings"
+            opts="list verify prune delete copy export import receipt settings"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1393,6 +1405,20 @@ _provender() {
             return 0
             ;;
         provender__subcmd__help__subcmd__mirror__subcmd__copy)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        provender__subcmd__help__subcmd__mirror__subcmd__delete)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
@@ -1505,6 +1531,20 @@ _provender() {
             return 0
             ;;
         provender__subcmd__help__subcmd__outdated)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        provender__subcmd__help__subcmd__publish)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
@@ -2029,7 +2069,7 @@ _provender() {
             return 0
             ;;
         provender__subcmd__mirror)
-            opts="-r -j -C -q -v -h -V --mirror --to --require-signature --accept-new-keys --replace --keys --expired-keys --dry-run --check --recursive --root --lock --exclude --var --var-file --allow-env --latest --all-versions --platform --include-prereleases --from --missing-platform --providers-only --min-age --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version list verify prune copy export import receipt settings"
+            opts="-r -j -C -q -v -h -V --mirror --to --require-signature --accept-new-keys --replace --keys --expired-keys --dry-run --check --recursive --root --lock --exclude --var --var-file --allow-env --latest --all-versions --platform --include-prereleases --from --missing-platform --providers-only --min-age --jobs --cache-dir --no-cache --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version list verify prune delete copy export import receipt settings"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2194,6 +2234,60 @@ _provender() {
                     return 0
                     ;;
                 --cache-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --ca-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --client-cert)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --client-key)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --chdir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                -C)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --config)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --tool)
+                    COMPREPLY=($(compgen -W "terraform tofu both" -- "${cur}"))
+                    return 0
+                    ;;
+                --format)
+                    COMPREPLY=($(compgen -W "text json" -- "${cur}"))
+                    return 0
+                    ;;
+                --color)
+                    COMPREPLY=($(compgen -W "auto always never" -- "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        provender__subcmd__mirror__subcmd__delete)
+            opts="-y -C -q -v -h -V --mirror --yes --dry-run --ca-file --client-cert --client-key --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --mirror)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -2848,13 +2942,75 @@ _provender() {
             COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
             return 0
             ;;
-        provender__subcmd__serve)
-            opts="-C -q -v -h -V --listen --tls-cert --tls-key --pull-through --upstream --no-default-upstreams --list-ttl --max-size --token-file --signing-secret-file --public-url --access-log --keys --format --json --min-age --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --color --no-progress --help --version"
+        provender__subcmd__publish)
+            opts="-C -q -v -h -V --key --mirror --accept-new-keys --dry-run --ca-file --client-cert --client-key --chdir --config --tool --offline --quiet --verbose --format --json --color --no-progress --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
             case "${prev}" in
+                --key)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --mirror)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --ca-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --client-cert)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --client-key)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --chdir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                -C)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --config)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --tool)
+                    COMPREPLY=($(compgen -W "terraform tofu both" -- "${cur}"))
+                    return 0
+                    ;;
+                --format)
+                    COMPREPLY=($(compgen -W "text json" -- "${cur}"))
+                    return 0
+                    ;;
+                --color)
+                    COMPREPLY=($(compgen -W "auto always never" -- "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        provender__subcmd__serve)
+            opts="-C -q -v -h -V --mirror --listen --tls-cert --tls-key --pull-through --upstream --no-default-upstreams --list-ttl --max-size --token-file --signing-secret-file --open-public-packages --public-url --access-log --oidc-issuer --oidc-client-id --oidc-client-secret-file --oidc-claim --oidc-scope --login-ttl --max-upload-size --public-fallback --keys --format --json --min-age --ca-file --client-cert --client-key --allow-host --trust-filenames --chdir --config --tool --offline --quiet --verbose --color --no-progress --help --version"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --mirror)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --listen)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -2893,6 +3049,34 @@ _provender() {
                     ;;
                 --access-log)
                     COMPREPLY=($(compgen -W "text json" -- "${cur}"))
+                    return 0
+                    ;;
+                --oidc-issuer)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --oidc-client-id)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --oidc-client-secret-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --oidc-claim)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --oidc-scope)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --login-ttl)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --max-upload-size)
+                    COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
                 --keys)

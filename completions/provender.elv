@@ -39,6 +39,7 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand exec 'Run a command in which `terraform init` and `tofu init` use `provender`'
             cand mirror 'Add providers and modules to a mirror, by address or for root modules'
             cand serve 'Serve a mirror to unmodified `terraform`, `tofu` and `git`'
+            cand publish 'Publish your own module or provider'
             cand lock 'Lock providers, for several platforms at once, and modules'
             cand outdated 'Show which providers and modules have newer versions'
             cand upgrade 'Upgrade the versions in the configuration, and lock them'
@@ -191,6 +192,7 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand list 'List the providers and modules in a mirror'
             cand verify 'Verify a mirror, or check that it has what lock files need'
             cand prune 'Remove unused versions from a mirror'
+            cand delete 'Delete a published version, such as one with a leaked secret'
             cand copy 'Copy everything from one mirror to another'
             cand export 'Write the contents of a mirror into one file, to carry it across an air gap'
             cand import 'Verify an exported file, and add its contents to a mirror'
@@ -290,6 +292,32 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --check 'Like `--dry-run`, but exit with 11 if anything would change'
             cand -r 'Keep what all root modules in this directory and below require [default: if there is a project file]'
             cand --recursive 'Keep what all root modules in this directory and below require [default: if there is a project file]'
+            cand --offline 'Do not use the network'
+            cand -q 'Print only errors and requested output, such as the list of `versions`'
+            cand --quiet 'Print only errors and requested output, such as the list of `versions`'
+            cand -v 'Print decisions and requests; use twice to add headers (never secrets)'
+            cand --verbose 'Print decisions and requests; use twice to add headers (never secrets)'
+            cand --json 'Short for `--format json`'
+            cand --no-progress 'Do not show progress bars'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
+            cand -V 'Print version'
+            cand --version 'Print version'
+        }
+        &'provender;mirror;delete'= {
+            cand --mirror 'The mirror [default: `PROVENDER_MIRROR`, or else `mirror` in the project file]'
+            cand --ca-file 'Trust these CA certificates in addition to the system''s; repeatable'
+            cand --client-cert 'Client certificate for servers that ask for one; needs `--client-key`'
+            cand --client-key 'Private key of `--client-cert`, unencrypted'
+            cand -C 'Run as if `provender` was started in DIR (the root module)'
+            cand --chdir 'Run as if `provender` was started in DIR (the root module)'
+            cand --config 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]'
+            cand --tool 'Tool to act for'
+            cand --format 'Format of the result on stdout'
+            cand --color 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)'
+            cand -y 'Delete without asking; required without a terminal'
+            cand --yes 'Delete without asking; required without a terminal'
+            cand --dry-run 'Check that the version is published, and delete nothing'
             cand --offline 'Do not use the network'
             cand -q 'Print only errors and requested output, such as the list of `versions`'
             cand --quiet 'Print only errors and requested output, such as the list of `versions`'
@@ -449,6 +477,7 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --version 'Print version'
         }
         &'provender;serve'= {
+            cand --mirror 'Mirror to serve, instead of the argument'
             cand --listen 'Address and port to listen on; `0.0.0.0:8080` accepts other machines, and port 0 picks a free one'
             cand --tls-cert 'PEM file with the server''s certificate chain, to serve https'
             cand --tls-key 'PEM file with the private key of `--tls-cert`'
@@ -456,9 +485,16 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --list-ttl 'How long an upstream''s version lists are used before it is asked again [default: 5m]'
             cand --max-size 'Keep the mirror''s packages within SIZE, e.g. `50GiB`, by evicting the least recently used ones that were pulled [default: no limit]'
             cand --token-file 'Require one of the tokens in this file, one per line; needs https or a loopback address'
-            cand --signing-secret-file 'File with a secret that signs the URLs of downloads together with the client''s token; all replicas need the same'
+            cand --signing-secret-file 'File with a secret that signs logins and the URLs of downloads (or the secret in `PROVENDER_SERVE_SIGNING_SECRET`); all replicas need the same'
             cand --public-url 'URL of the proxy or load balancer through which clients reach this server'
             cand --access-log 'Print a line for each request on standard output'
+            cand --oidc-issuer 'Require a login, and offer `terraform login` with the accounts of this OIDC issuer'
+            cand --oidc-client-id 'Client id of this server at the issuer'
+            cand --oidc-client-secret-file 'File with the client secret (or the secret in `PROVENDER_SERVE_OIDC_CLIENT_SECRET`)'
+            cand --oidc-claim 'Claim that a user must have, e.g. `groups=engineering`'
+            cand --oidc-scope 'Scope to request besides `openid`; can be repeated [default: `email`, `profile` and the names of the claims, if the issuer lists them]'
+            cand --login-ttl 'How long a login lasts [default: 1d]'
+            cand --max-upload-size 'Largest release that a token may publish'
             cand --keys 'File that lists the signing keys of providers, as `mirror --keys` writes it'
             cand --format 'Format of the result on stdout'
             cand --min-age 'Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)'
@@ -473,6 +509,8 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --color 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)'
             cand --pull-through 'Add what clients request to the mirror, from the two public registries and `github.com`'
             cand --no-default-upstreams 'Pull only from the hosts of `--upstream`'
+            cand --open-public-packages 'Require no token for the providers and modules of the two public registries'
+            cand --public-fallback 'Serve public packages under this server''s name, except in your own namespaces'
             cand --json 'json'
             cand --trust-filenames 'Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)'
             cand --offline 'Do not use the network'
@@ -480,6 +518,32 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand --quiet 'Print only errors and requested output, such as the list of `versions`'
             cand -v 'Print decisions and requests; use twice to add headers (never secrets)'
             cand --verbose 'Print decisions and requests; use twice to add headers (never secrets)'
+            cand --no-progress 'Do not show progress bars'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
+            cand -V 'Print version'
+            cand --version 'Print version'
+        }
+        &'provender;publish'= {
+            cand --key 'Public key that has signed the provider, from `gpg --armor --export`'
+            cand --mirror 'Write to this directory, bucket or OCI registry instead of uploading'
+            cand --ca-file 'Trust these CA certificates in addition to the system''s; repeatable'
+            cand --client-cert 'Client certificate for servers that ask for one; needs `--client-key`'
+            cand --client-key 'Private key of `--client-cert`, unencrypted'
+            cand -C 'Run as if `provender` was started in DIR (the root module)'
+            cand --chdir 'Run as if `provender` was started in DIR (the root module)'
+            cand --config 'Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to the top of the repository]'
+            cand --tool 'Tool to act for'
+            cand --format 'Format of the result on stdout'
+            cand --color 'When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)'
+            cand --accept-new-keys 'Accept a key that has not signed this provider before; needs `--mirror`'
+            cand --dry-run 'Check and list the files, without contacting the host or the mirror'
+            cand --offline 'Do not use the network'
+            cand -q 'Print only errors and requested output, such as the list of `versions`'
+            cand --quiet 'Print only errors and requested output, such as the list of `versions`'
+            cand -v 'Print decisions and requests; use twice to add headers (never secrets)'
+            cand --verbose 'Print decisions and requests; use twice to add headers (never secrets)'
+            cand --json 'Short for `--format json`'
             cand --no-progress 'Do not show progress bars'
             cand -h 'Print help (see more with ''--help'')'
             cand --help 'Print help (see more with ''--help'')'
@@ -1133,6 +1197,7 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand exec 'Run a command in which `terraform init` and `tofu init` use `provender`'
             cand mirror 'Add providers and modules to a mirror, by address or for root modules'
             cand serve 'Serve a mirror to unmodified `terraform`, `tofu` and `git`'
+            cand publish 'Publish your own module or provider'
             cand lock 'Lock providers, for several platforms at once, and modules'
             cand outdated 'Show which providers and modules have newer versions'
             cand upgrade 'Upgrade the versions in the configuration, and lock them'
@@ -1157,6 +1222,7 @@ set edit:completion:arg-completer[provender] = {|@words|
             cand list 'List the providers and modules in a mirror'
             cand verify 'Verify a mirror, or check that it has what lock files need'
             cand prune 'Remove unused versions from a mirror'
+            cand delete 'Delete a published version, such as one with a leaked secret'
             cand copy 'Copy everything from one mirror to another'
             cand export 'Write the contents of a mirror into one file, to carry it across an air gap'
             cand import 'Verify an exported file, and add its contents to a mirror'
@@ -1169,6 +1235,8 @@ set edit:completion:arg-completer[provender] = {|@words|
         }
         &'provender;help;mirror;prune'= {
         }
+        &'provender;help;mirror;delete'= {
+        }
         &'provender;help;mirror;copy'= {
         }
         &'provender;help;mirror;export'= {
@@ -1180,6 +1248,8 @@ set edit:completion:arg-completer[provender] = {|@words|
         &'provender;help;mirror;settings'= {
         }
         &'provender;help;serve'= {
+        }
+        &'provender;help;publish'= {
         }
         &'provender;help;lock'= {
         }

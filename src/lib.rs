@@ -15,7 +15,7 @@
 //! |---|---|---|
 //! | interface | `cli` | arguments, one file per command, the `Session`, and all output |
 //! | | `server` | `serve`: registry, mirror and git protocols; pull-through, tokens, the web page |
-//! | use cases | `mirror` | filling, pruning and verifying a mirror; which signing keys it trusts |
+//! | use cases | `mirror` | filling, pruning and verifying a mirror; `publish`; which signing keys it trusts |
 //! | | `project` | `install`, `lock`, `verify`, `outdated`, `tree` and `list` for root modules |
 //! | | `login` | `login`, `logout` and `auth status`: OAuth with PKCE, the callback server |
 //! | | `context` | the settings of a run, and the clients and package sources built from them |

@@ -30,10 +30,11 @@ pub use h1::{hash_directory, hash_zip};
 pub use module::{ChecksumSource, ModuleChecksum, ModuleFormat, ModuleLimits, unpack_module};
 pub(crate) use module::{
     FileChanges, FileList, ModuleArchiveError, ModuleFilesError, ModuleHashError, ModuleHashes,
-    ModuleWriter, UrlFormat, check_installable, check_size, digest_module, hash_installable,
-    hash_module, is_visible_copy, is_within_limits, pack_module,
+    ModuleWriter, PackedFiles, UrlFormat, check_installable, check_size, digest_module,
+    hash_installable, hash_module, is_visible_copy, is_within_limits, pack_module,
 };
 pub(crate) use plugin_name::is_plugin_name;
 pub(crate) use streaming::{StreamedContents, StreamingArchive};
 pub(crate) use unpack::PackageContents;
 pub use unpack::{inspect, unpack};
+pub(crate) use zip_reader::{ZipEntry, ZipReader};

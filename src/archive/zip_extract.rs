@@ -84,6 +84,22 @@ impl ZipReader {
         Ok(digest)
     }
 
+    /// The content of one entry. The caller limits [`ZipEntry::size`], and verifies the digest of
+    /// the archive, since the CRC-32 is not compared.
+    pub(crate) fn read_to_vec(&self, entry: &ZipEntry) -> Result<Vec<u8>, ArchiveError> {
+        let mut bytes = Vec::new();
+        self.read_content(entry, |content| {
+            let read = Read::take(content, entry.size + 1).read_to_end(&mut bytes);
+            read.map_err(|source| ArchiveError::CorruptEntry {
+                entry: entry.escaped_name(),
+                source,
+            })
+        })?;
+
+        check_size(entry, bytes.len() as u64)?;
+        Ok(bytes)
+    }
+
     /// Passes the decompressed content of an entry to `read`.
     ///
     /// `zip` could inflate it, but only 8 KiB of input at a time.

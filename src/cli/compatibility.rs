@@ -7,7 +7,7 @@ use std::ffi::OsString;
 use clap::{Args, Command, CommandFactory};
 
 use crate::cli::args::GlobalArgs;
-use crate::cli::commands::mirror_address_hint;
+use crate::cli::commands::{MirrorArgs, mirror_address_hint};
 use crate::cli::definition::Cli;
 use crate::diagnostic::Hint;
 
@@ -25,9 +25,23 @@ pub fn translate_args(args: Vec<OsString>) -> Vec<OsString> {
         [providers, verb, rest @ ..] if providers == "providers" && verb == "mirror" => {
             translate_mirror(rest)
         }
+        [mirror, ..] if mirror == "mirror" => move_subcommand_first(words),
         _ => return args,
     };
     before.iter().cloned().chain(command).collect()
+}
+
+/// Turns `mirror -q list` into `mirror list -q`. After any option, even a global one, clap would
+/// take the subcommand for an address.
+fn move_subcommand_first(words: &[OsString]) -> Vec<OsString> {
+    let mut words = words.to_vec();
+
+    if let Some(index) = command_index(&words)
+        && MirrorArgs::has_subcommand(&arg_to_string(&words[index]))
+    {
+        words[1..=index].rotate_right(1);
+    }
+    words
 }
 
 /// Replaces `-chdir=DIR`, which `terraform` accepts before the command.

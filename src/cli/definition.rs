@@ -7,8 +7,8 @@ use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 use crate::cli::args::{GlobalArgs, SharedArgs, adjust_formats};
 use crate::cli::commands::{
     AuthArgs, CacheArgs, CompletionsArgs, ExecArgs, ExplainArgs, InstallArgs, ListArgs, LockArgs,
-    LoginArgs, LogoutArgs, ManArgs, MirrorArgs, OutdatedArgs, ServeArgs, TreeArgs, UpgradeArgs,
-    VerifyArgs, VersionsArgs,
+    LoginArgs, LogoutArgs, ManArgs, MirrorArgs, OutdatedArgs, PublishArgs, ServeArgs, TreeArgs,
+    UpgradeArgs, VerifyArgs, VersionsArgs,
 };
 use crate::cli::interrupt::OnHangup;
 use crate::cli::manual::ADDRESS_HELP;
@@ -139,7 +139,8 @@ pub enum Command {
     ///
     /// Select what to mirror with addresses, with `--root` or `--recursive`, and with `--lock`. You
     /// can combine them. Without any of these, mirrors what the project file describes, and what
-    /// all root modules in `--chdir` and below require.
+    /// all root modules in `--chdir` and below require. Without a project file, mirrors the root
+    /// module in `--chdir`.
     Mirror(Box<MirrorArgs>),
     /// Serve a mirror to unmodified `terraform`, `tofu` and `git`
     ///
@@ -151,7 +152,18 @@ pub enum Command {
     ///
     /// Every option has a variable, such as `PROVENDER_SERVE_TOKEN_FILE` for `--token-file`. Set a
     /// flag to `true` or `false`, and separate repeated values by commas.
-    Serve(ServeArgs),
+    Serve(Box<ServeArgs>),
+    /// Publish your own module or provider
+    ///
+    /// Uploads it to the `provender serve` at the host of the address, with your token for that
+    /// host. A published version never changes: the same content succeeds again, and other content
+    /// fails.
+    ///
+    /// A module has the files that git tracks, or all files outside a repository, less those in
+    /// `.terraformignore`. It never has state, `.terraform`, or untracked `*.tfvars`,
+    /// `*.tfvars.json` and `.env*`. A provider needs its archives, SHA256SUMS and the signature, as
+    /// goreleaser leaves them in `dist`.
+    Publish(PublishArgs),
     /// Lock providers, for several platforms at once, and modules
     ///
     /// Providers: writes exactly what `terraform providers lock` or `tofu providers lock` would,
@@ -259,9 +271,11 @@ impl Command {
             Self::Cache(_) | Self::Completions(_) | Self::Man(_) => {
                 CommandOptions { ignores_project_file: true, ..CommandOptions::default() }
             }
-            Self::Serve(_) | Self::Login(_) | Self::Logout(_) | Self::Auth(_) => {
-                CommandOptions::default()
-            }
+            Self::Serve(_)
+            | Self::Publish(_)
+            | Self::Login(_)
+            | Self::Logout(_)
+            | Self::Auth(_) => CommandOptions::default(),
         }
     }
 

@@ -8,7 +8,7 @@ use crate::cli::definition::Cli;
 /// The headings in the program's own help, with their commands.
 const GROUPS: [(&str, &[&str]); 3] = [
     ("Root modules", &["install", "lock", "verify", "outdated", "upgrade", "tree", "list", "exec"]),
-    ("Mirrors", &["mirror", "serve"]),
+    ("Mirrors", &["mirror", "serve", "publish"]),
     ("Registries and cache", &["login", "logout", "auth", "versions", "explain", "cache"]),
 ];
 
@@ -76,6 +76,7 @@ const SHORT_HELP: &[(&str, &str, &str)] = &[
         "mirror lock recursive root unused-for dry-run check yes json",
         "--mirror DIR --unused-for 30d",
     ),
+    ("mirror delete", "mirror dry-run yes json", "tf.example.com/acme/vpc/aws@1.4.0 --mirror DIR"),
     ("mirror copy", "from to platform dry-run check json", "--from DIR --to s3://bucket/mirror"),
     ("mirror export", "since mirror json", "update.tar --since receipt.json"),
     ("mirror import", "digest mirror replace dry-run json", "update.tar --mirror DIR"),
@@ -85,6 +86,12 @@ const SHORT_HELP: &[(&str, &str, &str)] = &[
         "serve",
         "listen tls-cert tls-key pull-through upstream token-file public-url access-log",
         "mirror --pull-through",
+    ),
+    (
+        "publish",
+        "key mirror dry-run json",
+        "tf.example.com/acme/vpc/aws@1.4.0 modules/vpc\n\
+         tf.example.com/acme/net@2.0.0 dist --key release.asc",
     ),
     ("versions", "mirror tool json", "hashicorp/aws"),
     ("explain", "platform mirror tool json", "hashicorp/aws"),

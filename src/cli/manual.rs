@@ -147,6 +147,11 @@ const ENVIRONMENT: &[(&str, &str)] = &[
         "PROVENDER_SERVE_*",
         "Any option of `serve`, e.g. `PROVENDER_SERVE_TOKEN_FILE` for `--token-file`. Set a flag to `true` or `false`, and separate repeated values by commas.",
     ),
+    ("PROVENDER_SERVE_SIGNING_SECRET", "The secret itself, instead of `--signing-secret-file`."),
+    (
+        "PROVENDER_SERVE_OIDC_CLIENT_SECRET",
+        "The secret itself, instead of `--oidc-client-secret-file`.",
+    ),
     (
         "TF_CLI_CONFIG_FILE, TERRAFORM_CONFIG",
         "The CLI configuration file, which replaces all others. The second variable is used if the first is unset.",
@@ -540,6 +545,12 @@ const JSON_RESULTS: &[(&str, &str)] = &[
         "mirror prune",
         "As for `mirror list`, for the unused versions with their status before the run. Also \
          `dry_run`, and `empties_mirror` (whether nothing remains).",
+    ),
+    ("mirror delete", "`address`, `version` and `dry_run`."),
+    (
+        "publish",
+        "`address`, `version`, `files`, `size` (bytes) and `action` (`published`, `kept`, \
+         `restored` or `would_publish`). `mirror list` then has `published: true` for the version.",
     ),
     (
         "mirror export",

@@ -13,7 +13,12 @@ use clap::{Arg, ArgAction, ArgMatches, Command, CommandFactory as _};
 use crate::cli::definition::Cli;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::settings::Environment;
-use crate::settings::environment::PROVENDER_SERVE_PREFIX;
+use crate::settings::environment::{
+    PROVENDER_SERVE_OIDC_CLIENT_SECRET, PROVENDER_SERVE_PREFIX, PROVENDER_SERVE_SIGNING_SECRET,
+};
+
+/// The variables that never become arguments. The server reads them itself.
+const SECRETS: [&str; 2] = [PROVENDER_SERVE_OIDC_CLIENT_SECRET, PROVENDER_SERVE_SIGNING_SECRET];
 
 /// Adds the options that variables set to a command line of `serve`. Fails if a value is invalid.
 pub(super) fn add_serve_variables(
@@ -48,7 +53,9 @@ pub(super) fn add_serve_variables(
 /// The variables that have the prefix but name no option, usually by a typing error.
 pub(super) fn unknown_serve_variables(environment: &Environment) -> Vec<&str> {
     let serve = serve_command();
-    let is_known = |name: &str| variables(&serve).any(|variable| variable.name == name);
+    let is_known = |name: &str| {
+        SECRETS.contains(&name) || variables(&serve).any(|variable| variable.name == name)
+    };
 
     names_with_prefix(environment).filter(|name| !is_known(name)).collect()
 }
@@ -88,11 +95,10 @@ impl Variable<'_> {
         };
         let excludes = |a: &Arg, b: &Arg| self.serve.get_arg_conflicts_with(a).contains(&b);
 
-        variables(self.serve).map(|other| other.option).filter(|other| is_given(other)).any(
-            |other| {
-                other == self.option || excludes(other, self.option) || excludes(self.option, other)
-            },
-        )
+        let options = variables(self.serve).map(|other| other.option);
+        options.chain(self.serve.get_positionals()).filter(|other| is_given(other)).any(|other| {
+            other == self.option || excludes(other, self.option) || excludes(self.option, other)
+        })
     }
 
     /// The arguments that mean the same as `value`.
@@ -155,7 +161,7 @@ mod tests {
     #[test]
     fn every_option_has_a_variable() {
         for option in serve_command().get_arguments() {
-            // The mirror has `PROVENDER_MIRROR`.
+            // The argument has the variable of `--mirror`.
             if ["help", "version", "mirror"].contains(&option.get_id().as_str()) {
                 continue;
             }
@@ -180,6 +186,7 @@ mod tests {
             ("serve -- m", "PULL_THROUGH", "True", "serve --pull-through -- m"),
             ("serve", "PULL_THROUGH", "false", "serve"),
             ("serve", "LISTEN", "", "serve"),
+            ("serve a", "MIRROR", "b", "serve a"),
             ("serve", "VERBOSE", "2", "serve --verbose --verbose"),
             ("serve -q", "VERBOSE", "1", "serve -q"),
             ("serve -v", "QUIET", "1", "serve -v"),

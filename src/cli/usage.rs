@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::{io, process};
 
 use clap::CommandFactory as _;
-use clap::error::{ContextKind, ErrorKind};
+use clap::error::{ContextKind, ContextValue, ErrorKind};
 
 use crate::cli::compatibility::compat_hint;
 use crate::cli::definition::{Cli, innermost_command};
@@ -17,9 +17,14 @@ use crate::diagnostic::{ExitCode, Hint, hint};
 /// unchanged, unless that could break the layout, the format is JSON or there is a better hint.
 pub(super) fn report_usage(args: &[OsString], error: clap::Error) -> process::ExitCode {
     // Only a command line that prints help pays for its layout.
-    let error = command_with_help().try_get_matches_from(args).err().unwrap_or(error);
+    let mut error = command_with_help().try_get_matches_from(args).err().unwrap_or(error);
     if is_help_or_version(&error) {
         return print_clap_message(&error);
+    }
+
+    let command = command_name(args);
+    if command != "exec" {
+        remove_escape_tip(&mut error);
     }
 
     let format = requested_format(args);
@@ -31,7 +36,19 @@ pub(super) fn report_usage(args: &[OsString], error: clap::Error) -> process::Ex
 
     let hint = hint.unwrap_or_else(|| clap_hint(&error));
     let failure = ExitCode::Usage.error(clap_message(&error)).hint(hint);
-    finish(&plain_printer(format), &command_name(args), Err(failure))
+    finish(&plain_printer(format), &command, Err(failure))
+}
+
+/// Removes clap's tip to write an unknown option after `--`, where it would be an address or a path.
+fn remove_escape_tip(error: &mut clap::Error) {
+    let Some(ContextValue::StyledStrs(mut tips)) = error.remove(ContextKind::Suggested) else {
+        return;
+    };
+
+    tips.retain(|tip| !tip.to_string().contains("as a value"));
+    if !tips.is_empty() {
+        error.insert(ContextKind::Suggested, ContextValue::StyledStrs(tips));
+    }
 }
 
 /// The format for the error of a command line that does not parse: JSON or text.

@@ -33,7 +33,7 @@ pub(crate) use module_walk::{
     DependencyGraph, GraphCall, GraphModule, PACKAGE_PLACEHOLDER, ParsedPackages, TreeModule,
 };
 pub use module_walk::{ModuleWalk, UnresolvedCall};
-pub(crate) use root_kind::{RootKind, is_working_copy};
+pub(crate) use root_kind::{RootKind, has_configuration, is_working_copy};
 pub use root_module::RootModule;
 pub(crate) use root_module::data_dir;
 pub(crate) use root_modules::{
@@ -42,6 +42,7 @@ pub(crate) use root_modules::{
 };
 pub use scan::{CallSource, ModuleKind, ScanError, scan_module};
 pub(crate) use scan::{DeclaredProvider, StateLocation, has_unread_tests, is_configuration_file};
+pub(crate) use scan::{DeclaredValue, ModuleInterface, literal_call_sources};
 pub use state::{STATE_FILE, read_state_providers};
 pub(crate) use state::{read_workspace_providers, state_files};
 pub(crate) use terragrunt::{UnitEnvironment, UnitSource, UnknownPart};

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use crate::configuration::eval::EvalError;
 use crate::configuration::root_module::RootModule;
-use crate::configuration::scan::{ScanError, is_stack};
+use crate::configuration::scan::{ScanError, is_configuration_file, is_stack};
 use crate::configuration::terragrunt::{Unit, UnitEnvironment, UnitSource, UnknownPart, unit_file};
 use crate::fs;
 use crate::fs::RootedPath;
@@ -92,6 +92,13 @@ impl RootModule {
         copy.kind = RootKind::Plain;
         Some(copy)
     }
+}
+
+/// Whether `dir` has the files of any kind of root module.
+pub(crate) fn has_configuration(dir: &Path) -> bool {
+    let names = fs::file_names(dir).unwrap_or_default();
+
+    unit_file(dir).is_some() || names.iter().any(|name| is_configuration_file(name))
 }
 
 /// Whether Terragrunt has made `dir` to run the tool in.

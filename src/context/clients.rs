@@ -106,6 +106,7 @@ impl RunContext<'_> {
                 Some("1" | "true") => LfsPointers::Warn,
                 _ => LfsPointers::Refuse,
             },
+            bypasses_servers: sources.bypasses_servers,
             ..GitClient::default()
         }
     }
@@ -145,14 +146,6 @@ impl RunContext<'_> {
         &self,
         purpose: Purpose<'_>,
     ) -> Result<PackageSources, Diagnostic> {
-        self.package_sources_with(purpose, self.cli_config())
-    }
-
-    pub(crate) fn package_sources_with(
-        &self,
-        purpose: Purpose<'_>,
-        mut config: CliConfig,
-    ) -> Result<PackageSources, Diagnostic> {
         let kind = self.source_kind(purpose)?;
         if let SourceKind::Mirror(MirrorLocation::Dir(dir), _) = &kind
             && purpose != Purpose::VerifyInstalled
@@ -162,6 +155,12 @@ impl RunContext<'_> {
         }
 
         let tool = self.tool;
+        let bypasses_servers = purpose.bypasses_servers(&kind);
+
+        let mut config = self.cli_config();
+        if bypasses_servers {
+            config = config.without_server_settings(tool, self.environment);
+        }
         if purpose == Purpose::VerifyRegistry {
             self.remove_checkout_host_blocks(&mut config);
         }
@@ -181,7 +180,11 @@ impl RunContext<'_> {
         let access = access.with_tokens(with_token.map(|host| host.url("/")));
         let http = self.build_http_client(self.netrc_logins(), access)?;
 
-        let keys = if let Purpose::Publish { keys } = purpose { keys } else { None };
+        let keys = if let Purpose::Publish { keys } | Purpose::Repair { keys } = purpose {
+            keys
+        } else {
+            None
+        };
         let (mut known_signers, named) = self.signer_files(keys).read()?;
         // The target mirror checks the providers in the `--keys` file, so the sources need not.
         known_signers.remove_providers_in(&named);
@@ -193,6 +196,7 @@ impl RunContext<'_> {
         let discovery = self.discovery(tool, &http, &config, Arc::clone(&credentials));
         Ok(PackageSources {
             kind,
+            bypasses_servers,
             discovery: Arc::new(discovery),
             credentials,
             http,

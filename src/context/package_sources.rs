@@ -40,6 +40,8 @@ pub(crate) enum NetworkMode {
 /// Builds provider sources from the CLI configuration and the clients of one tool.
 pub(crate) struct PackageSources {
     pub(super) kind: SourceKind,
+    /// Whether the settings that a server has handed out are ignored.
+    pub(super) bypasses_servers: bool,
     pub(crate) config: CliConfig,
     pub(crate) http: Client,
     pub(crate) credentials: Arc<Credentials>,

@@ -32,6 +32,8 @@ pub(crate) enum Purpose<'a> {
     VerifyMirror(&'a MirrorLocation),
     /// To add them to a mirror. `keys` is the file of `--keys`.
     Publish { keys: Option<&'a Path> },
+    /// Like [`Self::Publish`], to correct the packages or keys that the mirror has.
+    Repair { keys: Option<&'a Path> },
     /// To add them to a mirror for a third party (promise 6).
     PublishOnRequest,
 }
@@ -83,17 +85,25 @@ impl Purpose<'_> {
             Self::VerifyMirror(mirror) => SourceKind::Mirror(mirror.clone(), AcceptedLayouts::Any),
 
             // The configured mirror and the installation methods may lead to the destination.
-            Self::Publish { .. } => match from.and_then(SourceOption::mirror) {
+            Self::Publish { .. } | Self::Repair { .. } => match from.and_then(SourceOption::mirror)
+            {
                 Some(mirror) => SourceKind::Mirror(mirror.clone(), AcceptedLayouts::Archives),
                 None => SourceKind::Registries,
             },
         })
     }
 
+    /// Whether to ignore the settings that a server has handed out. They may lead to the server of
+    /// the mirror that is written, which has only what is to be replaced.
+    pub(super) fn bypasses_servers(self, kind: &SourceKind) -> bool {
+        matches!(self, Self::Repair { .. } | Self::PublishOnRequest)
+            && *kind == SourceKind::Registries
+    }
+
     /// Who gets the packages, which decides the hosts that may be asked (promise 6).
     pub(super) fn download_purpose(self) -> DownloadPurpose {
         match self {
-            Self::Publish { .. } => DownloadPurpose::Publish,
+            Self::Publish { .. } | Self::Repair { .. } => DownloadPurpose::Publish,
             Self::PublishOnRequest => DownloadPurpose::PublishOnRequest,
             Self::Install
             | Self::InstallInto(_)

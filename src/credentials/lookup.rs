@@ -156,6 +156,14 @@ impl Credentials {
         })
     }
 
+    /// How to renew the token of `host`, if it is from the settings that a server has handed out.
+    pub(crate) fn renewal_hint(&self, host: &Hostname) -> Option<String> {
+        match &self.entries.get(host)?.source {
+            CredentialsSource::File(location) => CliConfig::renewal_hint(&location.file),
+            CredentialsSource::Variable(_) | CredentialsSource::Helper(_) => None,
+        }
+    }
+
     /// The hosts with an entry in variables or files, whether or not the token is usable.
     pub fn hosts(&self) -> impl Iterator<Item = &Hostname> {
         self.entries.keys()

@@ -41,6 +41,15 @@ impl TokenStorage {
             Some(entry) if Some(entry.location.file.as_path()) != file => {
                 // Only the user may edit a configuration file.
                 let (location, file) = (&entry.location, entry.location.file.user_display());
+                if let Some(hint) = CliConfig::renewal_hint(&location.file) {
+                    let message =
+                        format!("the token for `{host}` is from a server's settings in `{file}`");
+                    return Err(ExitCode::Local
+                        .error(message)
+                        .hint(hint)
+                        .hint("to stop using the server, delete the file"));
+                }
+
                 let message =
                     format!("the credentials for `{host}` were added manually in `{location}`");
                 return Err(ExitCode::Local.error(message).hint(format!(

@@ -1,4 +1,4 @@
-//! Which files of a checkout git ignores.
+//! Which files of a checkout git ignores, and which it tracks.
 //!
 //! The settings of the checkout's repository can be commands (promise 1). Git therefore works in an
 //! empty private repository, and reads only the checkout's index and ignore rules.
@@ -36,19 +36,12 @@ impl GitClient {
         work_tree: &Path,
         files: &[PathBuf],
     ) -> Result<Vec<IgnoredFile>, GitError> {
-        let git_dir = work_tree.join(".git");
-        let git_dir = read_path_file(&git_dir, "gitdir: ").unwrap_or(git_dir);
-        let workspace = self.create_empty_workspace().await?;
-        create_empty_view(&git_dir, &workspace.git_dir())?;
-
         let paths = files.iter().flat_map(|file| file.ancestors().take(2));
         let paths = paths.filter(|path| !path.as_os_str().is_empty());
         let input = GitInput::from_text(paths.map(|path| pathspec(path) + "\0").collect());
 
-        let mut command = workspace.command(&["check-ignore", "--stdin", "-z", "--verbose"]);
-        command.current_dir(work_tree);
-        command.env("GIT_WORK_TREE", work_tree).env("GIT_INDEX_FILE", git_dir.join("index"));
-        let output = workspace.capture_output(&mut command, CommandKind::Local, input).await?;
+        let arguments = ["check-ignore", "--stdin", "-z", "--verbose"];
+        let output = self.read_checkout(work_tree, work_tree, &arguments, input).await?;
         let sources = parse_matches(&String::from_utf8_lossy(&output));
 
         let mut ignored = Vec::new();
@@ -64,6 +57,39 @@ impl GitClient {
             }
         }
         Ok(ignored)
+    }
+
+    /// The tracked files and submodules below `dir`, relative to it. Both arguments are absolute.
+    pub(crate) async fn tracked_files(
+        &self,
+        work_tree: &Path,
+        dir: &Path,
+    ) -> Result<Vec<PathBuf>, GitError> {
+        let output =
+            self.read_checkout(work_tree, dir, &["ls-files", "-z"], GitInput::Nothing).await?;
+
+        // Git lists `./` if `dir` itself is a submodule that is not checked out.
+        let names = String::from_utf8_lossy(&output);
+        Ok(names.split_terminator('\0').filter(|name| *name != "./").map(PathBuf::from).collect())
+    }
+
+    /// Runs git in `dir`, with the index of the checkout in `work_tree`.
+    async fn read_checkout(
+        &self,
+        work_tree: &Path,
+        dir: &Path,
+        arguments: &[&str],
+        input: GitInput,
+    ) -> Result<Vec<u8>, GitError> {
+        let git_dir = work_tree.join(".git");
+        let git_dir = read_path_file(&git_dir, "gitdir: ").unwrap_or(git_dir);
+        let workspace = self.create_empty_workspace().await?;
+        create_empty_view(&git_dir, &workspace.git_dir())?;
+
+        let mut command = workspace.command(arguments);
+        command.current_dir(dir);
+        command.env("GIT_WORK_TREE", work_tree).env("GIT_INDEX_FILE", git_dir.join("index"));
+        workspace.capture_output(&mut command, CommandKind::Local, input).await
     }
 }
 

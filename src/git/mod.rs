@@ -13,7 +13,7 @@
 //! - `access` decides which credentials and settings git gets, and follows redirects.
 //! - `client` prepares a private workspace, and `command` runs git in it.
 //! - `upload_pack` serves a private repository to a git client.
-//! - `ignore` finds the files of a checkout that git ignores.
+//! - `ignore` finds the files of a checkout that git ignores or tracks.
 //! - `error` maps git's messages to exit codes and hints.
 
 mod access;

@@ -32,6 +32,8 @@ pub(crate) struct OutgoingRequest<'a> {
 
 /// The slowest upload rate that the timeouts allow for.
 pub(crate) const MIN_UPLOAD_BYTES_PER_SEC: u64 = 32 << 10;
+/// The timeout of an upload whose caller watches its progress.
+const MAX_MONITORED_UPLOAD: Duration = Duration::from_secs(24 * 3600);
 
 impl<'a> OutgoingRequest<'a> {
     pub(crate) fn get(
@@ -45,6 +47,10 @@ impl<'a> OutgoingRequest<'a> {
 
     /// The time that sending the body may take.
     pub(crate) fn upload_timeout(&self) -> Duration {
+        if matches!(self.body, RequestBody::Monitored { .. }) {
+            return MAX_MONITORED_UPLOAD;
+        }
+
         Duration::from_secs(self.body.size() / MIN_UPLOAD_BYTES_PER_SEC)
     }
 }

@@ -10,9 +10,9 @@ use crate::http::get::{OverflowPolicy, read_response, with_timeout};
 use crate::http::origin;
 use crate::http::response::Response;
 use crate::http::transport_error::TransportErrorKind;
-use crate::secret::RedactedUrl;
+use crate::secret::{RedactedUrl, Secret};
 
-/// A form for the token endpoint of `login.v1`.
+/// A form for an OAuth token endpoint.
 ///
 /// The fields contain the authorization code and its verifier, so they are never logged or sent
 /// elsewhere. Redirects are returned as responses for the caller to interpret (facts/login 3).
@@ -22,8 +22,14 @@ pub struct PostRequest<'a> {
     pub url: Url,
     /// Names and values, in the order to send them.
     pub fields: &'a [(&'a str, &'a str)],
+    /// The id and secret of an OAuth client, for basic authentication (RFC 6749, 2.3.1).
+    pub client_login: Option<(&'a str, &'a Secret)>,
     /// The maximum size of the response in bytes.
     pub max_size: u64,
+}
+
+fn form_encode(text: &str) -> String {
+    form_urlencoded::byte_serialize(text.as_bytes()).collect()
 }
 
 impl Client {
@@ -37,13 +43,17 @@ impl Client {
         let client = self.client_for(self.document_pool(), &request.url, self.specified_by());
         let client = client.await?;
         let work = async {
-            let pending = client
+            let mut builder = client
                 .post(request.url.clone())
                 .header(CONTENT_TYPE, "application/x-www-form-urlencoded")
                 .header(ACCEPT, "application/json")
                 .header(ACCEPT_ENCODING, "identity")
-                .body(form)
-                .send();
+                .body(form);
+            if let Some((id, secret)) = request.client_login {
+                builder = builder.basic_auth(form_encode(id), Some(form_encode(secret.expose())));
+            }
+
+            let pending = builder.send();
             let url = request.url.clone();
             let response = receive_with_timeout(
                 pending,

@@ -1,9 +1,11 @@
 //! The body of a request.
 
 use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::{Bytes, BytesMut};
-use futures_util::stream;
+use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use reqwest::Body;
 use tokio::fs::File;
 use tokio::io::AsyncReadExt;
@@ -22,6 +24,13 @@ pub enum RequestBody {
         path: PathBuf,
         size: u64,
     },
+    /// `head`, followed by files with their sizes. `sent` counts the bytes, from which the caller
+    /// has to notice a stalled connection.
+    Monitored {
+        head: Bytes,
+        files: Vec<(PathBuf, u64)>,
+        sent: Arc<AtomicU64>,
+    },
 }
 
 impl RequestBody {
@@ -31,6 +40,9 @@ impl RequestBody {
             Self::Empty => 0,
             Self::Bytes(bytes) => bytes.len() as u64,
             Self::File { size, .. } => *size,
+            Self::Monitored { head, files, .. } => {
+                head.len() as u64 + files.iter().map(|(_, size)| size).sum::<u64>()
+            }
         }
     }
 
@@ -40,6 +52,16 @@ impl RequestBody {
             Self::Bytes(bytes) => bytes.clone().into(),
             Self::File { path, size } => {
                 Body::wrap_stream(stream::try_unfold((None, path.clone(), *size), read_next_chunk))
+            }
+            Self::Monitored { head, files, sent } => {
+                let read = |(path, size)| stream::try_unfold((None, path, size), read_next_chunk);
+                let chunks = stream::iter([Ok(head.clone())])
+                    .chain(stream::iter(files.clone()).flat_map(read));
+
+                let sent = Arc::clone(sent);
+                Body::wrap_stream(chunks.inspect_ok(move |chunk: &Bytes| {
+                    sent.fetch_add(chunk.len() as u64, Ordering::Relaxed);
+                }))
             }
         }
     }

@@ -1,8 +1,9 @@
 //! `mirror [ADDRESS…]`: adds providers and modules to a mirror.
 
-use std::mem;
+use std::{mem, slice};
 
 use crate::address::Tool;
+use crate::configuration::has_configuration;
 use crate::context::{Clients, RunContext};
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::http::SpecifiedBy;
@@ -42,10 +43,14 @@ pub(crate) async fn add(
     context: &RunContext<'_>,
     request: &AddRequest<'_>,
 ) -> Result<UpdateReport, Diagnostic> {
-    if request.targets.is_empty() && context.project.file().is_none() {
-        return Err(no_targets_error(context));
+    let mut targets = request.targets;
+    if targets.is_empty() && context.project.file().is_none() {
+        if !has_configuration(&context.dir) {
+            return Err(no_targets_error(context));
+        }
+        targets.roots = slice::from_ref(&context.dir);
     }
-    request.targets.note_omitted_modules(context);
+    targets.note_omitted_modules(context);
 
     let mode = request.destination.mode;
     let mirror = request.destination.open(context).await?;
@@ -53,7 +58,7 @@ pub(crate) async fn add(
     let policy = PolicyRun::start(&mirror, context.policy(), mode.write_mode()).await?;
 
     let mut update = Update::default();
-    for group in request.targets.groups(context).await? {
+    for group in targets.groups(context).await? {
         // A nested project file may name other platforms.
         let selection = if group.context.named_platforms().is_some() {
             request.select_packages(&group.context, &mirror).await?

@@ -60,6 +60,16 @@ impl Destination<'_> {
         open_mirror(context, &location).await
     }
 
+    fn purpose(&self) -> Purpose<'_> {
+        let keys = self.keys_file;
+
+        if self.new_keys == NewKeyPolicy::Accept || self.overwrite == Overwrite::Replace {
+            Purpose::Repair { keys }
+        } else {
+            Purpose::Publish { keys }
+        }
+    }
+
     pub(super) fn trust(&self, context: &RunContext<'_>) -> Result<TrustPolicy, Diagnostic> {
         let files = context.signer_files(self.keys_file);
 
@@ -77,7 +87,7 @@ impl<'a> ProviderWriter<'a> {
         destination: Destination<'a>,
         mirror: &'a Mirror,
     ) -> Result<Self, Diagnostic> {
-        let clients = context.clients(Purpose::Publish { keys: destination.keys_file })?;
+        let clients = context.clients(destination.purpose())?;
         let trust = destination.trust(context)?;
 
         Ok(Self { context, destination, mirror, trust, clients })

@@ -126,9 +126,9 @@ impl Mirror {
 /// has given their first package or has listed again, and for those that were pulled before.
 pub(super) fn mark_pulled(catalog: &mut Catalog, earlier: &Catalog, now: Timestamp) {
     let has_packages = |entry: &Entry| !entry.files(&earlier.id).is_empty();
-    let unmarked = catalog
-        .entries()
-        .filter(|entry| !entry.pulled && entry.status.is_listed() && has_packages(entry));
+    let unmarked = catalog.entries().filter(|entry| {
+        !entry.pulled && !entry.published && entry.status.is_listed() && has_packages(entry)
+    });
     let unmarked: Vec<EntryId> = unmarked.map(Entry::id).collect();
 
     for id in unmarked {

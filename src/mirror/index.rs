@@ -241,6 +241,7 @@ pub(crate) fn package_response(
         shasum: package.sha256.to_string(),
         signing_keys: SigningKeys { gpg_public_keys: Vec::from_iter(key) },
         packages: BTreeMap::new(),
+        own_release: catalog.is_published(&EntryId::Provider(id.version.clone())),
     }
 }
 

@@ -33,6 +33,9 @@ pub(crate) struct ListedEntry {
     pub name: String,
     pub version: Option<String>,
     pub status: Status,
+    /// Whether it came from `publish`.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub published: bool,
     pub platforms: Vec<Platform>,
     /// Of all its packages, in bytes.
     pub size: u64,
@@ -102,7 +105,7 @@ impl Listing {
 }
 
 impl ListedEntry {
-    fn new(catalog: &Catalog, entry: &Entry) -> Self {
+    pub(super) fn new(catalog: &Catalog, entry: &Entry) -> Self {
         let release = match &entry.contents {
             Contents::Provider(release) => Some(release),
             Contents::Module(_) | Contents::Repository(_) | Contents::Archive(_) => None,
@@ -112,6 +115,7 @@ impl ListedEntry {
             name: catalog.name(),
             version: entry.id().version(),
             status: entry.status.clone(),
+            published: entry.published,
             size: files.iter().map(|file| file.size).fold(0, u64::saturating_add),
             platforms: files.into_iter().filter_map(|file| file.platform).collect(),
             verdict: release.and_then(|it| Some(it.packages.values().next()?.verdict.clone())),

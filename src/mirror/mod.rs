@@ -8,7 +8,7 @@
 //! - *Index files* are what the tools read. They are a pure function of a catalog (`index`).
 //!
 //! Each command is a function that takes a request and returns a report: `add`, `copy`, `list`,
-//! `verify`, `prune`, `receipt`, `export` and `import`.
+//! `verify`, `prune`, `receipt`, `export`, `import`, `publish` and `delete`.
 //!
 //! Every command is one loop: read the catalog, observe, plan ([`MirrorPlan`]), apply, publish.
 //! Packages are written first and index files last, so clients can use the mirror at every moment.
@@ -31,6 +31,7 @@ mod plan;
 pub(crate) mod policy;
 pub(crate) mod providers;
 mod prune;
+pub(crate) mod publish;
 mod read_only;
 pub(crate) mod source;
 mod staged_file;

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::hash::Sha256Digest;
-use crate::mirror::catalog::{Catalog, EntryId};
+use crate::mirror::catalog::{Catalog, EntryId, ReservationState};
 use crate::mirror::index::{IndexFile, entry_files, is_download_response, list_files, list_paths};
 use crate::mirror::layout::{MirrorPath, PackageFile};
 
@@ -49,7 +49,7 @@ pub struct MirrorPlan {
     pub moves: Vec<PackageFile>,
     /// Those of entries come before the lists that lead to them.
     pub writes: Vec<IndexChange>,
-    /// Index files that must not exist.
+    /// Index files that must not exist, and the packages of deleted versions.
     pub deletes: Vec<MirrorPath>,
     /// Files that the catalog does not explain. A writer leaves them: they may be another writer's.
     pub strays: Vec<MirrorPath>,
@@ -84,6 +84,7 @@ impl MirrorPlan {
         for file in catalog.evicted_entries().flat_map(|entry| entry_files(catalog, entry)) {
             plan.deletes.extend(observed.remove_entry(&file.path).map(|(path, _)| path));
         }
+        plan.compare_reservations(catalog, &mut observed);
         for file in list_files(catalog) {
             plan.compare_index(None, file, &mut observed);
         }
@@ -105,6 +106,23 @@ impl MirrorPlan {
     /// Whether publishing the catalog would change nothing.
     pub fn is_published(&self) -> bool {
         self.moves.is_empty() && self.writes.is_empty() && self.deletes.is_empty()
+    }
+
+    /// The packages of a pending version may exist, and no file of a deleted one.
+    fn compare_reservations(&mut self, catalog: &Catalog, observed: &mut Observation) {
+        let paths = |file: PackageFile| [file.other_path(), file.path];
+
+        for entry in catalog.reserved_entries(ReservationState::Pending) {
+            for path in entry.files(&catalog.id).into_iter().flat_map(paths) {
+                observed.remove(&path);
+            }
+        }
+
+        for entry in catalog.reserved_entries(ReservationState::Deleted) {
+            let index_files = entry_files(catalog, entry).into_iter().map(|file| file.path);
+            let all = index_files.chain(entry.files(&catalog.id).into_iter().flat_map(paths));
+            self.deletes.extend(all.filter(|path| observed.remove(path).is_some()));
+        }
     }
 
     fn compare_package(&mut self, file: PackageFile, is_listed: bool, observed: &mut Observation) {

@@ -9,7 +9,7 @@ use crate::mirror::{CatalogId, Entry, Mirror, Overwrite};
 
 /// A temporary file that a backend can store.
 pub(crate) struct StagedFile {
-    content: TempFile,
+    pub(super) content: TempFile,
     pub sha256: Sha256Digest,
     /// In bytes.
     pub size: u64,

@@ -294,7 +294,7 @@ fn verify_checksums(
         return Err(TrustError::MissingKey);
     }
     let (parsed, signature) = (Shasums::parse(document), signature.clone());
-    Ok(ReleaseChecksums { verified, parsed, signature, signing_keys })
+    Ok(ReleaseChecksums { verified, parsed, signature, signing_keys, is_own_release: false })
 }
 
 #[cfg(test)]

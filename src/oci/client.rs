@@ -449,7 +449,12 @@ impl OciClient {
                 ("refresh_token", refresh.expose()),
             ];
             let response = http
-                .post_form(&PostRequest { url, fields: &fields, max_size: MAX_TOKEN_RESPONSE_SIZE })
+                .post_form(&PostRequest {
+                    url,
+                    fields: &fields,
+                    client_login: None,
+                    max_size: MAX_TOKEN_RESPONSE_SIZE,
+                })
                 .await?;
             if response.is_success() {
                 response

@@ -8,6 +8,7 @@ use futures_util::future::BoxFuture;
 use url::Url;
 
 use crate::address::Hostname;
+use crate::credentials::Credentials;
 use crate::diagnostic::{Diagnostic, ExitCode, ResultExt, Scope, hint};
 use crate::http::{
     Client, GetRequest, Response, RetryPolicy, SpecifiedBy, allow_host_hint, host_and_port,
@@ -49,6 +50,7 @@ pub(crate) struct ApiResponse {
     description: String,
     /// Whether the host's token may be sent to it.
     allows_token: bool,
+    credentials: Arc<Credentials>,
 }
 
 /// The URL of `path` below the URL of a service. Resolved as a relative reference: it replaces the
@@ -95,6 +97,7 @@ impl ApiClient {
             response,
             host: api_request.host.clone(),
             description: api_request.description,
+            credentials: Arc::clone(&self.discovery.credentials),
             allows_token: self.http.access_rules().allows_token(&api_request.host.url("/")),
         })
     }
@@ -180,10 +183,10 @@ impl ApiResponse {
             let reason =
                 hint!("the token for `{host}` may have expired or lack access to this address");
             return error(format!("rejected its credentials ({response})"))
-                .hint(reason.and(token_hint(host)));
+                .hint(reason.and(token_hint(host, &self.credentials)));
         }
         error(format!("requires credentials ({response}), but none are configured"))
-            .hint(token_hint(host))
+            .hint(token_hint(host, &self.credentials))
     }
 
     /// The error for a body that cannot be parsed.

@@ -26,7 +26,7 @@ pub use network_mirror::{ArchiveEntry, MirrorIndex, NetworkMirrorClient, Version
 pub(crate) use network_mirror::{mirror_host, require_mirror_success};
 pub(crate) use providers::{
     AvailableVersion, GpgPublicKey, ListedPlatform, ListedVersion, RegistryPackageMeta,
-    ReportedPackage, SigningKeys, VersionsResponse,
+    ReportedPackage, SigningKeys, VersionsResponse, is_supported_protocol,
 };
 pub use providers::{
     AvailableVersions, PackageResponse, ProviderRegistryClient, ProviderRegistryError,

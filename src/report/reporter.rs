@@ -57,6 +57,10 @@ pub trait Reporter: Send + Sync {
     fn on_download_end(&self, _id: &PackageId) {}
     /// The package is done: installed, kept or failed.
     fn on_finish(&self, outcome: &PackageOutcome);
+    /// The only upload of the run begins, with this many bytes.
+    fn on_upload_start(&self, _size: u64) {}
+    /// This many of them are sent in total.
+    fn on_upload_progress(&self, _sent: u64) {}
     /// For messages that are worth a line in a normal run.
     fn note(&self, text: &str);
     /// A message about one root module. A run over many prints only `for_all`, once.

@@ -20,8 +20,14 @@ use crate::server::settings::BaseUrl;
 pub(crate) const ACCESS_LOG_TARGET: &str = "provender::access_log";
 
 const MAX_FIELD_LEN: usize = 1000;
-const ESCAPED: &AsciiSet =
-    &NON_ALPHANUMERIC.remove(b'/').remove(b'.').remove(b'-').remove(b'_').remove(b'+').remove(b'%');
+const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC
+    .remove(b'/')
+    .remove(b'.')
+    .remove(b'-')
+    .remove(b'_')
+    .remove(b'+')
+    .remove(b'%')
+    .remove(b'@');
 
 /// The format of the access log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -47,6 +53,13 @@ struct TokenName(Arc<OnceLock<String>>);
 pub(super) fn record_token(request: &Parts, token: &Token) {
     if let Some(TokenName(name)) = request.extensions.get() {
         name.get_or_init(|| field(token.name()));
+    }
+}
+
+/// Like [`record_token`], for a signed-in user. No token's name has an unescaped `:`.
+pub(super) fn record_user(request: &Parts, user: &str) {
+    if let Some(TokenName(name)) = request.extensions.get() {
+        name.get_or_init(|| format!("user:{}", field(user)));
     }
 }
 

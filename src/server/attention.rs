@@ -56,15 +56,12 @@ struct Failure {
 
 impl Notice {
     pub(super) fn new(catalog: &Catalog, entry: &EntryId, problem: String, remedy: String) -> Self {
-        let subject = match entry.version() {
-            Some(version) => format!("{} {version}", catalog.name()),
-            None => catalog.name(),
-        };
+        let subject = subject(catalog, entry);
 
         Self { catalog: catalog.id.clone(), subject, problem, remedy, since: Timestamp::now() }
     }
 
-    fn log_line(&self) -> String {
+    pub(super) fn log_line(&self) -> String {
         format!("{}: {}; {}", self.subject, self.problem, self.remedy)
     }
 }
@@ -99,7 +96,7 @@ impl Attention {
         notices
     }
 
-    /// Logs a failed pull. Shows it until `entry` gains a package, or for `period`.
+    /// Shows a failed pull until `entry` gains a package, or for `period`.
     pub(super) fn add_failure(
         &self,
         catalog: &Catalog,
@@ -107,8 +104,6 @@ impl Attention {
         mut notice: Notice,
         period: Duration,
     ) {
-        self.log(notice.log_line());
-
         let key = (catalog.id.clone(), entry.clone());
         let mut failures = self.0.failures.lock();
         if let Some(earlier) = failures.get(&key) {
@@ -181,7 +176,7 @@ impl Attention {
         }
     }
 
-    fn log(&self, line: String) {
+    pub(super) fn log(&self, line: String) {
         let mut logged = self.0.logged.lock();
         if logged.get(&line).is_some_and(|time| time.elapsed() < LOG_INTERVAL) {
             return;
@@ -192,6 +187,14 @@ impl Attention {
 
         tracing::warn!("{line}");
         logged.insert(line, Instant::now());
+    }
+}
+
+/// How notices and the log name an entry: an address and a version, or a repository.
+pub(super) fn subject(catalog: &Catalog, entry: &EntryId) -> String {
+    match entry.version() {
+        Some(version) => format!("{} {version}", catalog.name()),
+        None => catalog.name(),
     }
 }
 

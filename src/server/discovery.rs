@@ -3,36 +3,46 @@
 //!
 //! Their requests do not say which registry they mean. A namespace that the mirror has under the
 //! server's own name comes only from there (promise 9), and any other from a public registry.
+//! A server that accepts or has own releases does the latter only with `--public-fallback`.
 
 use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use axum::http::StatusCode;
 use axum::http::request::Parts;
+use futures_util::future::join_all;
 use serde_json::json;
 use tokio::sync::Mutex;
 
 use crate::address::{Hostname, Tool};
-use crate::mirror::{CatalogId, Mirror};
+use crate::mirror::CatalogId;
 use crate::server::refusal::Refusal;
 use crate::server::reply::{Reply, to_json};
 use crate::server::request::requested_origin;
 use crate::server::routes::{DEFAULT_HOST, Route, Service, UnqualifiedRoute, parse_host};
+use crate::server::sign_in::login_service;
 use crate::server::state::ServerState;
 use crate::server::urls::Urls;
 use crate::server::{modules, providers};
 
 const NAMESPACES_TTL: Duration = Duration::from_secs(10);
+const MAX_CONCURRENT_READS: usize = 16;
 
 /// The discovery document of the server, or of one `registry` in it. It needs no token, so it does
 /// not depend on what the mirror has.
-pub(super) fn services(registry: Option<&Hostname>, urls: &Urls<'_>) -> Reply {
+pub(super) fn services(state: &ServerState, registry: Option<&Hostname>, urls: &Urls<'_>) -> Reply {
     let host = registry.map_or(DEFAULT_HOST, Hostname::for_comparison);
 
-    Reply::Metadata(to_json(&json!({
+    let mut document = json!({
         "modules.v1": urls.service(Service::Modules, host),
         "providers.v1": urls.service(Service::Providers, host),
-    })))
+    });
+    if registry.is_none() && state.access.current().sign_in.is_some() {
+        document["login.v1"] = login_service(urls.base());
+    }
+
+    Reply::Metadata(to_json(&document))
 }
 
 /// Responds as the registry that the request means.
@@ -46,6 +56,12 @@ pub(super) async fn get(
         if is_own(state, &host, route).await? {
             return get_from(state, route.on_host(host.for_comparison()), urls, request).await;
         }
+    }
+
+    if !may_fall_back(state, &route.namespace).await? {
+        let reason =
+            "not among this server's own releases; public packages need `--public-fallback`";
+        return Err(Refusal::new(StatusCode::NOT_FOUND, reason));
     }
 
     // The registries have different builds of some providers, and bots assume Terraform's.
@@ -107,37 +123,93 @@ async fn is_own(
         return Ok(true);
     }
 
-    state.namespaces.contains(&state.mirror, host, &route.namespace).await
+    let name = (host.clone(), route.namespace.to_lowercase());
+    Ok(state.namespaces.current(state).await?.names.contains(&name))
+}
+
+/// Whether a public registry may respond for `namespace`, under whichever name the server was reached.
+async fn may_fall_back(state: &ServerState, namespace: &str) -> Result<bool, Refusal> {
+    if !state.publishing.has_public_fallback {
+        return Ok(!is_publishing(state).await?);
+    }
+
+    let list = state.namespaces.current(state).await?;
+    let name = namespace.to_lowercase();
+    let is_published = list.published.contains(&name) || list.unreadable.contains(&name);
+
+    Ok(!is_published && !state.access.current().grants(namespace))
+}
+
+/// Whether the server accepts or has own releases. A catalog that cannot be read may have some.
+pub(super) async fn is_publishing(state: &ServerState) -> Result<bool, Refusal> {
+    if state.access.current().accepts_uploads() {
+        return Ok(true);
+    }
+
+    let list = state.namespaces.current(state).await?;
+    Ok(!list.published.is_empty() || !list.unreadable.is_empty())
 }
 
 /// The namespaces of a mirror's providers and modules. Listing a bucket is too slow for each request.
 #[derive(Debug, Default)]
-pub(super) struct Namespaces(Mutex<Option<NamespaceList>>);
+pub(super) struct Namespaces(Mutex<Option<Arc<NamespaceList>>>);
 
+/// In lower case, since registries ignore the case.
 #[derive(Debug)]
 struct NamespaceList {
-    /// In lower case, since registries ignore the case.
     names: HashSet<(Hostname, String)>,
+    /// Those with own releases. None ever leaves this set.
+    published: HashSet<String>,
+    /// Those with a catalog that this listing could not read, and that may have own releases.
+    unreadable: HashSet<String>,
     listed: Instant,
 }
 
 impl Namespaces {
-    async fn contains(
-        &self,
-        mirror: &Mirror,
-        host: &Hostname,
-        namespace: &str,
-    ) -> Result<bool, Refusal> {
-        let mut list = self.0.lock().await;
-        if list.as_ref().is_none_or(|list| list.listed.elapsed() > NAMESPACES_TTL) {
-            let ids = mirror.backend().catalog_ids().await?;
-            let names = ids.iter().filter_map(catalog_namespace).collect();
-            *list = Some(NamespaceList { names, listed: Instant::now() });
+    async fn current(&self, state: &ServerState) -> Result<Arc<NamespaceList>, Refusal> {
+        let mut cached = self.0.lock().await;
+        if let Some(list) = cached.as_ref().filter(|list| list.listed.elapsed() <= NAMESPACES_TTL) {
+            return Ok(Arc::clone(list));
         }
 
-        let name = (host.clone(), namespace.to_lowercase());
-        Ok(list.as_ref().is_some_and(|list| list.names.contains(&name)))
+        let mut ids = state.mirror.backend().catalog_ids().await?;
+        let names = ids.iter().filter_map(catalog_namespace).collect();
+
+        let mut published = cached.as_ref().map(|list| list.published.clone()).unwrap_or_default();
+        let mut unreadable = HashSet::new();
+
+        ids.retain(CatalogId::may_have_own_releases);
+        for batch in ids.chunks(MAX_CONCURRENT_READS) {
+            let reads: Vec<_> =
+                batch.iter().map(|id| new_own_namespace(state, id, &published)).collect();
+            let found = join_all(reads).await;
+
+            for (id, result) in batch.iter().zip(found) {
+                match result {
+                    Ok(namespace) => published.extend(namespace),
+                    Err(_) => unreadable.extend(catalog_namespace(id).map(|(_, name)| name)),
+                }
+            }
+        }
+
+        let list = NamespaceList { names, published, unreadable, listed: Instant::now() };
+        Ok(Arc::clone(cached.insert(Arc::new(list))))
     }
+}
+
+/// The namespace of a catalog with own releases, unless it is `known`.
+async fn new_own_namespace(
+    state: &ServerState,
+    id: &CatalogId,
+    known: &HashSet<String>,
+) -> Result<Option<String>, Refusal> {
+    let Some((_, namespace)) = catalog_namespace(id) else { return Ok(None) };
+    if known.contains(&namespace) {
+        return Ok(None);
+    }
+
+    let catalog = state.catalog_or_empty(id).await?;
+    Ok(catalog.has_own_releases().then_some(namespace))
 }
 
 fn catalog_namespace(id: &CatalogId) -> Option<(Hostname, String)> {

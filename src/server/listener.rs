@@ -36,6 +36,7 @@ use crate::server::reload::Reloadable;
 use crate::server::request::Connection;
 use crate::server::settings::BaseUrl;
 use crate::server::state::ServerState;
+use crate::server::upload::PublishingOptions;
 use crate::server::write_timeout::WriteTimeout;
 
 /// The pause after `accept` has failed, usually for lack of file descriptors.
@@ -56,6 +57,7 @@ pub(crate) struct ServerOptions {
     pub(crate) public_url: Option<BaseUrl>,
     /// `None` if the server hands out only what its mirror has.
     pub(crate) pull_through: Option<PullThroughOptions>,
+    pub(crate) publishing: PublishingOptions,
     pub(crate) listen: SocketAddr,
     pub(crate) tls: Option<Reloadable<ServerConfig>>,
     /// How long a client may take for the handshake or the headers, or pause in a body.
@@ -92,10 +94,10 @@ impl Server {
             error.caused_by(&cause).hint("choose another address with `--listen`")
         };
         let listener = TcpListener::bind(listen).await.map_err(cannot_listen)?;
-        let url =
-            BaseUrl::from_socket(listener.local_addr().map_err(cannot_listen)?, tls.is_some());
+        let address = listener.local_addr().map_err(cannot_listen)?;
+        let url = BaseUrl::from_socket(address, tls.is_some());
 
-        let state = Arc::new(ServerState::new(mirror, options));
+        let state = Arc::new(ServerState::new(mirror, options, address.port()));
         let router = router(Arc::clone(&state), timeout);
         Ok(Self { listener, url, state, service: Service { router, tls, timeout } })
     }

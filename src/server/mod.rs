@@ -8,8 +8,10 @@
 //! - `middleware` runs `metrics` and `access_log` for every request.
 //! - `routes` lists all requests. `pipeline` parses one, applies `host_check` and `access`, and calls
 //!   `providers`, `modules`, `git`, `archives`, `files`, `discovery` or `settings`.
+//! - `sign_in` issues tokens to the users of an OIDC issuer.
 //! - `reply` has the responses of the registry protocols, and `urls` makes the URLs in them.
 //! - `pull_through` adds what the mirror lacks, from the allowed upstreams.
+//! - `upload` accepts own releases.
 //! - `capacity` keeps the mirror within its size limit, and finishes interrupted pulls.
 //! - `catalogs` keeps catalogs in memory, and is the only code that looks for them.
 //! - `policy` applies the project file to them, and `activity` records requests.
@@ -46,9 +48,11 @@ mod reply;
 mod request;
 mod routes;
 mod settings;
+mod sign_in;
 mod startup;
 mod state;
 mod tls;
+mod upload;
 mod urls;
 mod write_timeout;
 
@@ -56,5 +60,6 @@ pub(crate) use access_log::{ACCESS_LOG_TARGET, LogFormat};
 pub(crate) use settings::{
     BaseUrl, SettingsKind, SettingsReport, SettingsRequest, mirror_settings,
 };
-pub(crate) use startup::{PullThroughRequest, ServeRequest, ServerStart, TokenFiles, serve};
+pub(crate) use sign_in::{RequiredClaim, SignInOptions};
+pub(crate) use startup::{AccessRequest, PullThroughRequest, ServeRequest, ServerStart, serve};
 pub(crate) use tls::TlsFiles;

@@ -37,7 +37,7 @@ pub(super) async fn get(
         state.activity.record_list(&stored);
     }
 
-    if let Some(upstream) = UpstreamModule::new(state, addr, catalog)
+    if let Some(upstream) = UpstreamModule::new(state, addr, catalog).await
         && !upstream.is_stored(route)
     {
         return Box::pin(upstream.get(route, urls, request)).await;
@@ -45,7 +45,7 @@ pub(super) async fn get(
 
     match route {
         ModuleRoute::Versions => {
-            let render = |catalog: &Catalog| stored_versions(catalog, &state.attention);
+            let render = |catalog: &Catalog| stored_versions(catalog, None, &state.attention);
             let body = stored.document(Some(DocumentKey::ModuleList), render)?;
             Ok(Reply::List(body))
         }
@@ -76,8 +76,12 @@ pub(super) async fn send_version(
 }
 
 /// A module's `versions`, without those of an upstream.
-pub(super) fn stored_versions(catalog: &Catalog, attention: &Attention) -> Result<Bytes, Refusal> {
-    module_versions(catalog, BTreeMap::new(), attention).ok_or_else(Refusal::not_found)
+pub(super) fn stored_versions(
+    catalog: &Catalog,
+    warning: Option<&str>,
+    attention: &Attention,
+) -> Result<Bytes, Refusal> {
+    module_versions(catalog, BTreeMap::new(), warning, attention).ok_or_else(Refusal::not_found)
 }
 
 /// A module's `versions`: those of its catalog, and the `upstream` ones.
@@ -88,6 +92,7 @@ pub(super) fn stored_versions(catalog: &Catalog, attention: &Attention) -> Resul
 pub(super) fn module_versions(
     catalog: &Catalog,
     upstream: BTreeMap<&ModuleVersion, Status>,
+    warning: Option<&str>,
     attention: &Attention,
 ) -> Option<Bytes> {
     let stored = catalog.entries().filter_map(|entry| {
@@ -114,6 +119,13 @@ pub(super) fn module_versions(
     });
 
     let versions: Vec<_> = offered.map(|(version, _)| json!({ "version": version })).collect();
-    (!versions.is_empty())
-        .then(|| json!({ "modules": [{ "versions": versions }] }).to_string().into())
+    if versions.is_empty() {
+        return None;
+    }
+
+    let mut document = json!({ "modules": [{ "versions": versions }] });
+    if let Some(warning) = warning {
+        document["warnings"] = json!([warning]);
+    }
+    Some(document.to_string().into())
 }

@@ -18,15 +18,13 @@ pub(crate) fn origin_factory(
     context: &RunContext<'_>,
     upstreams: &Upstreams,
 ) -> Result<OriginFactory, Diagnostic> {
-    let config = context.cli_config().without_server_settings(context.tool, context.environment);
-    let sources = context.package_sources_with(Purpose::PublishOnRequest, config)?;
+    let sources = context.package_sources(Purpose::PublishOnRequest)?;
     warn_about_ignored_config(context, &sources, upstreams);
 
     let template = context.module_resolver(&sources, None);
     template.trust_hosts(upstreams.hosts());
     let mut getter = template.getter;
     getter.git.terminal = None;
-    getter.git.bypasses_servers = true;
 
     let policy = OriginPolicy {
         // Only OpenTofu's registry may omit signatures, whichever tool this machine has.

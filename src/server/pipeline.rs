@@ -12,16 +12,19 @@ use axum::{Router, middleware};
 use tower_http::catch_panic::CatchPanicLayer;
 use tower_http::timeout::RequestBodyTimeoutLayer;
 
-use crate::server::access::Token;
+use crate::server::access::Identity;
 use crate::server::middleware::around_request;
 use crate::server::pull_through::pull;
 use crate::server::refusal::Refusal;
 use crate::server::request::base_url;
 use crate::server::routes::Route;
 use crate::server::settings::{self, BaseUrl};
+use crate::server::sign_in::{self, browser};
 use crate::server::state::ServerState;
 use crate::server::urls::Urls;
-use crate::server::{archives, discovery, files, git, host_check, modules, page, providers};
+use crate::server::{
+    archives, discovery, files, git, host_check, modules, page, providers, upload,
+};
 
 pub(super) fn router(state: Arc<ServerState>, timeout: Duration) -> Router {
     Router::new()
@@ -46,10 +49,15 @@ async fn respond(
     }
 
     let access = state.access.current();
-    let token = access.admit(route.as_ref().ok(), &request)?;
+    let identity = match access.admit(route.as_ref().ok(), &request) {
+        Err(refusal) if access.sign_in.is_some() => {
+            return browser::ask_to_sign_in(route.as_ref().ok(), &request).ok_or(refusal);
+        }
+        admitted => admitted?,
+    };
 
     let response = match &route {
-        Ok(route) => dispatch(&state, route, token, &request, body).await,
+        Ok(route) => dispatch(&state, route, identity.as_ref(), &request, body).await,
         Err(refusal) => redirect_to_home(&state, &original).ok_or_else(|| refusal.clone()),
     };
     let refusal = match response {
@@ -57,8 +65,13 @@ async fn respond(
         response => return response,
     };
 
-    // The original URL of a module archive can have any path.
-    match Box::pin(archives::get(&state, &original, &request)).await {
+    // The original URL of a module archive can have any path, also that of an open route.
+    let archive = match access.admit(None, &request) {
+        Ok(_) => Box::pin(archives::get(&state, &original, &request)).await,
+        Err(_) => Err(Refusal::not_found()),
+    };
+
+    match archive {
         Err(other) if other.is_unknown_path() => {
             if let Ok(route) = &route {
                 log_miss(route, &request);
@@ -73,11 +86,11 @@ async fn respond(
 async fn dispatch(
     state: &Arc<ServerState>,
     route: &Route,
-    token: Option<&Token>,
+    identity: Option<&Identity<'_>>,
     request: &Parts,
     body: Body,
 ) -> Result<Response, Refusal> {
-    let urls = || base_url(request).map(|base| Urls::new(base, token));
+    let urls = || base_url(request).map(|base| Urls::new(base, identity));
 
     Ok(match route {
         Route::Provider(addr, route) => {
@@ -86,7 +99,9 @@ async fn dispatch(
         Route::Module(addr, route) => {
             modules::get(state, addr, route, &urls()?, request).await?.into_response()
         }
-        Route::Discovery(host) => discovery::services(host.as_ref(), &urls()?).into_response(),
+        Route::Discovery(host) => {
+            discovery::services(state, host.as_ref(), &urls()?).into_response()
+        }
         Route::Unqualified(route) => {
             Box::pin(discovery::get(state, route, &urls()?, request)).await?.into_response()
         }
@@ -96,16 +111,23 @@ async fn dispatch(
 
         Route::Catalog(id) => files::get_catalog(state, id).await?,
         Route::SourceFile(id, path) => files::get_source_file(state, id, path, request).await?,
+        Route::Upload(id) => {
+            let token = identity.and_then(Identity::file_token);
+            Box::pin(upload::respond(state, id, token, request, body)).await?
+        }
         Route::Pull(target) => Box::pin(pull::get(state, target.clone())).await?,
 
+        Route::SignIn(route) => Box::pin(sign_in::respond(state, *route, request, body)).await?,
         Route::Page(route) => Box::pin(page::get(state, route, request)).await?,
         Route::CliConfig => {
             let url = base_url(request)?;
-            Box::pin(settings::serve::cli_config(state, &url, token, request.uri.query())).await?
+            Box::pin(settings::serve::cli_config(state, &url, identity, request.uri.query()))
+                .await?
         }
         Route::GitConfig => {
             let url = base_url(request)?;
-            Box::pin(settings::serve::git_config(state, &url, token, request.uri.query())).await?
+            Box::pin(settings::serve::git_config(state, &url, identity, request.uri.query()))
+                .await?
         }
 
         Route::Health => "ok\n".into_response(),

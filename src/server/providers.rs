@@ -33,7 +33,7 @@ pub(super) async fn get(
         state.activity.record_list(&stored);
     }
 
-    if let Some(upstream) = Provider::new(state, addr, &stored.catalog)
+    if let Some(upstream) = Provider::new(state, addr, &stored.catalog).await
         && upstream.is_needed(route)
     {
         let reply = Box::pin(upstream.get(route, urls, request)).await;

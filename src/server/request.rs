@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, StatusCode, header};
 use percent_encoding::percent_decode_str;
+use url::form_urlencoded;
 
 use crate::mirror::MirrorPath;
 use crate::server::refusal::Refusal;
@@ -42,6 +43,20 @@ pub(super) fn decode_path(path: &str) -> Result<MirrorPath, Refusal> {
 /// The value of a header, if it is text.
 pub(super) fn header_text(headers: &HeaderMap, name: impl header::AsHeaderName) -> Option<&str> {
     headers.get(name)?.to_str().ok()
+}
+
+/// Whether the client is a browser that will show the response.
+pub(super) fn accepts_html(request: &Parts) -> bool {
+    header_text(&request.headers, header::ACCEPT).is_some_and(|types| types.contains("html"))
+}
+
+/// The first value of `name` in a form or a query.
+pub(super) fn form_field(form: &[u8], name: &str) -> Option<String> {
+    form_urlencoded::parse(form).find(|(key, _)| key == name).map(|(_, value)| value.into_owned())
+}
+
+pub(super) fn query_parameter(request: &Parts, name: &str) -> Option<String> {
+    form_field(request.uri.query()?.as_bytes(), name)
 }
 
 /// The address under which the client has reached the server: its public URL, if it has one.

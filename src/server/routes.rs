@@ -10,10 +10,12 @@ use crate::address::{Hostname, ModuleAddr, PackageId, Platform, ProviderAddr};
 use crate::hash::Sha256Digest;
 use crate::mirror::backend::{PULL_PATH, PullTarget};
 use crate::mirror::layout::{ChecksumsPart, MODULE_ARCHIVE};
+use crate::mirror::publish::ReleaseId;
+use crate::mirror::publish::wire::{HOST_PARAMETER, UPLOAD_SEGMENT};
 use crate::mirror::{CatalogId, MirrorPath};
 use crate::server::refusal::Refusal;
 use crate::server::request::decode_path;
-use crate::server::settings::{CLI_CONFIG_PATH, GIT_CONFIG_PATH};
+use crate::server::settings::{BaseUrl, CLI_CONFIG_PATH, GIT_CONFIG_PATH};
 use crate::version::{ModuleVersion, Version};
 
 /// Replaces `HOST` in the paths that service discovery returns. No host has this name.
@@ -32,6 +34,7 @@ pub(super) enum Route {
     CliConfig,
     GitConfig,
     Page(PageRoute),
+    SignIn(SignInRoute),
     /// `[HOST/].well-known/terraform.json`: the services of this server, or of one registry in it.
     Discovery(Option<Hostname>),
     /// `HOST/NAMESPACE/TYPE/…`
@@ -48,6 +51,8 @@ pub(super) enum Route {
     SourceFile(CatalogId, MirrorPath),
     /// `pull?QUERY`, for `provender`.
     Pull(PullTarget),
+    /// `…/VERSION/upload?host=HOST` below a provider or module, for `provender publish`.
+    Upload(ReleaseId),
 }
 
 /// The provider registry protocol and the network mirror protocol.
@@ -116,6 +121,19 @@ pub(super) enum PageRoute {
     Package(Option<CatalogId>),
 }
 
+/// The steps of a login, below `/-/login/`.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum SignInRoute {
+    /// Where a tool begins.
+    Authorize,
+    /// Where a browser begins.
+    Start,
+    /// Where the issuer sends the user back to.
+    Callback,
+    /// Where a tool posts its code.
+    Token,
+}
+
 /// A request of a registry protocol that does not say which registry it means.
 #[derive(Debug)]
 pub(super) struct UnqualifiedRoute {
@@ -143,6 +161,14 @@ impl Route {
             && (method == Method::POST || path.ends_with("/info/refs"))
         {
             return Self::from_git_path(method, path, query);
+        }
+        if let Some(route) = SignInRoute::parse(method, uri.path()) {
+            return Ok(Self::SignIn(route));
+        }
+        if (method == Method::GET || method == Method::PUT)
+            && let Some(release) = parse_upload(uri.path(), query)
+        {
+            return Ok(Self::Upload(release));
         }
         if method != Method::GET && method != Method::HEAD {
             return Err(Refusal::new(StatusCode::METHOD_NOT_ALLOWED, "this mirror is read-only"));
@@ -234,7 +260,13 @@ impl Route {
 
     /// Whether the route needs no token. A 401 from discovery would end `terraform login`.
     pub(super) fn is_public(&self) -> bool {
-        matches!(self, Self::Health | Self::Readiness | Self::Discovery(_))
+        matches!(self, Self::Health | Self::Readiness | Self::Discovery(_) | Self::SignIn(_))
+            || matches!(self, Self::Page(PageRoute::Style | PageRoute::Script | PageRoute::Icon))
+    }
+
+    /// Whether a session cookie opens the route: a page, or a file that the pages link to.
+    pub(super) fn is_for_browsers(&self) -> bool {
+        matches!(self, Self::Page(_) | Self::CliConfig)
     }
 
     /// The registry whose packages the route opens, if it opens nothing else.
@@ -331,6 +363,32 @@ impl PageRoute {
     }
 }
 
+impl SignInRoute {
+    fn parse(method: &Method, path: &str) -> Option<Self> {
+        let name = path.strip_prefix("/-/login/")?;
+        let routes: &[Self] = match *method {
+            Method::GET => &[Self::Authorize, Self::Start, Self::Callback],
+            Method::POST => &[Self::Token],
+            _ => &[],
+        };
+
+        routes.iter().copied().find(|route| route.name() == name)
+    }
+
+    pub(super) fn url(self, base: &BaseUrl) -> String {
+        format!("{base}-/login/{}", self.name())
+    }
+
+    fn name(self) -> &'static str {
+        match self {
+            Self::Authorize => "authorize",
+            Self::Start => "start",
+            Self::Callback => "callback",
+            Self::Token => "token",
+        }
+    }
+}
+
 impl UnqualifiedRoute {
     fn new(service: Service, namespace: &str, rest: &[&str]) -> Self {
         Self { service, namespace: namespace.to_owned(), rest: rest.join("/") }
@@ -350,6 +408,30 @@ impl Service {
             Self::Providers => format!("{host}/"),
             Self::Modules => format!("modules/{host}/"),
         }
+    }
+}
+
+/// The release that the URL of an upload names.
+fn parse_upload(path: &str, query: &str) -> Option<ReleaseId> {
+    let path = decode_path(path.strip_suffix(UPLOAD_SEGMENT)?.strip_suffix('/')?).ok()?;
+    let (_, host) =
+        form_urlencoded::parse(query.as_bytes()).find(|(name, _)| name == HOST_PARAMETER)?;
+    let host = parse_host(&host)?;
+
+    let (registry, release) = match path.as_str().split('/').collect::<Vec<_>>()[..] {
+        ["modules", registry, namespace, name, system, version] => {
+            (registry, format!("{host}/{namespace}/{name}/{system}@{version}"))
+        }
+        [registry, namespace, ty, version] => {
+            (registry, format!("{host}/{namespace}/{ty}@{version}"))
+        }
+        _ => return None,
+    };
+
+    if registry == DEFAULT_HOST || registry == host.for_comparison() {
+        release.parse().ok()
+    } else {
+        None
     }
 }
 

@@ -16,13 +16,14 @@ use crate::server::git::Repositories;
 use crate::server::host_check::HostCheck;
 use crate::server::listener::ServerOptions;
 use crate::server::metrics::Metrics;
-use crate::server::page::Directory;
+use crate::server::page::{Directory, DocumentationCache};
 use crate::server::policy::LivePolicy;
 use crate::server::pull_through::PullThrough;
 use crate::server::readiness::Readiness;
 use crate::server::refusal::Refusal;
 use crate::server::reload::Reloadable;
 use crate::server::settings::BaseUrl;
+use crate::server::upload::PublishingOptions;
 
 /// What all requests share.
 #[derive(Debug)]
@@ -33,11 +34,15 @@ pub(super) struct ServerState {
     pub(super) readiness: Readiness,
     pub(super) namespaces: Namespaces,
     pub(super) directory: Directory,
+    pub(super) documentation: DocumentationCache,
     pub(super) activity: Activity,
     pub(super) attention: Attention,
     pub(super) policy: LivePolicy,
     pub(super) access_log: Option<LogFormat>,
     pub(super) public_url: Option<BaseUrl>,
+    /// The port on which the server listens.
+    pub(super) port: u16,
+    pub(super) publishing: PublishingOptions,
     pub(super) metrics: Metrics,
     pub(super) pull_through: Option<PullThrough>,
     pub(super) capacity: Capacity,
@@ -47,7 +52,7 @@ pub(super) struct ServerState {
 }
 
 impl ServerState {
-    pub(super) fn new(mirror: Mirror, options: ServerOptions) -> Self {
+    pub(super) fn new(mirror: Mirror, options: ServerOptions, port: u16) -> Self {
         let metrics = Metrics::default();
         let capacity = Capacity::new(options.pull_through.as_ref().and_then(|pull| pull.max_size));
         let attention = Attention::default();
@@ -60,11 +65,14 @@ impl ServerState {
             readiness: Readiness::default(),
             namespaces: Namespaces::default(),
             directory: Directory::default(),
+            documentation: DocumentationCache::default(),
             pull_through: options.pull_through.map(PullThrough::new),
             activity: options.activity,
             policy: options.policy,
             access_log: options.access_log,
             public_url: options.public_url,
+            port,
+            publishing: options.publishing,
             attention,
             capacity,
             catalogs,

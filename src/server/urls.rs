@@ -9,7 +9,7 @@ use crate::address::Platform;
 use crate::hash::Sha256Digest;
 use crate::mirror::MirrorPath;
 use crate::mirror::index::FileUrls;
-use crate::server::access::{Signer, Token};
+use crate::server::access::{Identity, Signer};
 use crate::server::routes::{DIGEST_PARAMETER, PLATFORM_PARAMETER, Service};
 use crate::server::settings::BaseUrl;
 
@@ -30,9 +30,14 @@ struct UpstreamUrls<'a> {
 }
 
 impl<'a> Urls<'a> {
-    pub(super) fn new(base: BaseUrl, token: Option<&'a Token>) -> Self {
-        let signer = token.map(|token| Signer::new(token, Timestamp::now().as_second()));
+    pub(super) fn new(base: BaseUrl, identity: Option<&'a Identity<'a>>) -> Self {
+        let signer = identity.map(|identity| Signer::new(identity, Timestamp::now().as_second()));
         Self { base, signer }
+    }
+
+    /// The address under which the client has reached the server.
+    pub(super) fn base(&self) -> &BaseUrl {
+        &self.base
     }
 
     /// The address of the server, if the URLs depend on nothing else and so can be used again.

@@ -149,6 +149,12 @@ pub const PROVENDER_NO_MIRROR: &str = "PROVENDER_NO_MIRROR";
 /// The prefix of variables that set options of `serve`, e.g. `PROVENDER_SERVE_LISTEN`.
 pub const PROVENDER_SERVE_PREFIX: &str = "PROVENDER_SERVE_";
 
+/// The content of `--signing-secret-file`. No option takes it, since all users can read arguments.
+pub const PROVENDER_SERVE_SIGNING_SECRET: &str = "PROVENDER_SERVE_SIGNING_SECRET";
+
+/// The content of `--oidc-client-secret-file`.
+pub const PROVENDER_SERVE_OIDC_CLIENT_SECRET: &str = "PROVENDER_SERVE_OIDC_CLIENT_SECRET";
+
 /// The options of `provender exec`, for its shims. Ignored if empty.
 pub const PROVENDER_EXEC: &str = "PROVENDER_EXEC";
 

@@ -34,7 +34,7 @@ use crate::archive::h1::{DirectoryHashError, digest_lines, hash_lines, read_file
 use crate::archive::module::files::{ModuleFiles, ModuleFilesError};
 use crate::archive::module::limits::ModuleLimits;
 use crate::archive::module::line_endings::TextHasher;
-use crate::archive::module::pack::{PackedFile, packed_files};
+use crate::archive::module::pack::{PackedFile, PackedFiles};
 
 /// Why a module package cannot be hashed.
 #[derive(Debug, thiserror::Error)]
@@ -179,7 +179,7 @@ fn list_files(
 ) -> Result<Vec<(Vec<u8>, PackedFile)>, ModuleHashError> {
     let files = listing.files;
     if files.iter().any(|file| file.kind.is_symlink()) {
-        let files = packed_files(root, ModuleLimits::default())?.into_iter();
+        let files = PackedFiles::select(root, ModuleLimits::default(), None)?.0.into_iter();
         return Ok(files.map(|(name, file)| (name.into_bytes(), file)).collect());
     }
     let named = |path: PathBuf| Ok((file_name(root, &path)?, PackedFile::Content(path)));

@@ -32,6 +32,6 @@ pub(crate) use hash::{
     ModuleHashError, ModuleHashes, digest_module, hash_installable, hash_module, is_visible_copy,
 };
 pub use limits::ModuleLimits;
-pub(crate) use pack::pack_module;
+pub(crate) use pack::{PackedFiles, pack_module};
 pub use unpack::unpack_module;
 pub(crate) use writer::ModuleWriter;

@@ -32,26 +32,62 @@ pub(crate) fn pack_module(
     out: impl Write,
     limits: ModuleLimits,
 ) -> Result<Vec<String>, Diagnostic> {
-    let files = packed_files(dir, limits)?;
-    if files.is_empty() {
+    let files = PackedFiles::select(dir, limits, None)?;
+    if files.0.is_empty() {
         return Err(ExitCode::Verification.error("the module has no files"));
     }
-    let mut out = DeferredErrorWriter { writer: io::BufWriter::new(out), result: Ok(()) };
-    let mut archive = ZipWriter::new_stream(&mut out);
-    let mut links = Vec::new();
-    for (name, file) in files {
-        match file {
-            PackedFile::Content(path) => add_file(&mut archive, &name, &path)?,
-            PackedFile::Placeholder(text) => {
-                archive.start_file(&name, file_options(0o644)).map_err(write_error)?;
-                archive.write_all(text.as_bytes()).map_err(write_error)?;
-                links.push(name);
+
+    files.write(out)?;
+    Ok(files.unresolved_links())
+}
+
+/// Decides on a path below the module's directory, given whether it is a directory. No parent in
+/// the path is a link.
+type FileFilter<'f> = &'f dyn Fn(&Path, bool) -> bool;
+
+/// The files of an archive, by their names with `/`.
+pub(crate) struct PackedFiles(pub(super) BTreeMap<String, PackedFile>);
+
+impl PackedFiles {
+    /// The files below `dir` that `filter` accepts. A link to any other is not followed. Blocks.
+    pub(crate) fn select(
+        dir: &Path,
+        limits: ModuleLimits,
+        filter: Option<FileFilter<'_>>,
+    ) -> Result<Self, Diagnostic> {
+        let mut collector = FileCollector::new(dir, limits, filter)?;
+        collector.collect_dir(dir, "")?;
+        Ok(Self(collector.files))
+    }
+
+    pub(crate) fn names(&self) -> Vec<String> {
+        self.0.keys().cloned().collect()
+    }
+
+    /// The names of the links that could not be followed.
+    pub(crate) fn unresolved_links(&self) -> Vec<String> {
+        let links = self.0.iter().filter(|(_, file)| matches!(file, PackedFile::Placeholder(_)));
+        links.map(|(name, _)| name.clone()).collect()
+    }
+
+    /// Writes the archive. Blocks.
+    pub(crate) fn write(&self, out: impl Write) -> Result<(), Diagnostic> {
+        let mut out = DeferredErrorWriter { writer: io::BufWriter::new(out), result: Ok(()) };
+        let mut archive = ZipWriter::new_stream(&mut out);
+
+        for (name, file) in &self.0 {
+            match file {
+                PackedFile::Content(path) => add_file(&mut archive, name, path)?,
+                PackedFile::Placeholder(text) => {
+                    archive.start_file(name, file_options(0o644)).map_err(write_error)?;
+                    archive.write_all(text.as_bytes()).map_err(write_error)?;
+                }
             }
         }
+
+        archive.finish().map_err(write_error)?;
+        out.result.and_then(|()| out.writer.flush()).map_err(write_error)
     }
-    archive.finish().map_err(write_error)?;
-    out.result.and_then(|()| out.writer.flush()).map_err(write_error)?;
-    Ok(links)
 }
 
 /// What an archive has under a name.
@@ -60,16 +96,6 @@ pub(super) enum PackedFile {
     Content(PathBuf),
     /// The text that replaces a link that leads out of the package, nowhere, or in a circle.
     Placeholder(String),
-}
-
-/// The files that the archive of `dir` has, by their names with `/`. Blocks.
-pub(super) fn packed_files(
-    dir: &Path,
-    limits: ModuleLimits,
-) -> Result<BTreeMap<String, PackedFile>, Diagnostic> {
-    let mut collector = FileCollector::new(dir, limits)?;
-    collector.collect_dir(dir, "")?;
-    Ok(collector.files)
 }
 
 /// A fixed date (1980-01-01) and system keep the archive reproducible.
@@ -123,7 +149,8 @@ impl<W: Write> Write for DeferredErrorWriter<W> {
 }
 
 /// Collects the files of a module.
-struct FileCollector {
+struct FileCollector<'f> {
+    filter: Option<FileFilter<'f>>,
     root: PathBuf,
     limits: ModuleLimits,
     bytes: u64,
@@ -135,9 +162,14 @@ struct FileCollector {
     ancestors: Vec<PathBuf>,
 }
 
-impl FileCollector {
-    fn new(dir: &Path, limits: ModuleLimits) -> Result<Self, Diagnostic> {
+impl<'f> FileCollector<'f> {
+    fn new(
+        dir: &Path,
+        limits: ModuleLimits,
+        filter: Option<FileFilter<'f>>,
+    ) -> Result<Self, Diagnostic> {
         Ok(Self {
+            filter,
             root: canonicalize(dir)?,
             limits,
             bytes: 0,
@@ -153,6 +185,12 @@ impl FileCollector {
         let mut entries = crate::fs::walk(dir, crate::fs::WalkLimits::default());
         while let Some(entry) = entries.next().transpose()? {
             self.ancestors.truncate(base_depth + entry.depth() - 1);
+            let real = self.ancestors.last().unwrap_or(&self.root).join(entry.file_name());
+            if !self.is_selected(&real, entry.file_type().is_dir()) {
+                entries.exclude(&entry);
+                continue;
+            }
+
             let file_name = validate_name(&entry.file_name().to_string_lossy(), entry.path())?;
             let name = format!("{prefix}{}", crate::fs::to_slash_string(entry.relative_path()));
             if contains_git_dir(&file_name) || !self.collect_entry(entry.path(), &name)? {
@@ -172,8 +210,7 @@ impl FileCollector {
             let message = format!("the module has more than {} files", self.limits.entries);
             return Err(ExitCode::Verification.error(message));
         }
-        // `exists` rules out a loop of links.
-        if link_metadata.is_symlink() && !(path.exists() && self.resolve_link(path).is_some()) {
+        if link_metadata.is_symlink() && !self.may_follow(path) {
             return self.collect_link_target(path, name);
         }
         let metadata = path.metadata().map_err(DiskError::wrap("read", path))?;
@@ -194,6 +231,17 @@ impl FileCollector {
         }
         self.files.insert(name.to_owned(), PackedFile::Content(path.to_owned()));
         Ok(false)
+    }
+
+    fn is_selected(&self, real: &Path, is_dir: bool) -> bool {
+        let Some(filter) = self.filter else { return true };
+        real.strip_prefix(&self.root).is_ok_and(|relative| filter(relative, is_dir))
+    }
+
+    fn may_follow(&self, link: &Path) -> bool {
+        // `exists` rules out a loop of links.
+        link.exists()
+            && self.resolve_link(link).is_some_and(|real| self.is_selected(&real, real.is_dir()))
     }
 
     /// The real path of a link's target, unless any step leaves the package. A link that leaves and

@@ -35,5 +35,5 @@ pub(crate) use report::{AnyReport, Format, Report, stdout_error};
 pub(crate) use table::Table;
 pub(crate) use terminal::{is_interactive, stdout_width};
 pub(crate) use text::print_server_start;
-pub(crate) use text::{confirm_digest, confirm_prune};
+pub(crate) use text::{confirm_delete, confirm_digest, confirm_prune};
 pub(crate) use tool_json::tool_diagnostic;

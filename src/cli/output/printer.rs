@@ -110,6 +110,11 @@ impl Printer {
         Self { has_timestamps: true, stderr_width: None, ..self.clone() }
     }
 
+    /// A printer that writes nothing to stdout.
+    pub(crate) fn with_output_on_stderr(&self) -> Self {
+        Self { stdout: Arc::clone(&self.stderr), ..self.clone() }
+    }
+
     pub(crate) fn verbosity(&self) -> Verbosity {
         self.options.verbosity
     }

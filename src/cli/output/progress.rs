@@ -190,6 +190,20 @@ impl Reporter for ProgressReporter {
         });
     }
 
+    fn on_upload_start(&self, size: u64) {
+        if let Some(bars) = &self.bars {
+            bars.total.set_length(size);
+            bars.total.set_prefix("uploading");
+            bars.show_total(TOTAL_TEMPLATE);
+        }
+    }
+
+    fn on_upload_progress(&self, sent: u64) {
+        if let Some(bars) = &self.bars {
+            bars.total.set_position(sent);
+        }
+    }
+
     fn on_stage(&self, id: &PackageId, stage: Stage) {
         self.with_active_bar(id, |_, bar| {
             bar.set_message(match stage {

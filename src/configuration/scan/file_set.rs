@@ -76,6 +76,16 @@ impl FileSet {
         names.extend(added.into_iter().filter(|(name, _)| !is_ignored(name)));
         names.sort_by(|(_, a), (_, b)| a.as_os_str().cmp(b.as_os_str()));
         names.dedup();
+
+        let tests = match kind {
+            ModuleKind::Root => test_files(directory, test_dir, &names, tool)?,
+            ModuleKind::Child => Vec::new(),
+        };
+        Ok(Self { tests, ..Self::from_names(&names, tool, kind) })
+    }
+
+    /// Groups sorted names, none of which is ignored. Leaves out tests.
+    pub(super) fn from_names(names: &[NamedPath], tool: Tool, kind: ModuleKind) -> Self {
         let configuration = |predicate: &dyn Fn(&str) -> bool| {
             let files = names.iter().filter(|(name, _)| predicate(name));
             without_shadowed(files.cloned().collect())
@@ -83,18 +93,14 @@ impl FileSet {
         let suffixes = configuration_suffixes(tool);
         let is_override = |name: &str| is_override(name, suffixes);
         let is_config_file = |name: &str| strip_any_suffix(name, suffixes).is_some();
-        let tests = match kind {
-            ModuleKind::Root => test_files(directory, test_dir, &names, tool)?,
-            ModuleKind::Child => Vec::new(),
-        };
         let primary = configuration(&|name| is_config_file(name) && !is_override(name));
         let may_be_stack = kind == ModuleKind::Root || primary.is_empty();
-        Ok(Self {
+        Self {
             primary,
             stack: configuration(&|name| may_be_stack && is_stack_file(name)),
             overrides: configuration(&|name| is_config_file(name) && is_override(name)),
-            tests,
-        })
+            tests: Vec::new(),
+        }
     }
 
     /// Whether there is no configuration. Tests do not count.
@@ -186,7 +192,7 @@ pub(super) fn regular_files(directory: &Path) -> io::Result<Vec<NamedPath>> {
     Ok(names)
 }
 
-fn is_ignored(name: &str) -> bool {
+pub(super) fn is_ignored(name: &str) -> bool {
     name.starts_with('.') || name.ends_with('~') || (name.starts_with('#') && name.ends_with('#'))
 }
 

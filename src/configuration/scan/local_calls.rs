@@ -100,6 +100,31 @@ impl LocalCalls {
     }
 }
 
+/// The sources that the module in `directory` calls with either tool, except computed ones. `None`
+/// if it has no configuration. Evaluates nothing, and fails only if no tool can use the module.
+pub(crate) fn literal_call_sources(
+    directory: &Path,
+) -> Result<Option<BTreeSet<String>>, ScanError> {
+    let mut sources: Option<BTreeSet<String>> = None;
+    let mut failure = None;
+
+    for tool in Tool::ALL {
+        match ParsedModule::read(directory, None, tool, ModuleKind::Child) {
+            Ok(module) if module.has_files() => {
+                let literal = module.literal_sources().filter_map(|(source, _)| source);
+                sources.get_or_insert_default().extend(literal);
+            }
+            Ok(_) => {}
+            Err(error) => failure = Some(error),
+        }
+    }
+
+    match failure {
+        Some(error) if sources.is_none() => Err(error),
+        Some(_) | None => Ok(sources),
+    }
+}
+
 /// Whether the tools use this source unchanged. They replace backslashes and normalise Unicode.
 fn is_normalized_path(source: &str) -> bool {
     !source.contains('\\') && unicode_normalization::is_nfc(source)

@@ -6,6 +6,7 @@
 //! `scanner` runs the steps. `file_set` lists the files, `native` and `json` read the blocks that
 //! `schema` selects, `module` merges them, and `requirements` collects the providers.
 //! `parse_cache` saves `native` from parsing the same text again.
+//! `interface` reads inputs, outputs and providers from files in memory, for documentation.
 //!
 //! Untrusted modules are read as well. Attacks and their defences:
 //! - *A configuration file too large to parse*: more than
@@ -24,6 +25,7 @@
 
 mod declaration;
 mod file_set;
+mod interface;
 mod json;
 mod local_calls;
 mod module;
@@ -47,7 +49,8 @@ pub use file_set::ModuleKind;
 pub(crate) use file_set::{
     DEFAULT_TEST_DIR, has_unread_tests, is_configuration_file, is_stack, is_stack_file,
 };
-pub(crate) use local_calls::LocalCalls;
+pub(crate) use interface::{DeclaredValue, ModuleInterface};
+pub(crate) use local_calls::{LocalCalls, literal_call_sources};
 pub(crate) use module::StateLocation;
 pub use module_call::CallSource;
 pub(crate) use module_call::ModuleCall;

@@ -31,7 +31,12 @@ pub(super) fn read(
     })
 }
 
-fn parse(file: &SourceFile, schema: &'static BodySchema, problems: &mut ConfigProblems) -> Content {
+/// Like [`read`], without the cache.
+pub(super) fn parse(
+    file: &SourceFile,
+    schema: &'static BodySchema,
+    problems: &mut ConfigProblems,
+) -> Content {
     let mut reader = Reader { file, problems };
     match hcl::scan(file.text()) {
         Ok(body) => reader.content(&body, schema),

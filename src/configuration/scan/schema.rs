@@ -103,6 +103,15 @@ const VARIABLE_ARGUMENTS: [&str; 4] = ["const", "nullable", "sensitive", "epheme
 /// A block for arguments of a module call whose names have another meaning outside of it.
 const ESCAPED: BlockSchema = evaluated("_", 0, deferred(&[], Names::All));
 
+const DOCUMENTED_VALUE: BodySchema =
+    deferred(&["description", "sensitive"], Names::Only(&["type", "default"]));
+
+/// What the documentation of a module shows.
+pub(super) static INTERFACE: BodySchema = body(&[], INTERFACE_BLOCKS);
+
+const INTERFACE_BLOCKS: &[BlockSchema] =
+    &[block("variable", 1, DOCUMENTED_VALUE), block("output", 1, DOCUMENTED_VALUE)];
+
 pub(super) static CONFIGURATION: BodySchema =
     BodySchema { known_unused: Some(&["output", "moved", "removed"]), ..body(&[], BLOCKS) };
 

@@ -54,17 +54,32 @@ impl SourceFile {
         let LinkedFile { bytes, outside } = read.map_err(|error| {
             ConfigProblem::new(&location, format!("cannot read the file: {}", with_causes(&error)))
         })?;
-        let text = match file.syntax {
-            Syntax::Native => hcl::decode(bytes),
-            Syntax::Json => String::from_utf8(bytes).ok(),
-        };
-        let text =
-            text.ok_or_else(|| ConfigProblem::new(&location, "the file is not UTF-8 text"))?;
-        let text = SourceText::new(text.strip_prefix('\u{feff}').unwrap_or(&text));
+        let source = Self::from_bytes(&display_path, file.syntax, bytes)?;
+
         let is_external = outside.is_some();
         let is_quotable =
             !is_external && read_root.is_some_and(|read_root| read_root.may_quote(&path));
-        Ok(Self { path: display_path, text, is_external, is_quotable })
+        Ok(Self { is_external, is_quotable, ..source })
+    }
+
+    /// A file that is already in memory. Removes a byte order mark. Errors do not show its lines.
+    pub(super) fn from_bytes(
+        path: &Path,
+        syntax: Syntax,
+        bytes: Vec<u8>,
+    ) -> Result<Self, Box<ConfigProblem>> {
+        let path: Arc<Path> = Arc::from(path);
+        let text = match syntax {
+            Syntax::Native => hcl::decode(bytes),
+            Syntax::Json => String::from_utf8(bytes).ok(),
+        };
+        let Some(text) = text else {
+            let location = Location { column: Some(1), ..Location::new(&path, 1) };
+            return Err(Box::new(ConfigProblem::new(&location, "the file is not UTF-8 text")));
+        };
+
+        let text = SourceText::new(text.strip_prefix('\u{feff}').unwrap_or(&text));
+        Ok(Self { path, text, is_external: false, is_quotable: false })
     }
 
     /// A file that Terragrunt would generate at `path`. Errors do not show its lines, which may

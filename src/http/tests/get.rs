@@ -213,8 +213,12 @@ async fn user_information_becomes_basic_authentication() {
 async fn posted_form_is_sent_once_and_redirects_are_not_followed() {
     let server = Server::start(|_, _| ScriptedResponse::redirect("/elsewhere?error=denied")).await;
     let fields = [("code", "a b&c"), ("code_verifier", "v")];
-    let request =
-        PostRequest { url: server.url("/token?x=1"), fields: &fields, max_size: MAX_SIZE };
+    let request = PostRequest {
+        url: server.url("/token?x=1"),
+        fields: &fields,
+        client_login: None,
+        max_size: MAX_SIZE,
+    };
     let response = client().post_form(&request).await.unwrap();
     assert_eq!(response.status, 302);
     assert_eq!(response.header("location"), Some("/elsewhere?error=denied"));

@@ -13,6 +13,7 @@ mod token_response;
 pub(crate) use authorization::CALLBACK_PATH;
 pub use authorization::{AuthorizationRequest, redirect_uri};
 pub use callback::{Callback, OAuthState, parse_pasted_callback};
+pub(crate) use error_response::OAuthErrorResponse;
 pub use pkce::{PkceVerifier, encode_random_bytes};
 pub(crate) use random::random_bytes;
 pub(crate) use token_exchange::request_token;

@@ -18,7 +18,12 @@ pub(crate) async fn request_token(
     endpoint: &Url,
     fields: &[(&str, &str)],
 ) -> Result<TokenResponse, Diagnostic> {
-    let request = PostRequest { url: endpoint.clone(), fields, max_size: MAX_RESPONSE_SIZE };
+    let request = PostRequest {
+        url: endpoint.clone(),
+        fields,
+        client_login: None,
+        max_size: MAX_RESPONSE_SIZE,
+    };
     let response = http.post_form(&request).await;
     let response = response.context("cannot reach the token endpoint")?;
     let content_type = response.content_type.as_deref();

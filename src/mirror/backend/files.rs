@@ -240,7 +240,9 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
     ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>> {
         Box::pin(async move {
             self.0.remove_leftovers(&catalog.id).await;
-            self.0.compare_and_swap(&catalog.id.path(), catalog.render(), expected).await
+
+            let bytes = catalog.render_checked()?;
+            self.0.compare_and_swap(&catalog.id.path(), bytes, expected).await
         })
     }
 

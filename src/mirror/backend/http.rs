@@ -116,7 +116,7 @@ impl MirrorRead for HttpBackend {
             if is_no_catalog(&response) {
                 return Ok(None);
             }
-            require_mirror_success(&response, "a catalog")?;
+            require_mirror_success(&response, "a catalog", &self.credentials)?;
             let revision = Revision(Sha256Digest::compute(&response.body).to_string());
             Ok(Some((response.body, revision)))
         })

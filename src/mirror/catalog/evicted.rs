@@ -30,9 +30,10 @@ impl Catalog {
         self.evicted.insert(id.clone(), Arc::new(Entry::new(contents)));
     }
 
-    /// Drops all evicted entries, for an export.
+    /// Drops all evicted and reserved entries, for an export.
     pub(in crate::mirror) fn forget_evicted(&mut self) {
         self.evicted.clear();
+        self.reserved.clear();
     }
 
     /// A catalog with only what this one knows about the entry `id`, and without keys.
@@ -42,6 +43,7 @@ impl Catalog {
         let mut catalog = Self::new(self.id.clone());
         catalog.entries.extend(self.entries.get(id).map(pair));
         catalog.evicted.extend(self.evicted.get(id).map(pair));
+        catalog.reserved.extend(self.reserved.get(id).map(|found| (id.clone(), found.clone())));
         catalog
     }
 

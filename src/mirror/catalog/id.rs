@@ -34,6 +34,19 @@ pub enum EntryId {
     Source,
 }
 
+impl CatalogId {
+    /// Whether this is a provider or module of another host than the two public registries.
+    pub(crate) fn may_have_own_releases(&self) -> bool {
+        let host = match self {
+            Self::Provider(addr) => addr.hostname(),
+            Self::Module(addr) => addr.hostname(),
+            Self::Repository(_) | Self::Archive(_) => return false,
+        };
+
+        !Tool::ALL.map(Tool::default_host).contains(&host.for_comparison())
+    }
+}
+
 impl fmt::Display for CatalogId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

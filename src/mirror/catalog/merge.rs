@@ -18,13 +18,24 @@ impl Catalog {
     /// listed once it has a package; other statuses stay. Contents with other bytes than the entry
     /// fail with exit code 10 and change nothing (promise 3), unless `overwrite` allows them. Then the
     /// packages that contradict them leave the entry, and the caller deletes their files.
+    /// Nothing replaces a published version (promise 9).
     pub fn merge(&mut self, contents: Contents, overwrite: Overwrite) -> Result<bool, Diagnostic> {
-        let mut entry = Entry::new(contents);
+        let entry = Entry::new(contents);
         if let Err(reason) = entry.contents.validate(&self.id) {
             let name = self.entry_name(&entry);
             return Err(ExitCode::Verification.error(format!("cannot mirror {name}: {reason}")));
         }
 
+        let Some(unchanged) = self.unchanged_contents(&entry)? else {
+            return self.merge_entry(entry, overwrite);
+        };
+
+        let has_changed = self.merge_entry(Entry::new(unchanged), Overwrite::Refuse)?;
+        self.mark_published(&entry.id());
+        Ok(has_changed)
+    }
+
+    fn merge_entry(&mut self, mut entry: Entry, overwrite: Overwrite) -> Result<bool, Diagnostic> {
         if let Some(conflict) = self.conflict_with_evicted(&entry) {
             if overwrite == Overwrite::Refuse {
                 return Err(self.replaced_error(&entry, &conflict));

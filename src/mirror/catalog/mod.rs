@@ -9,6 +9,7 @@ mod id;
 mod merge;
 mod module;
 mod provider;
+mod published;
 mod status;
 mod upstream;
 
@@ -22,15 +23,20 @@ use serde::{Deserialize, Serialize};
 
 pub use id::{CatalogId, CatalogIdError, EntryId};
 pub use module::{Archive, Bundle, KEPT_TAG_PREFIX, ModulePackage, ModuleRelease, Repository};
+pub(crate) use provider::base64_bytes;
 pub use provider::{Checksums, PinnedKey, ProviderPackage, ProviderRelease};
+pub(crate) use published::ReservationState;
 pub use status::Status;
 pub use upstream::UpstreamChanges;
 
+use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::hash::Sha256Digest;
 use crate::json::JsonError;
+use crate::mirror::catalog::published::Reservation;
 use crate::mirror::layout::PackageFile;
 
-/// The largest catalog that is read, in bytes (promise 8). 10,000 packages take about 6 MiB.
+/// The largest catalog that is read or written, in bytes (promise 8).
+/// 10,000 packages take about 6 MiB.
 pub const MAX_CATALOG_LEN: u64 = 256 << 20;
 
 const FORMAT: u32 = 1;
@@ -46,6 +52,8 @@ pub struct Catalog {
     entries: BTreeMap<EntryId, Arc<Entry>>,
     /// The contents of the entries that a size limit has removed. Never served.
     evicted: BTreeMap<EntryId, Arc<Entry>>,
+    /// The published versions that are pending or deleted. Never served.
+    reserved: BTreeMap<EntryId, Reservation>,
 }
 
 /// A version of a provider or module, a repository, or an archive.
@@ -68,6 +76,9 @@ pub struct Entry {
     /// Whether a server has pulled it, and nobody has added or imported it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub pulled: bool,
+    /// Whether it came from `publish`. It may be the only copy, so it stays and never changes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub published: bool,
     #[serde(default, skip_serializing_if = "UpstreamChanges::is_empty")]
     pub upstream: UpstreamChanges,
     pub contents: Contents,
@@ -93,6 +104,8 @@ struct Document<K, E, V> {
     entries: E,
     #[serde(default = "Vec::new", skip_serializing_if = "Vec::is_empty")]
     evicted: Vec<V>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    reserved: Vec<Reservation>,
 }
 
 impl Catalog {
@@ -104,6 +117,7 @@ impl Catalog {
             host_has_other_services: false,
             entries: BTreeMap::new(),
             evicted: BTreeMap::new(),
+            reserved: BTreeMap::new(),
         }
     }
 
@@ -116,6 +130,7 @@ impl Catalog {
             keys,
             entries,
             evicted,
+            reserved,
         } = serde_json::from_slice(document).map_err(JsonError::Syntax)?;
         if format != FORMAT {
             return Err(JsonError::FormatVersion { found: format.to_string() });
@@ -137,12 +152,37 @@ impl Catalog {
             validated.map_err(|reason| JsonError::invalid("evicted", &reason))?;
             catalog.evicted.insert(entry.id(), Arc::new(entry));
         }
+
+        for reservation in reserved {
+            let validated = reservation.entry.contents.validate(&catalog.id);
+            validated.map_err(|reason| JsonError::invalid("reserved", &reason))?;
+            catalog.reserved.insert(reservation.entry.id(), reservation);
+        }
         Ok(catalog)
     }
 
     /// The stored form. Equal catalogs give equal bytes.
     pub fn render(&self) -> Vec<u8> {
-        self.render_entries(self.entries().collect::<Vec<_>>(), self.evicted_entries().collect())
+        let entries: Vec<_> = self.entries().collect();
+        let reserved = self.reserved.values().cloned().collect();
+
+        self.render_entries(entries, self.evicted_entries().collect(), reserved)
+    }
+
+    /// Like [`Self::render`], but fails if the result is too large to be read again.
+    pub(crate) fn render_checked(&self) -> Result<Vec<u8>, Diagnostic> {
+        self.render_within(MAX_CATALOG_LEN)
+    }
+
+    fn render_within(&self, max_len: u64) -> Result<Vec<u8>, Diagnostic> {
+        let bytes = self.render();
+        if u64::try_from(bytes.len()).is_ok_and(|len| len <= max_len) {
+            return Ok(bytes);
+        }
+
+        Err(ExitCode::Local
+            .error(format!("the catalog of `{}` would exceed {max_len} bytes", self.name()))
+            .hint("prune mirrored versions, or publish under another name"))
     }
 
     /// The form that clients may read: without the days of requests and the names of root modules.
@@ -155,10 +195,15 @@ impl Catalog {
         }
         let entries =
             self.entries().map(|it| Public { status: &it.status, contents: &it.contents });
-        self.render_entries(entries.collect::<Vec<_>>(), Vec::new())
+        self.render_entries(entries.collect::<Vec<_>>(), Vec::new(), Vec::new())
     }
 
-    fn render_entries(&self, entries: impl Serialize, evicted: Vec<&Entry>) -> Vec<u8> {
+    fn render_entries(
+        &self,
+        entries: impl Serialize,
+        evicted: Vec<&Entry>,
+        reserved: Vec<Reservation>,
+    ) -> Vec<u8> {
         let keys: Vec<&PinnedKey> = self.keys.values().map(Arc::as_ref).collect();
         let document = Document {
             format: FORMAT,
@@ -167,6 +212,7 @@ impl Catalog {
             keys,
             entries,
             evicted,
+            reserved,
         };
         let mut bytes = Vec::with_capacity(self.buffer_capacity());
         serde_json::to_writer(&mut bytes, &document).expect("texts and numbers make JSON");
@@ -280,7 +326,9 @@ impl Catalog {
         let has_changed = |id: &EntryId, entry: &Arc<Entry>| {
             earlier.entries.get(id).is_none_or(|old| {
                 !Arc::ptr_eq(old, entry)
-                    && (old.status != entry.status || old.contents != entry.contents)
+                    && (old.status != entry.status
+                        || old.published != entry.published
+                        || old.contents != entry.contents)
             })
         };
         let changed = self.entries.iter().filter(|(id, entry)| has_changed(id, entry));
@@ -314,6 +362,7 @@ impl Entry {
             required_by: BTreeSet::new(),
             used: None,
             pulled: false,
+            published: false,
             upstream: UpstreamChanges::default(),
             contents,
         }
@@ -350,5 +399,19 @@ impl Contents {
             return Err("the version ends with `.json`, like the index files of a mirror");
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn catalog_above_the_limit_is_not_rendered() {
+        let catalog = Catalog::new("providers/a.test/acme/net".parse().unwrap());
+        let len = u64::try_from(catalog.render().len()).unwrap();
+
+        assert!(catalog.render_within(len).is_ok());
+        assert!(catalog.render_within(len - 1).is_err());
     }
 }

@@ -54,6 +54,7 @@ pub(crate) enum Confirmation<'a> {
 
 /// What `mirror prune` did, or would do.
 #[derive(Debug, Default, Serialize)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
 pub(crate) struct PruneReport {
     pub dry_run: bool,
     /// The entries that clients lose, and those pruned earlier whose files are deleted. Each has its
@@ -62,6 +63,9 @@ pub(crate) struct PruneReport {
     pub listing: Listing,
     /// Whether no listed entry remains.
     pub empties_mirror: bool,
+    /// Whether the previewed command would fail for lack of `--allow-empty`.
+    #[serde(skip)]
+    pub needs_allow_empty: bool,
     /// Whether the user has seen the entries in a question.
     #[serde(skip)]
     pub was_shown: bool,
@@ -111,26 +115,27 @@ pub(crate) async fn prune(
     if is_applied {
         apply(&mirror, retention, request).await
     } else {
-        preview(&mirror, &retention, request.mode).await
+        preview(&mirror, &retention, request).await
     }
 }
 
 async fn preview(
     mirror: &Mirror,
     retention: &Retention<'_>,
-    mode: UpdateMode,
+    request: &PruneRequest<'_>,
 ) -> Result<PruneReport, Diagnostic> {
     let report = plan(mirror, retention, Action::WouldRemove).await?.report;
+    let needs_allow_empty = report.empties_mirror && !request.allow_empty;
 
     let count = report.listing.entries.len();
-    let difference = (mode == UpdateMode::Check && count > 0).then(|| {
-        let options = if report.empties_mirror { "--yes --allow-empty" } else { "--yes" };
+    let difference = (request.mode == UpdateMode::Check && count > 0).then(|| {
+        let options = if needs_allow_empty { "--yes --allow-empty" } else { "--yes" };
         ExitCode::Difference
             .error(format!("the mirror has {}", pluralize(count, "unused version")))
             .hint(format!("to prune it, pass `{options}` instead of `--check`"))
     });
 
-    Ok(PruneReport { dry_run: true, difference, ..report })
+    Ok(PruneReport { dry_run: true, needs_allow_empty, difference, ..report })
 }
 
 async fn apply(

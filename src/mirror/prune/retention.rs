@@ -62,6 +62,10 @@ impl Retention<'_> {
     }
 
     fn step(&self, entry: &Entry, is_required: bool) -> Step {
+        if entry.published {
+            return Step::Keep;
+        }
+
         match entry.status {
             Status::Listed if !is_required && !self.is_recently_requested(entry) => Step::Hide,
             Status::Pruned { at } if !is_required && self.now.duration_since(at) >= self.grace => {

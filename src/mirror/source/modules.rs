@@ -96,12 +96,14 @@ impl ModuleMirror for MirrorModules {
             let catalog = self.reader.catalog(&CatalogId::Module(addr.clone())).await?;
             let pullable =
                 self.reader.pullable_versions(&catalog.id, AvailableModuleVersions::parse);
-            let pullable = pullable.await?.flatten().unwrap_or_default().versions;
-            if pullable.is_empty() {
+            let pullable = pullable.await?.flatten().unwrap_or_default();
+            pullable.report_warnings(addr);
+
+            if pullable.versions.is_empty() {
                 self.require_module(addr, &catalog)?;
             }
             let mut versions: BTreeMap<_, _> = catalog.entries().filter_map(version).collect();
-            versions.extend(pullable.into_iter().map(|version| (version, None)));
+            versions.extend(pullable.versions.into_iter().map(|version| (version, None)));
             Ok(versions.into_iter().collect())
         })
     }

@@ -8,7 +8,6 @@ use serde::Serialize;
 
 use crate::diagnostic::Diagnostic;
 use crate::fs::{DiskError, RootedPath, run_blocking};
-use crate::hash::Sha256Digest;
 use crate::mirror::transfer::export_file::ExportWriter;
 use crate::mirror::transfer::receipt::{Difference, Inventory, Receipt};
 use crate::mirror::transfer::rules::outgoing;
@@ -24,7 +23,7 @@ pub(crate) struct Export {
     pub provider_packages: usize,
     /// The module versions, repositories and archives that have one of the packages.
     pub modules: usize,
-    /// The size of the packages.
+    /// The size of the packages in the file, which has identical ones once.
     pub bytes: u64,
     /// The listed versions that were left out, because the mirror of the receipt denies them.
     pub denied: Vec<String>,
@@ -32,7 +31,7 @@ pub(crate) struct Export {
 
 #[derive(Default)]
 struct Selection {
-    packages: BTreeMap<Sha256Digest, PackageFile>,
+    packages: Vec<PackageFile>,
     denied: Vec<String>,
     has_news: bool,
 }
@@ -59,16 +58,19 @@ pub(super) async fn write_export(
     if !has_news {
         return Ok(Export { denied, ..Export::default() });
     }
+
+    // Identical packages are written once.
+    let distinct: BTreeMap<_, _> = packages.iter().map(|file| (file.sha256, file)).collect();
     let fetch = |file| async move { mirror.fetch_verified(file).await.map(|it| (file, it)) };
-    let mut copies = stream::iter(packages.values()).map(fetch).buffered(jobs);
+    let mut copies = stream::iter(distinct.values().copied()).map(fetch).buffered(jobs);
     while let Some((&PackageFile { sha256, .. }, copy)) = copies.try_next().await? {
         writer = write(writer, move |writer| writer.add_package(sha256, &copy)).await?;
     }
     let since = since.map(|receipt| receipt.label.clone());
     let digest = run_blocking(move || writer.finish(since)).await?;
-    let bytes = packages.values().map(|file| file.size).sum();
+    let bytes = distinct.values().map(|file| file.size).sum();
     let (providers, modules): (Vec<_>, Vec<_>) =
-        packages.values().partition(|file| file.platform.is_some());
+        packages.iter().partition(|file| file.platform.is_some());
     let modules: BTreeSet<_> = modules.iter().map(|file| (&file.catalog, &file.entry)).collect();
     Ok(Export {
         digest: Some(format!("sha256:{digest}")),
@@ -99,7 +101,7 @@ impl Selection {
             Difference::Request => true,
             Difference::News => {
                 let files = entry.files(&catalog.id).into_iter().filter(|it| !inventory.has(it));
-                self.packages.extend(files.map(|file| (file.sha256, file)));
+                self.packages.extend(files);
                 self.has_news = true;
                 true
             }

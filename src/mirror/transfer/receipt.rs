@@ -13,7 +13,7 @@ use crate::address::Platform;
 use crate::diagnostic::Diagnostic;
 use crate::hash::Sha256Digest;
 use crate::json::JsonError;
-use crate::mirror::catalog::KEPT_TAG_PREFIX;
+use crate::mirror::catalog::{KEPT_TAG_PREFIX, ReservationState};
 use crate::mirror::{Catalog, CatalogId, Contents, Entry, IndexCheck, Mirror, PackageFile, Status};
 use crate::settings::format_utc_minute;
 
@@ -45,6 +45,9 @@ pub(super) struct Inventory(BTreeMap<String, StoredEntry>);
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 struct StoredEntry {
     status: StatusKind,
+    /// See [`Entry::published`].
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    published: bool,
     requested: Option<Date>,
     /// See [`metadata_digest`]. `None` if index files are missing, which any import writes.
     metadata: Option<Sha256Digest>,
@@ -128,7 +131,7 @@ impl Inventory {
         mirror: &Mirror,
         catalog: &Arc<Catalog>,
     ) -> Result<Self, Diagnostic> {
-        if catalog.is_empty() {
+        if catalog.is_empty() && !catalog.has_own_releases() {
             return Ok(Self::default());
         }
         let plan = mirror.backend().plan(catalog, &IndexCheck::Entries(BTreeSet::new())).await?;
@@ -155,13 +158,20 @@ impl Inventory {
             let files = entry.files(&catalog.id).into_iter().filter(&exists);
             let stored = StoredEntry {
                 status: StatusKind::new(entry),
+                published: entry.published,
                 requested: entry.requested,
                 metadata: is_published.then(|| metadata_digest(&entry.contents)),
                 packages: files.map(|file| (file.platform, file.sha256)).collect(),
             };
             (entry.id().version().unwrap_or_default(), stored)
         };
-        Self(catalog.entries().map(describe).collect())
+
+        // An export leaves out a deleted version, as it does a denied one.
+        let deleted = catalog.reserved_entries(ReservationState::Deleted).map(|entry| {
+            let (version, stored) = describe(entry);
+            (version, StoredEntry { status: StatusKind::Denied, packages: Vec::new(), ..stored })
+        });
+        Self(catalog.entries().map(&describe).chain(deleted).collect())
     }
 
     pub(super) fn has(&self, file: &PackageFile) -> bool {
@@ -178,6 +188,7 @@ impl Inventory {
         let is_requested = entry.requested > stored.requested;
         match (StatusKind::new(entry), stored.status) {
             (Listed, Denied) => Difference::Denied,
+            (Listed, _) if entry.published && !stored.published => Difference::News,
             (Denied, Denied | ImportedDenial) if stored.metadata.is_none() => Difference::News,
             (Denied, Denied | ImportedDenial) | (ImportedDenial | HeldBack | Pruned, _) => {
                 Difference::None

@@ -64,6 +64,7 @@ fn copy_key(from: &Catalog, entry: &Entry, to: &mut Catalog) {
 /// Adds an `entry` of the [`outgoing`] catalog `from` to `catalog`. Changes nothing if it fails.
 ///
 /// A denied version stays denied, see [`lift_denials`]. A pruned one comes back with a later request.
+/// A deleted one never does.
 pub(super) fn add_entry(
     catalog: &mut Catalog,
     from: &Catalog,
@@ -72,10 +73,16 @@ pub(super) fn add_entry(
     now: Timestamp,
 ) -> Result<(), Diagnostic> {
     let id = entry.id();
+    if catalog.is_deleted(&id) {
+        return Ok(());
+    }
+
+    let is_published = entry.published && catalog.id.may_have_own_releases();
     let stored = catalog.get(&id);
     let last_request = stored.and_then(|it| it.requested);
     match (&entry.status, stored.map(|it| &it.status)) {
-        (Status::Listed, Some(Status::Pruned { .. })) if entry.requested <= last_request => {}
+        (Status::Listed, Some(Status::Pruned { .. }))
+            if !is_published && entry.requested <= last_request => {}
         (_, Some(Status::Denied { .. }))
         | (Status::Pruned { .. }, _)
         | (Status::HeldBack { .. }, Some(Status::Listed | Status::Pruned { .. })) => {}
@@ -88,6 +95,9 @@ pub(super) fn add_entry(
             if !stored.is_some_and(|stored| is_earlier_state(entry, stored)) {
                 catalog.merge(entry.contents.clone(), overwrite)?;
                 copy_key(from, entry, catalog);
+            }
+            if is_published {
+                catalog.mark_published(&id);
             }
             catalog.host_has_other_services |= from.host_has_other_services;
 

@@ -2,6 +2,7 @@
 //!
 //! A damaged package that its origin cannot supply now is deleted, so that the next receipt asks for
 //! it. If the origin or the signature contradicts the catalog, nothing is deleted (promise 10).
+//! A published version has no origin, and is left as it is.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -41,6 +42,28 @@ pub(super) struct Repair {
     /// The `h1:` hashes of intact packages for which the catalog has another.
     pub(super) hashes: Vec<(PackageFile, PackageHash)>,
     pub(super) leftovers: Vec<MirrorPath>,
+}
+
+impl Repair {
+    /// Says how to restore each published version that lacks an intact package.
+    fn errors_for_published(&self, catalog: &Catalog) -> Vec<Diagnostic> {
+        let broken: BTreeSet<_> =
+            self.missing.iter().chain(&self.damaged).map(|file| &file.entry).collect();
+        let entries = broken.into_iter().filter_map(|id| catalog.get(id));
+
+        let errors = entries.filter(|entry| entry.published).map(|entry| {
+            ExitCode::Verification
+                .error(format!(
+                    "{} is published, so no registry has a copy",
+                    catalog.entry_name(entry)
+                ))
+                .hint("publish the same content again")
+                .hint(
+                    "or move a damaged file out of the mirror, and import or copy it from another",
+                )
+        });
+        errors.collect()
+    }
 }
 
 /// A mirror with the origins of its packages.
@@ -105,12 +128,14 @@ impl MirrorRepairer<'_> {
     ) -> Result<(), Diagnostic> {
         let (mirror, backend) = (self.mirror, self.mirror.backend());
         let mut snapshot = mirror.read(id).await?;
+        failures.extend(repair.errors_for_published(&snapshot.catalog));
+
         let errors = self.refetch(&snapshot.catalog, repair).await;
         let is_unavailable =
             !errors.is_empty() && errors.iter().all(|it| it.exit_code() != ExitCode::Verification);
         if is_unavailable {
             failures.extend(errors.into_iter().map(|error| error.hint_first(AIR_GAP_HINT)));
-            self.delete_damaged(repair).await?;
+            self.delete_damaged(&snapshot.catalog, repair).await?;
         } else {
             failures.extend(errors);
         }
@@ -136,6 +161,10 @@ impl MirrorRepairer<'_> {
         let untrusted: Vec<_> = untrusted.flat_map(|entry| entry.files(&catalog.id)).collect();
         let (mut packages, mut errors) = (BTreeSet::new(), Vec::new());
         for file in repair.missing.iter().chain(&repair.damaged).chain(&untrusted) {
+            if catalog.is_published(&file.entry) {
+                continue;
+            }
+
             if let Some(id) = file.package_id() {
                 packages.insert(id);
             } else {
@@ -151,8 +180,12 @@ impl MirrorRepairer<'_> {
         errors
     }
 
-    async fn delete_damaged(&self, repair: &Repair) -> Result<(), Diagnostic> {
+    async fn delete_damaged(&self, catalog: &Catalog, repair: &Repair) -> Result<(), Diagnostic> {
         for file in repair.damaged.iter().filter(|it| !repair.untrusted.contains(&it.entry)) {
+            if catalog.is_published(&file.entry) {
+                continue;
+            }
+
             let Some(file) = self.mirror.locate(file).await? else { continue };
             if self.mirror.digest(&file).await? != file.sha256 {
                 let backend = self.mirror.backend();

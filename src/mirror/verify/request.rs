@@ -191,7 +191,7 @@ impl<'a> Verifier<'a> {
             .filter_map(Finding::package)
             .collect();
 
-        let clients = self.context.clients(Purpose::Publish { keys: None })?;
+        let clients = self.context.clients(Purpose::Repair { keys: None })?;
         let cache = self.context.existing_cache();
         let fetcher = clients.fetcher(&*self.reporter, cache.as_ref());
 

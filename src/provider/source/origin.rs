@@ -154,6 +154,7 @@ impl OriginSource {
             verified,
             signature,
             signing_keys: package.signing_keys.clone(),
+            is_own_release: package.is_own_release,
         })
     }
 }

@@ -141,13 +141,17 @@ impl PackageMeta {
     }
 
     /// When the registry's document that lists the package was signed. `None` if the document is
-    /// unsigned or does not list the package.
+    /// unsigned or does not list the package, and for an own release, which has no minimum age.
     pub fn signed_at(&self) -> Option<Timestamp> {
         let (PackageLocation::Url(_), ExpectedChecksums::Registry { listed, shasums, .. }) =
             (&self.location, &self.checksums)
         else {
             return None;
         };
+        if shasums.is_own_release {
+            return None;
+        }
+
         let signer = shasums.verified.signer().filter(|_| listed.is_ok())?;
         // OpenPGP's dates end in 2106.
         Timestamp::try_from(signer.signed_at).ok()

@@ -13,4 +13,6 @@ pub struct ReleaseChecksums {
     pub signature: Vec<u8>,
     /// The keys that the registry lists.
     pub signing_keys: Vec<SigningKey>,
+    /// Whether the registry says that the release came from `provender publish`.
+    pub is_own_release: bool,
 }

@@ -28,7 +28,7 @@ const MAX_DOCUMENT_SIZE: u64 = 1 << 20;
 #[derive(Debug)]
 pub struct DiscoveryClient {
     http: Client,
-    credentials: Arc<Credentials>,
+    pub(in crate::registry) credentials: Arc<Credentials>,
     overrides: BTreeMap<Hostname, HostServices>,
     max_redirects: usize,
     retry: RetryPolicy,
@@ -108,7 +108,7 @@ impl DiscoveryClient {
             return Ok(Services::new(host.clone(), url, values.collect()).with_login(login));
         }
         let response = self.fetch_document(host, url).await?;
-        let services = parse_response(host, &response)?;
+        let services = parse_response(host, &response, &self.credentials)?;
         Ok(services.with_redirect_chain(response.redirect_chain))
     }
 
@@ -136,7 +136,11 @@ fn string_value(value: &ServiceValue) -> Option<String> {
     }
 }
 
-fn parse_response(host: &Hostname, response: &Response) -> Result<Services, Diagnostic> {
+fn parse_response(
+    host: &Hostname,
+    response: &Response,
+    credentials: &Credentials,
+) -> Result<Services, Diagnostic> {
     let (base, url) = (response.final_url.clone(), RedactedUrl::new(&response.final_url));
     match response.status {
         200 => {}
@@ -145,10 +149,13 @@ fn parse_response(host: &Hostname, response: &Response) -> Result<Services, Diag
             let message = format!(
                 "`{host}` responded with status {status} to the service discovery request `{url}`"
             );
-            if matches!(status, 401 | 403) {
-                return Err(ExitCode::Authentication.error(message).hint(token_hint(host)));
-            }
-            return Err(bad_discovery(host, format!("{message}, expected 200 or 404")));
+            return Err(match status {
+                401 | 403 => {
+                    ExitCode::Authentication.error(message).hint(token_hint(host, credentials))
+                }
+                408 | 429 | 500.. => ExitCode::Remote.error(message).hint("try again later"),
+                _ => bad_discovery(host, format!("{message}, expected 200 or 404")),
+            });
         }
     }
     require_json(response, &url)?;
@@ -194,7 +201,7 @@ mod tests {
 
     fn parse(status: u16, content_type: Option<&str>, body: &str) -> Result<Services, String> {
         let host = "example.com".parse().unwrap();
-        parse_response(&host, &response(status, content_type, body))
+        parse_response(&host, &response(status, content_type, body), &Credentials::default())
             .map_err(|error| error.to_string())
     }
 
@@ -204,6 +211,17 @@ mod tests {
         let base = response(200, None, "").final_url;
         let values = values.iter().map(owned).collect();
         Services::new("example.com".parse().unwrap(), base, values)
+    }
+
+    #[test]
+    fn temporary_failure_hints_at_a_later_attempt() {
+        let host = "example.com".parse().unwrap();
+
+        for (status, is_temporary) in [(503, true), (429, true), (400, false)] {
+            let response = response(status, None, "");
+            let error = parse_response(&host, &response, &Credentials::default()).unwrap_err();
+            assert_eq!(error.hints()[0].to_string().contains("later"), is_temporary, "{status}");
+        }
     }
 
     #[test]

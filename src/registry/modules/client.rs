@@ -153,6 +153,7 @@ impl ModuleRegistryClient {
         let parsed = AvailableModuleVersions::parse(&response.response.body);
         let parsed = parsed.map_err(|source| response.malformed_error(&source))?;
         if let Some(versions) = &parsed {
+            versions.report_warnings(addr);
             warn_unparsable_versions(addr, versions);
         }
         parsed.ok_or_else(|| {
@@ -188,7 +189,9 @@ impl ModuleRegistryClient {
         let response = self.get(addr, &path, description, MAX_DOWNLOAD_RESPONSE_SIZE).await?;
         if response.is_not_found() {
             let message = format!("the registry has no package of module `{addr}` {version}");
-            return Err(protocol_violation(message).with_exit_code(ExitCode::NotFound));
+            return Err(ExitCode::NotFound.error(message).hint(
+                "the version may have been deleted; if it is locked, run `provender lock --upgrade`",
+            ));
         }
         response.expect_status(&[200, 204])?;
         let (request_url, final_url) = (&response.request_url, &response.response.final_url);

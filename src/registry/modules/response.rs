@@ -11,11 +11,13 @@
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
+use crate::address::ModuleAddr;
 use crate::json;
 use crate::json::JsonError;
+use crate::secret::sanitize_server_text;
 use crate::version::ModuleVersion;
 
-/// The maximum number of invalid versions that are kept for a warning.
+/// The maximum number of invalid versions, and of warnings, that are reported.
 const MAX_REPORTED: usize = 5;
 
 /// The response to `NAMESPACE/NAME/SYSTEM/versions`.
@@ -25,6 +27,9 @@ pub(crate) struct ModuleVersionsResponse {
     /// Only the first one counts.
     #[serde(deserialize_with = "json::null_as_default")]
     pub modules: Vec<Option<ListedModule>>,
+    /// As in a provider's list. `provender serve` sends them, and the tools do not read them.
+    #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
+    pub warnings: Option<Vec<String>>,
 }
 
 /// An entry of [`ModuleVersionsResponse`].
@@ -56,16 +61,20 @@ pub struct AvailableModuleVersions {
     pub discovered: Vec<(ModuleVersion, Timestamp)>,
     /// The first few versions that cannot be parsed, as received.
     pub unparsable: Vec<String>,
+    /// The first few warnings, as received.
+    pub warnings: Vec<String>,
 }
 
 impl AvailableModuleVersions {
     /// Parses a `versions` response. Returns `None` if it has no modules.
     pub fn parse(body: &[u8]) -> Result<Option<Self>, JsonError> {
-        let ModuleVersionsResponse { modules } = json::from_first_value(body)?;
+        let ModuleVersionsResponse { modules, warnings } = json::from_first_value(body)?;
         let Some(module) = modules.into_iter().next().flatten() else {
             return Ok(None);
         };
-        let mut available = Self::default();
+
+        let warnings = warnings.into_iter().flatten().take(MAX_REPORTED).collect();
+        let mut available = Self { warnings, ..Self::default() };
         for ListedModuleVersion { version: text, discovered } in module.versions {
             match text.parse::<ModuleVersion>() {
                 Ok(version) => {
@@ -79,6 +88,14 @@ impl AvailableModuleVersions {
             }
         }
         Ok(Some(available))
+    }
+
+    /// Logs the server's warnings.
+    pub(crate) fn report_warnings(&self, addr: &ModuleAddr) {
+        for warning in &self.warnings {
+            let warning = sanitize_server_text(warning);
+            tracing::warn!("the registry has a warning about `{addr}`: {warning}");
+        }
     }
 
     /// The list for a mirror, with `versions` in ascending order.
@@ -99,7 +116,9 @@ impl AvailableModuleVersions {
         let entry =
             |it: &ModuleVersion| ListedModuleVersion { version: it.to_string(), discovered: None };
         let module = ListedModule { versions: self.versions.iter().map(entry).collect() };
-        serde_json::json!(ModuleVersionsResponse { modules: vec![Some(module)] }).to_string()
+        let response = ModuleVersionsResponse { modules: vec![Some(module)], warnings: None };
+
+        serde_json::json!(response).to_string()
     }
 }
 

@@ -123,7 +123,7 @@ impl NetworkMirrorClient {
                 &response.final_url,
             )));
         }
-        let response = require_json_success(response, &description)?;
+        let response = require_json_success(response, &description, &self.credentials)?;
         Ok(MirrorIndex::parse(&response.body)
             .map_err(|source| malformed_error(&response, &description, &source))?)
     }
@@ -141,7 +141,7 @@ impl NetworkMirrorClient {
         if response.status == 404 {
             return Err(self.not_found_error(id, &response.final_url).await);
         }
-        let response = require_json_success(response, &description)?;
+        let response = require_json_success(response, &description, &self.credentials)?;
         let document = VersionDocument::parse(&response.body);
         let document =
             document.map_err(|source| malformed_error(&response, &description, &source))?;
@@ -219,6 +219,7 @@ pub(crate) fn mirror_host(base: &Url) -> Option<Hostname> {
 pub(crate) fn require_mirror_success(
     response: &Response,
     description: &str,
+    credentials: &Credentials,
 ) -> Result<(), Diagnostic> {
     let url = RedactedUrl::new(&response.final_url);
     match response.status {
@@ -230,7 +231,7 @@ pub(crate) fn require_mirror_success(
                 "requires credentials, but none are configured"
             };
             let message = format!("the network mirror {problem} ({status} from `{url}`)");
-            let hint = mirror_host(&response.final_url).as_ref().map(token_hint);
+            let hint = mirror_host(&response.final_url).map(|host| token_hint(&host, credentials));
             Err(ExitCode::Authentication.error(message).with_hints(hint))
         }
         status => {
@@ -246,8 +247,12 @@ pub(crate) fn require_mirror_success(
     }
 }
 
-fn require_json_success(response: Response, description: &str) -> Result<Response, Diagnostic> {
-    require_mirror_success(&response, description)?;
+fn require_json_success(
+    response: Response,
+    description: &str,
+    credentials: &Credentials,
+) -> Result<Response, Diagnostic> {
+    require_mirror_success(&response, description, credentials)?;
     let url = RedactedUrl::new(&response.final_url);
     let declared = response.content_type.as_deref();
     let is_json = declared

@@ -54,6 +54,8 @@ pub struct RegistryPackageMeta {
     pub signing_keys: Vec<SigningKey>,
     /// OpenTofu's hashes and sizes for all platforms; empty if not reported.
     pub packages: BTreeMap<Platform, ReportedPackage>,
+    /// Whether the release came from `provender publish`.
+    pub is_own_release: bool,
 }
 
 /// A client for the origin registries of providers.
@@ -311,6 +313,7 @@ fn validate_package(
         filename: response.filename,
         signing_keys: response.signing_keys.into(),
         packages: response.packages,
+        is_own_release: response.own_release,
     })
 }
 

@@ -1,7 +1,7 @@
 //! The error of provider registries and network mirrors, and hints for all registries.
 
 use crate::address::Hostname;
-use crate::credentials::token_variable_name;
+use crate::credentials::{Credentials, token_variable_name};
 use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode, Hint, hint};
 
 /// Why a provider registry or network mirror gave no usable response.
@@ -38,7 +38,11 @@ pub(crate) fn protocol_violation(message: impl Into<String>) -> Diagnostic {
 }
 
 /// The hint for setting a token for `host`.
-pub(crate) fn token_hint(host: &Hostname) -> Hint {
+pub(crate) fn token_hint(host: &Hostname, credentials: &Credentials) -> Hint {
+    if let Some(hint) = credentials.renewal_hint(host) {
+        return hint.into();
+    }
+
     let variable =
         token_variable_name(host).map(|name| format!("`{name}` or in ")).unwrap_or_default();
     hint!("log in with ", ["login", host]).or(format!(

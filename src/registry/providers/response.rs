@@ -208,6 +208,9 @@ pub struct PackageResponse {
         skip_serializing_if = "BTreeMap::is_empty"
     )]
     pub packages: BTreeMap<Platform, ReportedPackage>,
+    /// Our addition: whether the release came from `provender publish`.
+    #[serde(rename = "provender_published", skip_serializing_if = "std::ops::Not::not")]
+    pub own_release: bool,
 }
 
 /// The `signing_keys` of a [`PackageResponse`].

@@ -3,79 +3,129 @@
 //! The tools send a token with JSON requests, but never with downloads (facts/serving 2.5). So the
 //! URLs of downloads in a response are signed, with a key that belongs to the request's token.
 //! Replicas with the same token accept each other's URLs, and removing a token revokes its URLs.
+//! For a signed-in user, the key belongs to their name and the signing secret.
 
+mod grant;
+mod identity;
 mod scope;
 mod signed_url;
 mod token;
 
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, Method, StatusCode};
+use axum::http::{Method, StatusCode};
 use jiff::Timestamp;
 
+pub(super) use identity::Identity;
 pub(super) use signed_url::Signer;
 pub(crate) use token::{Token, parse_token_file};
 
+use crate::address::Hostname;
 use crate::server::access::signed_url::Signature;
-use crate::server::access_log::record_token;
+use crate::server::access_log::{record_token, record_user};
 use crate::server::refusal::Refusal;
 use crate::server::routes::Route;
+use crate::server::settings::is_public_registry;
+use crate::server::sign_in::{JwtError, Purpose, SignIn, User};
 
-/// The tokens that clients may use. Without any, everybody may read.
-#[derive(Debug, Default)]
+const EXPIRED_LOGIN: &str =
+    "your login has expired; log in again, and download your settings again if they have tokens";
+
+/// Who may use the server. Without tokens and sign-in, everybody may read.
+#[derive(Debug)]
 pub(crate) struct Access {
-    tokens: Vec<Token>,
+    pub(super) tokens: Vec<Token>,
+    pub(super) sign_in: Option<SignIn>,
+    /// Whether the packages of the two public registries need no token.
+    pub(super) opens_public_packages: bool,
 }
 
 impl Access {
-    pub(crate) fn new(tokens: Vec<Token>) -> Self {
-        Self { tokens }
-    }
-
     pub(crate) fn requires_token(&self) -> bool {
-        !self.tokens.is_empty()
+        !self.tokens.is_empty() || self.sign_in.is_some()
     }
 
-    /// The valid token among the headers of a request.
-    pub(super) fn token(&self, headers: &HeaderMap) -> Option<&Token> {
-        let mut offered = token::offered_digests(headers);
-        offered.find_map(|digest| self.tokens.iter().find(|token| token.has_digest(&digest)))
+    /// Whether the packages of this registry are exempt from tokens.
+    pub(super) fn is_open(&self, registry: &Hostname) -> bool {
+        self.opens_public_packages && is_public_registry(registry)
     }
 
     /// Fails with 401 unless a request has a token or a signed URL, or needs neither. Returns the
-    /// token that signs the URLs in the response. `route` is `None` for an unknown path.
+    /// client for whom the URLs in the response are signed. `route` is `None` for an unknown path.
     pub(super) fn admit(
         &self,
         route: Option<&Route>,
         request: &Parts,
-    ) -> Result<Option<&Token>, Refusal> {
+    ) -> Result<Option<Identity<'_>>, Refusal> {
         if !self.requires_token() || route.is_some_and(Route::is_public) {
             return Ok(None);
         }
-        if let Some(token) = self.token(&request.headers) {
-            record_token(request, token);
-            return Ok(Some(token));
-        }
-        if let Some(host) = route.and_then(Route::registry_host)
-            && let Some(parent) = self.parent_token(&request.headers, host)
-        {
-            record_token(request, parent);
-            return Ok(Some(parent));
-        }
 
-        match self.verify_url(request, Timestamp::now().as_second()) {
-            Ok(()) => Ok(None),
-            Err(reason) => Err(Refusal::new(StatusCode::UNAUTHORIZED, reason)),
+        let reason = match self.identify(route, request) {
+            Ok(identity) => {
+                match &identity {
+                    Identity::Token(token) => record_token(request, token),
+                    Identity::User(user) => record_user(request, user.name()),
+                }
+                return Ok(Some(identity));
+            }
+            Err(reason) => reason,
+        };
+
+        let only_reads = [Method::GET, Method::HEAD].contains(&request.method);
+        let verified = match Signature::from_uri(&request.uri) {
+            Some(signature) if only_reads => self.verify_url(&signature, request),
+            _ => Err(reason),
+        };
+
+        let is_open = route.and_then(Route::registry_host).is_some_and(|host| self.is_open(host));
+        match verified {
+            Err(reason) if !is_open => Err(Refusal::new(StatusCode::UNAUTHORIZED, reason)),
+            _ => Ok(None),
         }
     }
 
-    fn verify_url(&self, request: &Parts, now: i64) -> Result<(), &'static str> {
-        let only_reads = [Method::GET, Method::HEAD].contains(&request.method);
-        let signature = Signature::from_uri(&request.uri).filter(|_| only_reads);
-        let signature = signature.ok_or("this mirror requires a valid token")?;
+    /// The client whose token or cookie opens `route`. Fails with the reason for a 401.
+    fn identify(
+        &self,
+        route: Option<&Route>,
+        request: &Parts,
+    ) -> Result<Identity<'_>, &'static str> {
+        let registry = route.and_then(Route::registry_host);
+        let offered = || token::offered_tokens(&request.headers);
 
-        let signer = self.tokens.iter().find(|token| signature.is_by(token));
-        record_token(request, signer.ok_or("the signature of this URL is invalid")?);
+        if let Some(token) = offered().find_map(|token| self.find_token(&token, registry)) {
+            return Ok(Identity::Token(token));
+        }
+        let Some(sign_in) = &self.sign_in else {
+            return Err("this mirror requires a valid token");
+        };
 
+        let mut reason = "this server requires a login";
+        for token in offered() {
+            for purpose in registry.map(Purpose::Registry).into_iter().chain([Purpose::Read]) {
+                match User::from_token(&sign_in.keys, purpose, token.expose()) {
+                    Ok(user) => return Ok(Identity::User(user)),
+                    Err(JwtError::Expired) => reason = EXPIRED_LOGIN,
+                    Err(JwtError::Invalid) => {}
+                }
+            }
+        }
+
+        route.and_then(|route| sign_in.session(route, request)).map(Identity::User).ok_or(reason)
+    }
+
+    fn verify_url(&self, signature: &Signature, request: &Parts) -> Result<(), &'static str> {
+        if let Some(sign_in) = &self.sign_in
+            && let Some(user) = &signature.user
+            && signature.is_by(&sign_in.keys.url_key(user))
+        {
+            record_user(request, user);
+        } else {
+            let signer = self.tokens.iter().find(|token| signature.is_by(token.url_key()));
+            record_token(request, signer.ok_or("the signature of this URL is invalid")?);
+        }
+
+        let now = Timestamp::now().as_second();
         if signature.has_expired(now) { Err("this URL has expired") } else { Ok(()) }
     }
 }

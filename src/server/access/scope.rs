@@ -2,7 +2,6 @@
 //!
 //! The server stores none of them. So every replica accepts them, until their parent is removed.
 
-use axum::http::HeaderMap;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ring::hmac;
@@ -11,7 +10,6 @@ use subtle::ConstantTimeEq as _;
 
 use crate::address::Hostname;
 use crate::secret::Secret;
-use crate::server::access::token::offered_digests;
 use crate::server::access::{Access, Token};
 
 impl Token {
@@ -25,13 +23,21 @@ impl Token {
 }
 
 impl Access {
-    /// The token from which the one in `headers` was derived for `host`.
-    pub(super) fn parent_token(&self, headers: &HeaderMap, host: &Hostname) -> Option<&Token> {
-        offered_digests(headers).find_map(|offered| {
-            self.tokens.iter().find(|token| {
-                let expected: [u8; 32] = Sha256::digest(token.for_host(host).expose()).into();
-                expected.ct_eq(&offered).into()
-            })
+    /// The line of the token file that is `offered`, or from which that was derived for `registry`.
+    pub(super) fn find_token(
+        &self,
+        offered: &Secret,
+        registry: Option<&Hostname>,
+    ) -> Option<&Token> {
+        let offered: [u8; 32] = Sha256::digest(offered.expose()).into();
+        if let Some(token) = self.tokens.iter().find(|token| token.has_digest(&offered)) {
+            return Some(token);
+        }
+
+        let registry = registry?;
+        self.tokens.iter().find(|token| {
+            let expected: [u8; 32] = Sha256::digest(token.for_host(registry).expose()).into();
+            expected.ct_eq(&offered).into()
         })
     }
 }

@@ -7,11 +7,10 @@ use axum::http::Uri;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ring::hmac;
-use url::form_urlencoded;
 
 use crate::mirror::MirrorPath;
-use crate::server::access::Token;
-use crate::server::request::decode_path;
+use crate::server::access::Identity;
+use crate::server::request::{decode_path, form_field};
 
 /// The tools ask for a URL right before they download it.
 const LIFETIME_SECS: i64 = 15 * 60;
@@ -25,19 +24,26 @@ pub(super) struct Signature {
     message: String,
     expires: i64,
     tag: Vec<u8>,
+    /// The signed-in user, whose name selects the key.
+    pub(super) user: Option<String>,
 }
 
 impl Signature {
     pub(super) fn from_uri(uri: &Uri) -> Option<Self> {
-        let pairs = form_urlencoded::parse(uri.query()?.as_bytes());
-        let value = |name| pairs.into_iter().find(|it| it.0 == name).map(|it| it.1);
-        let expires = value("expires")?.parse().ok()?;
-        let tag = URL_SAFE_NO_PAD.decode(&*value("signature")?).ok()?;
-        Some(Self { message: message(&decode_path(uri.path()).ok()?, expires), expires, tag })
+        let query = uri.query()?.as_bytes();
+        let decode = |name| URL_SAFE_NO_PAD.decode(form_field(query, name)?).ok();
+        let expires = form_field(query, "expires")?.parse().ok()?;
+
+        Some(Self {
+            message: message(&decode_path(uri.path()).ok()?, expires),
+            expires,
+            tag: decode("signature")?,
+            user: decode("user").and_then(|name| String::from_utf8(name).ok()),
+        })
     }
 
-    pub(super) fn is_by(&self, token: &Token) -> bool {
-        hmac::verify(token.url_key(), self.message.as_bytes(), &self.tag).is_ok()
+    pub(super) fn is_by(&self, key: &hmac::Key) -> bool {
+        hmac::verify(key, self.message.as_bytes(), &self.tag).is_ok()
     }
 
     pub(super) fn has_expired(&self, now: i64) -> bool {
@@ -47,20 +53,29 @@ impl Signature {
 
 /// Signs the URLs in the response to one request.
 pub(in crate::server) struct Signer<'a> {
-    token: &'a Token,
+    identity: &'a Identity<'a>,
     expires: i64,
 }
 
 impl<'a> Signer<'a> {
     /// `now` is in seconds since 1970.
-    pub(in crate::server) fn new(token: &'a Token, now: i64) -> Self {
-        Self { token, expires: now + LIFETIME_SECS }
+    pub(in crate::server) fn new(identity: &'a Identity<'a>, now: i64) -> Self {
+        Self { identity, expires: now + LIFETIME_SECS }
     }
 
     /// The query parameters that allow the download of `path`.
     pub(in crate::server) fn query(&self, path: &MirrorPath) -> String {
-        let tag = hmac::sign(self.token.url_key(), message(path, self.expires).as_bytes());
-        format!("expires={}&signature={}", self.expires, URL_SAFE_NO_PAD.encode(tag))
+        let sign = |key: &hmac::Key| {
+            let tag = hmac::sign(key, message(path, self.expires).as_bytes());
+            format!("expires={}&signature={}", self.expires, URL_SAFE_NO_PAD.encode(tag))
+        };
+
+        match self.identity {
+            Identity::Token(token) => sign(token.url_key()),
+            Identity::User(user) => {
+                format!("user={}&{}", URL_SAFE_NO_PAD.encode(user.name()), sign(&user.url_key()))
+            }
+        }
     }
 }
 
@@ -73,7 +88,7 @@ mod tests {
     fn signature_is_for_one_file_one_token_and_a_limited_time() {
         let tokens = parse_token_file("0123456789abcdef\nfedcba9876543210", b"").unwrap();
         let path = MirrorPath::new("m/1.0.0+b/module.zip").unwrap();
-        let query = Signer::new(&tokens[0], 1000).query(&path);
+        let query = Signer::new(&Identity::Token(&tokens[0]), 1000).query(&path);
         let tag = query.strip_prefix("expires=1900&").unwrap();
 
         for (uri, token, now, expected) in [
@@ -85,7 +100,7 @@ mod tests {
             ("/m/2.0.0/module.zip?expires=1900", 0, 1000, false),
         ] {
             let signature = Signature::from_uri(&format!("{uri}&{tag}").parse().unwrap()).unwrap();
-            let is_valid = signature.is_by(&tokens[token]) && !signature.has_expired(now);
+            let is_valid = signature.is_by(tokens[token].url_key()) && !signature.has_expired(now);
             assert_eq!(is_valid, expected, "{uri} {token} {now}");
         }
     }

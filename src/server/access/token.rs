@@ -8,6 +8,7 @@ use sha2::{Digest as _, Sha256};
 use subtle::ConstantTimeEq as _;
 
 use crate::secret::Secret;
+use crate::server::access::grant::parse_grant;
 use crate::server::request::header_text;
 
 /// A signed URL allows offline guessing of its token.
@@ -19,6 +20,8 @@ pub(crate) struct Token {
     secret: Secret,
     digest: [u8; 32],
     url_key: hmac::Key,
+    /// Where it may publish, in lower case.
+    pub(super) namespaces: Vec<String>,
 }
 
 /// Why a file is not a list of tokens. Quotes nothing of it (promise 5).
@@ -28,6 +31,8 @@ pub(crate) enum TokenFileError {
     Empty,
     #[error("line {0} is not a token of {MIN_TOKEN_LEN} or more letters, digits or `-._~+/=`")]
     InvalidLine(usize),
+    #[error("in line {0}, only `publish=NAMESPACE,NAMESPACE` and a comment may follow the token")]
+    InvalidGrant(usize),
 }
 
 impl Token {
@@ -36,7 +41,13 @@ impl Token {
         (text.len() >= MIN_TOKEN_LEN && text.chars().all(is_plain)).then(|| {
             let key = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, signing_secret), text.as_ref());
             let url_key = hmac::Key::new(hmac::HMAC_SHA256, key.as_ref());
-            Self { name, secret: Secret::new(text), digest: Sha256::digest(text).into(), url_key }
+            Self {
+                name,
+                secret: Secret::new(text),
+                digest: Sha256::digest(text).into(),
+                url_key,
+                namespaces: Vec::new(),
+            }
         })
     }
 
@@ -65,7 +76,7 @@ impl std::fmt::Debug for Token {
     }
 }
 
-/// Parses one token per line, with comments that start with `#`. `signing_secret` goes into the keys
+/// Parses lines like `TOKEN [publish=NAMESPACE,…] [# COMMENT]`. `signing_secret` goes into the keys
 /// that sign URLs, and may be empty.
 pub(crate) fn parse_token_file(
     text: &str,
@@ -78,8 +89,12 @@ pub(crate) fn parse_token_file(
             continue;
         }
 
+        let (secret, grant) = secret.trim().split_once(char::is_whitespace).unwrap_or((secret, ""));
         let token = Token::parse(secret.trim(), token_name(comment, number), signing_secret);
-        tokens.push(token.ok_or(TokenFileError::InvalidLine(number))?);
+        let token = token.ok_or(TokenFileError::InvalidLine(number))?;
+
+        let namespaces = parse_grant(grant.trim()).ok_or(TokenFileError::InvalidGrant(number))?;
+        tokens.push(Token { namespaces, ..token });
     }
 
     if tokens.is_empty() { Err(TokenFileError::Empty) } else { Ok(tokens) }
@@ -97,21 +112,24 @@ fn token_name(comment: &str, line_number: usize) -> String {
     if words.is_empty() { format!("line-{line_number}") } else { words.join("-") }
 }
 
-/// The digests of the bearer tokens and passwords in a request. A client that has this server as
-/// its `HTTP_PROXY` uses the second header.
-pub(super) fn offered_digests(headers: &HeaderMap) -> impl Iterator<Item = [u8; 32]> {
+/// The bearer tokens and passwords in a request. A client that has this server as its `HTTP_PROXY`
+/// uses the second header.
+pub(super) fn offered_tokens(headers: &HeaderMap) -> impl Iterator<Item = Secret> {
     let names = [header::AUTHORIZATION, header::PROXY_AUTHORIZATION];
-    names.into_iter().filter_map(|name| offered_digest(header_text(headers, name)?))
+    names.into_iter().filter_map(|name| offered_token(header_text(headers, name)?))
 }
 
-fn offered_digest(header: &str) -> Option<[u8; 32]> {
+fn offered_token(header: &str) -> Option<Secret> {
     let (scheme, value) = header.split_once(' ')?;
     if scheme.eq_ignore_ascii_case("bearer") {
-        return Some(Sha256::digest(value.trim()).into());
+        return Some(Secret::new(value.trim()));
     }
-    let login =
-        STANDARD.decode(value.trim()).ok().filter(|_| scheme.eq_ignore_ascii_case("basic"))?;
-    login.splitn(2, |byte| *byte == b':').nth(1).map(|password| Sha256::digest(password).into())
+    if !scheme.eq_ignore_ascii_case("basic") {
+        return None;
+    }
+
+    let login = STANDARD.decode(value.trim()).ok()?;
+    String::from_utf8_lossy(&login).split_once(':').map(|(_, password)| Secret::new(password))
 }
 
 #[cfg(test)]

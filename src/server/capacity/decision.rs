@@ -11,6 +11,7 @@ use crate::report::format_bytes;
 /// Why an entry must stay.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Protection {
+    Published,
     Added,
     /// The entry holds the denial.
     Denied,
@@ -74,7 +75,9 @@ pub(super) fn select_evictions(
 impl Protection {
     /// The reason that follows from the catalog alone.
     pub(super) fn from_entry(entry: &Entry) -> Option<Self> {
-        if !entry.pulled {
+        if entry.published {
+            Some(Self::Published)
+        } else if !entry.pulled {
             Some(Self::Added)
         } else if matches!(entry.status, Status::Denied { .. }) {
             Some(Self::Denied)
@@ -87,6 +90,7 @@ impl Protection {
 
     fn description(self) -> &'static str {
         match self {
+            Self::Published => "published",
             Self::Added => "added or imported",
             Self::Denied => "denied",
             Self::ChangedUpstream => "withdrawn or changed upstream",
@@ -178,6 +182,7 @@ mod tests {
         for (entry, expected) in [
             (entry(|_| {}), None),
             (entry(|entry| entry.status = Status::Pruned { at: Timestamp::MIN }), None),
+            (entry(|entry| entry.published = true), Some(Protection::Published)),
             (entry(|entry| entry.pulled = false), Some(Added)),
             (entry(|entry| entry.status = Status::Denied { reason: None }), Some(Denied)),
             (entry(|entry| entry.upstream.withdrawn = Some(Timestamp::MIN)), Some(ChangedUpstream)),

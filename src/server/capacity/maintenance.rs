@@ -1,4 +1,4 @@
-//! The background work of a pull-through server: it finishes interrupted pulls and evictions
+//! The background work of a server that writes: it finishes interrupted pulls, uploads and evictions
 //! (promise 10), and applies the size limit when other writers have added packages.
 
 use std::mem;
@@ -19,7 +19,7 @@ const FULL_CHECK_INTERVAL: Duration = Duration::from_secs(24 * 3600);
 
 /// Runs until `stop` becomes true, and then leaves no eviction half done.
 pub(in crate::server) async fn maintain(state: Arc<ServerState>, mut stop: watch::Receiver<bool>) {
-    if state.pull_through.is_none() {
+    if state.pull_through.is_none() && !state.access.current().accepts_uploads() {
         return;
     }
 

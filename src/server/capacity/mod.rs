@@ -91,6 +91,13 @@ impl Capacity {
         }
     }
 
+    /// Has the maintenance finish the index files of an upload, and apply the limit.
+    pub(super) fn record_upload(&self, catalog: CatalogId) {
+        self.has_changed.store(true, Ordering::Relaxed);
+        self.unfinished.lock().insert(catalog);
+        self.needs_maintenance.notify_one();
+    }
+
     /// Starts the maintenance at once if a catalog has unfinished work.
     pub(super) fn retry_unfinished(&self, catalog: &CatalogId) {
         if self.unfinished.lock().contains(catalog) {

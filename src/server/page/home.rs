@@ -53,7 +53,9 @@ pub(super) async fn render(
 }
 
 fn introduction(state: &ServerState, url: &BaseUrl) -> Markup {
-    let client = ClientSetup { url, requires_token: state.access.current().requires_token() };
+    let client = ClientSetup::new(url, &state.access.current());
+    let first_step = client.login_step().unwrap_or_else(|| client.tools_step());
+
     html! {
         section.band {
             div.wrap.hero {
@@ -66,7 +68,7 @@ fn introduction(state: &ServerState, url: &BaseUrl) -> Markup {
                     }
                     a href="-/setup" { "All settings, also for git →" }
                 }
-                div { (setup::step(&client.tools_step())) }
+                div { (setup::step(&first_step)) }
             }
         }
     }

@@ -5,29 +5,35 @@
 //!
 //! - `directory` searches the names of catalogs, and `home` shows the result.
 //! - `package` shows one catalog, with the block from `usage`. `setup` shows the client settings.
+//! - `module` adds the README, inputs and outputs from the package of a registry module.
 //! - `status` shows the size, the upstreams and what needs attention.
+//! - `signed_out` says why a visitor could not sign in.
 //! - `layout` is the frame of every page, and `widgets` the parts that pages share.
 
 mod directory;
 mod home;
 mod layout;
+mod module;
 mod package;
 mod setup;
+mod signed_out;
 mod status;
 mod usage;
 mod widgets;
 
 use std::sync::Arc;
 
-use axum::http::header::{ACCEPT, CACHE_CONTROL, CONTENT_TYPE, VARY};
+use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE, VARY};
 use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
 use url::form_urlencoded;
 
 pub(super) use directory::Directory;
+pub(super) use module::DocumentationCache;
+pub(super) use signed_out::signed_out;
 
 use crate::server::refusal::Refusal;
-use crate::server::request::{base_url, header_text};
+use crate::server::request::{accepts_html, base_url, query_parameter};
 use crate::server::routes::PageRoute;
 use crate::server::settings::ClientSetup;
 use crate::server::state::ServerState;
@@ -58,11 +64,10 @@ fn asset(content_type: &'static str, text: &'static str) -> Response {
 /// The home page for a browser, and the instructions as text for `curl`.
 async fn root(state: &Arc<ServerState>, request: &Parts) -> Result<Response, Refusal> {
     let url = base_url(request)?;
-    let response = if header_text(&request.headers, ACCEPT).is_some_and(|it| it.contains("html")) {
+    let response = if accepts_html(request) {
         home::render(state, request, &url).await?
     } else {
-        let setup =
-            ClientSetup { url: &url, requires_token: state.access.current().requires_token() };
+        let setup = ClientSetup::new(&url, &state.access.current());
         setup.instructions(state.pull_through.is_some()).into_response()
     };
     Ok(([(VARY, "accept")], response).into_response())
@@ -70,8 +75,7 @@ async fn root(state: &Arc<ServerState>, request: &Parts) -> Result<Response, Ref
 
 /// The value of a query parameter; empty if there is none.
 fn parameter(request: &Parts, name: &str) -> String {
-    let mut pairs = form_urlencoded::parse(request.uri.query().unwrap_or_default().as_bytes());
-    let value = pairs.find(|(key, _)| key == name).unwrap_or_default().1;
+    let value = query_parameter(request, name).unwrap_or_default();
     value.trim().chars().take(MAX_PARAMETER_LEN).collect()
 }
 

@@ -14,7 +14,7 @@ use crate::mirror::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
 use crate::report::format_bytes;
 use crate::server::page::directory::Kind;
 use crate::server::page::widgets::{self, Pagination, Title};
-use crate::server::page::{layout, parameter, query_link, status, usage};
+use crate::server::page::{layout, module, parameter, query_link, status, usage};
 use crate::server::policy::LivePolicy;
 use crate::server::refusal::Refusal;
 use crate::server::state::ServerState;
@@ -29,10 +29,12 @@ struct PackagePage<'a> {
     entry: &'a Entry,
     /// The selected version, or the tag of a repository.
     version: Option<String>,
+    /// The selected directory of a registry module; empty for the module itself.
+    submodule: String,
     tags: Vec<(&'a str, String)>,
 }
 
-/// Takes the parameters `version` and `page`.
+/// Takes the parameters `version`, `submodule` and `page`.
 pub(super) async fn get(
     state: &Arc<ServerState>,
     id: &CatalogId,
@@ -45,12 +47,17 @@ pub(super) async fn get(
     };
 
     let entries = widgets::newest_first(&catalog);
-    let notices = status::for_package(state, &catalog);
+    let Some(page) = PackagePage::new(request, &state.policy, &catalog, &entries) else {
+        return Ok(not_found(request));
+    };
 
-    Ok(match PackagePage::new(request, &state.policy, &catalog, &entries) {
-        Some(page) => layout::page(request, &catalog.name(), &page.render(&notices)),
-        None => not_found(request),
-    })
+    let documentation = Box::pin(module::render(state, &catalog, page.entry, &page.submodule));
+    let Some(documentation) = documentation.await else {
+        return Ok(not_found(request));
+    };
+
+    let notices = status::for_package(state, &catalog);
+    Ok(layout::page(request, &catalog.name(), &page.render(&notices, &documentation)))
 }
 
 /// Adds the upstream's versions that are known to be blocked, and so were never stored.
@@ -103,11 +110,12 @@ impl<'a> PackagePage<'a> {
             entries,
             entry,
             version,
+            submodule: parameter(request, "submodule"),
             tags,
         })
     }
 
-    fn render(&self, notices: &Markup) -> Markup {
+    fn render(&self, notices: &Markup, documentation: &Markup) -> Markup {
         let name = self.catalog.name();
         let title = Title::new(&self.catalog.id, &name);
         html! {
@@ -116,6 +124,7 @@ impl<'a> PackagePage<'a> {
                 div {
                     (notices)
                     (self.usage())
+                    (documentation)
                     (self.platforms())
                     @if self.entry.id() == EntryId::Source { (self.tag_table()) }
                     @else { (self.version_table()) }
@@ -134,6 +143,13 @@ impl<'a> PackagePage<'a> {
                 div {
                     p { a href=(list) { (kind.heading()) } " / " bdi { (title.host) } }
                     h1 { (title.text()) }
+                    @if !self.submodule.is_empty() {
+                        @let version = self.version.as_deref().unwrap_or_default();
+                        p {
+                            "Submodule " code { bdi { (self.submodule) } } " · "
+                            a href=(query_link(&[("version", version)])) { "Back to the module" }
+                        }
+                    }
                 }
                 div.badges {
                     @if let Some(version) = &self.version { span.badge.version { (version) } }
@@ -150,8 +166,7 @@ impl<'a> PackagePage<'a> {
             @if status.is_listed() {
                 section {
                     h2 { "Use it" }
-                    @let block = usage::block(self.catalog, self.entry, version);
-                    (widgets::code_block("main.tf", &block))
+                    (widgets::code_block("main.tf", &self.usage_block()))
                 }
             } @else {
                 section.notice.(widgets::status_label(status).1) {
@@ -159,6 +174,16 @@ impl<'a> PackagePage<'a> {
                     p { (version.unwrap_or("It")) " is " (status) }
                 }
             }
+        }
+    }
+
+    fn usage_block(&self) -> String {
+        let version = self.version.as_deref();
+
+        if self.submodule.is_empty() {
+            usage::block(self.catalog, self.entry, version)
+        } else {
+            usage::submodule_block(self.catalog, version.unwrap_or_default(), &self.submodule)
         }
     }
 

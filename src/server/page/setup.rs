@@ -10,18 +10,17 @@ use crate::server::page::widgets::{code_block, prose};
 use crate::server::page::{layout, parameter};
 use crate::server::refusal::Refusal;
 use crate::server::request::base_url;
-use crate::server::settings::{ClientSettings, ClientSetup, SetupStep};
+use crate::server::settings::{CLI_CONFIG_PATH, ClientSettings, ClientSetup, SetupStep};
 use crate::server::state::ServerState;
 
 /// Shows no token; the downloads of the same files have the client's. The files depend on all
 /// catalogs, so they appear only with `show=files`.
 pub(super) async fn get(state: &Arc<ServerState>, request: &Parts) -> Result<Response, Refusal> {
     let url = base_url(request)?;
-    let requires_token = state.access.current().requires_token();
-    let setup = ClientSetup { url: &url, requires_token };
+    let setup = ClientSetup::new(&url, &state.access.current());
 
     let settings = if parameter(request, "show") == "files" {
-        let mut settings = ClientSettings::for_server(state).await?;
+        let mut settings = ClientSettings::for_server(state, &url).await?;
         settings.discover_upstreams(state).await;
         Some(settings)
     } else {
@@ -32,12 +31,21 @@ pub(super) async fn get(state: &Arc<ServerState>, request: &Parts) -> Result<Res
         section.band {
             div.wrap.narrow {
                 h1 { "Set up a client" }
-                p { "Do this once on each machine. Your configurations stay the same." }
+                p { "Do this on each machine. Your configurations stay the same." }
             }
         }
         div.wrap.narrow {
             ol.steps {
-                li { (step(&setup.tools_step())) }
+                @if let Some(login) = setup.login_step() { li { (step(&login)) } }
+                li {
+                    (step(&setup.tools_step()))
+                    @if setup.has_sign_in {
+                        p {
+                            "Or " a href={ "../" (CLI_CONFIG_PATH) } download { "download the file" }
+                            ". If it has tokens, get it again after each login."
+                        }
+                    }
+                }
                 li {
                     (step(&setup.git_step()))
                     p {
@@ -50,7 +58,7 @@ pub(super) async fn get(state: &Arc<ServerState>, request: &Parts) -> Result<Res
             section #files {
                 @if let Some(settings) = settings {
                     h2 { "What the files contain" }
-                    @if requires_token { p { "The downloaded files also contain your token." } }
+                    @if setup.requires_token { p { "The downloaded files also contain your token." } }
                     (code_block("provender.tfrc", &settings.cli_config(&url)))
                     (code_block("provender.gitconfig", &settings.git_config(&url)))
                 } @else {

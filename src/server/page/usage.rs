@@ -20,10 +20,7 @@ pub(super) fn block(catalog: &Catalog, entry: &Entry, tag: Option<&str>) -> Stri
 }}"#,
             label(addr.ty())
         ),
-        (CatalogId::Module(addr), _) => format!(
-            "module \"{}\" {{\n  source  = \"{name}\"\n  version = \"{version}\"\n}}",
-            label(addr.name())
-        ),
+        (CatalogId::Module(addr), _) => registry_block(addr.name(), &name, &version),
         (_, Contents::Repository(repository)) => {
             let url = repository.urls.first().cloned().unwrap_or_else(|| format!("https://{name}"));
             let query = tag.map(|it| format!("?ref={}", escape_component(it.as_bytes())));
@@ -33,6 +30,12 @@ pub(super) fn block(catalog: &Catalog, entry: &Entry, tag: Option<&str>) -> Stri
             source_block(&name, &name)
         }
     }
+}
+
+/// HCL for the directory `path` in a version of a registry module.
+pub(super) fn submodule_block(catalog: &Catalog, version: &str, path: &str) -> String {
+    let name = path.rsplit('/').next().unwrap_or_default();
+    registry_block(name, &format!("{}//{path}", catalog.name()), version)
 }
 
 /// The publisher's tags with their objects: the highest version first, other names last.
@@ -46,6 +49,11 @@ pub(super) fn tags(repository: &Repository) -> Vec<(&str, String)> {
         std::cmp::Reverse(version.map(|it| (!it.is_prerelease(), it)))
     });
     tags
+}
+
+fn registry_block(name: &str, source: &str, version: &str) -> String {
+    let source = quote(source);
+    format!("module \"{}\" {{\n  source  = {source}\n  version = \"{version}\"\n}}", label(name))
 }
 
 fn source_block(name: &str, source: &str) -> String {

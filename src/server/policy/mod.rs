@@ -154,6 +154,10 @@ impl Rules {
             (Some(Status::Listed | Status::Pruned { .. }) | None, None) => {}
         }
         let held_back = || {
+            if catalog.is_published(id) {
+                return None;
+            }
+
             let reason =
                 age_limit(&catalog.id, id, &self.releases)?.block_reason(released?, now)?;
             Some(Status::HeldBack { until: reason.until() })

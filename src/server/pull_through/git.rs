@@ -187,7 +187,8 @@ async fn fetch(
     progress: &watch::Sender<Option<FetchState>>,
 ) -> Result<(), Refusal> {
     let state = &monitor.state;
-    let refusal = |error: Diagnostic| upstream_refusal(&state.metrics, &hide_private(error));
+    let name = monitor.catalog.name();
+    let refusal = |error: Diagnostic| upstream_refusal(&state.metrics, &name, &hide_private(error));
     let pull = Pull::begin(state, monitor.catalog.id.clone(), EntryId::Source).await?;
 
     let origin = Box::pin(list_refs(monitor, source)).await.map_err(refusal)?;

@@ -21,13 +21,13 @@ pub(in crate::server) async fn pull_again(
     }
 
     if let Some(id) = file.package_id()
-        && let Some(provider) = Provider::new(state, &id.addr, &catalog)
+        && let Some(provider) = Provider::new(state, &id.addr, &catalog).await
     {
         return packages::store(&provider, &id).await;
     }
 
     if let (CatalogId::Module(addr), EntryId::Module(version)) = (&file.catalog, &file.entry)
-        && let Some(module) = UpstreamModule::new(state, addr, &catalog)
+        && let Some(module) = UpstreamModule::new(state, addr, &catalog).await
     {
         return module.download(version.clone()).await;
     }

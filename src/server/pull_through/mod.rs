@@ -37,6 +37,7 @@ pub(super) use health::UpstreamState;
 pub(super) use lost::pull_again;
 pub(super) use monitor::confirm_offered;
 pub(crate) use origins::{OriginFactory, Origins};
+pub(super) use tasks::SharedTasks;
 pub(crate) use upstreams::Upstreams;
 
 use crate::address::{ModuleAddr, Tool};
@@ -120,8 +121,9 @@ impl PullThrough {
     }
 }
 
-/// Logs and counts a failure. The client does not get its message, which may name private URLs.
-fn upstream_refusal(metrics: &Metrics, error: &Diagnostic) -> Refusal {
+/// Logs and counts a failure for the package `subject`. The client does not get its message, which
+/// may name private URLs.
+fn upstream_refusal(metrics: &Metrics, subject: &str, error: &Diagnostic) -> Refusal {
     let kind = error.exit_code();
     if kind == ExitCode::NotFound {
         tracing::debug!("{}", with_causes(error));
@@ -133,7 +135,7 @@ fn upstream_refusal(metrics: &Metrics, error: &Diagnostic) -> Refusal {
     if kind != ExitCode::Verification {
         parts.extend(error.hints().iter().map(ToString::to_string));
     }
-    tracing::warn!("{}", parts.join("; "));
+    tracing::warn!("{subject}: {}", parts.join("; "));
 
     if kind == ExitCode::Local {
         return Refusal::new(StatusCode::INTERNAL_SERVER_ERROR, "the server cannot store this");

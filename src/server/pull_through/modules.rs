@@ -26,7 +26,7 @@ use crate::server::modules::{module_versions, send_version, stored_versions};
 use crate::server::pull_through::cache::ResponseCache;
 use crate::server::pull_through::monitor::Monitor;
 use crate::server::pull_through::tasks::SharedTasks;
-use crate::server::pull_through::version_lists::VersionLists;
+use crate::server::pull_through::version_lists::{OUTAGE_WARNING, VersionLists};
 use crate::server::pull_through::{PullThrough, packages};
 use crate::server::refusal::Refusal;
 use crate::server::reply::Reply;
@@ -86,13 +86,14 @@ pub(in crate::server) struct UpstreamModule<'m> {
 
 impl<'m> UpstreamModule<'m> {
     /// `None` unless clients may name the host (promise 9).
-    pub(in crate::server) fn new(
+    pub(in crate::server) async fn new(
         state: &'m Arc<ServerState>,
         addr: &'m ModuleAddr,
         catalog: &Arc<Catalog>,
     ) -> Option<Self> {
         let upstream = state.pull_through.as_ref()?;
-        let is_upstream = upstream.upstreams.has_registry(addr.hostname());
+        let is_upstream = upstream.upstreams.has_registry(addr.hostname())
+            && !state.is_origin_of(addr.hostname(), catalog).await;
 
         is_upstream.then(|| Self { state, upstream, addr, catalog: Arc::clone(catalog) })
     }
@@ -103,7 +104,7 @@ impl<'m> UpstreamModule<'m> {
         addr: &'m ModuleAddr,
     ) -> Result<Option<Self>, Refusal> {
         let catalog = state.catalog_or_empty(&CatalogId::Module(addr.clone())).await?;
-        Ok(Self::new(state, addr, &catalog))
+        Ok(Self::new(state, addr, &catalog).await)
     }
 
     /// Whether the mirror has all that the upstream could add to the response.
@@ -169,7 +170,7 @@ impl<'m> UpstreamModule<'m> {
         let deadline = Instant::now() + LIST_TIMEOUT;
         let versions = match self.versions(None).await {
             Err(_) if !self.catalog.is_empty() => {
-                return stored_versions(&self.catalog, &self.state.attention);
+                return stored_versions(&self.catalog, Some(OUTAGE_WARNING), &self.state.attention);
             }
             versions => versions?,
         };
@@ -186,7 +187,7 @@ impl<'m> UpstreamModule<'m> {
                 (version, status)
             }
         });
-        module_versions(catalog, offered.collect(), &self.state.attention)
+        module_versions(catalog, offered.collect(), None, &self.state.attention)
             .ok_or_else(Refusal::not_found)
     }
 

@@ -10,7 +10,7 @@ use crate::address::Hostname;
 use crate::diagnostic::{Diagnostic, ExitCode, with_causes};
 use crate::mirror::catalog::UpstreamChanges;
 use crate::mirror::{Catalog, CatalogId, EntryId};
-use crate::server::attention::{Notice, replace_remedy};
+use crate::server::attention::{Notice, replace_remedy, subject};
 use crate::server::pull_through::health::{Health, HostFailure, RequestKind};
 use crate::server::pull_through::modules::UpstreamModule;
 use crate::server::pull_through::providers::Provider;
@@ -108,7 +108,7 @@ impl Monitor {
 
     /// Logs why a version cannot be pulled, and tells the operator what to do.
     pub(super) fn pull_failed(&self, entry: &EntryId, error: &Diagnostic) -> Refusal {
-        let refusal = upstream_refusal(&self.state.metrics, error);
+        let refusal = upstream_refusal(&self.state.metrics, &subject(&self.catalog, entry), error);
 
         if error.exit_code() == ExitCode::Verification {
             let version = entry.version().unwrap_or_default();
@@ -135,6 +135,8 @@ impl Monitor {
     /// Logs and shows a problem that stays until somebody acts.
     pub(super) fn report_refusal(&self, entry: &EntryId, problem: String, remedy: String) {
         let notice = Notice::new(&self.catalog, entry, problem, remedy);
+
+        self.state.attention.log(notice.log_line());
         self.state.attention.add_failure(&self.catalog, entry, notice, REFUSAL_PERIOD);
     }
 
@@ -220,11 +222,11 @@ pub(in crate::server) async fn confirm_offered(
 /// has responded. A list within its time to live counts as a response.
 async fn check_upstream(state: &Arc<ServerState>, catalog: &Arc<Catalog>) -> bool {
     match &catalog.id {
-        CatalogId::Provider(addr) => match Provider::new(state, addr, catalog) {
+        CatalogId::Provider(addr) => match Provider::new(state, addr, catalog).await {
             Some(provider) => provider.versions(None).await.is_ok(),
             None => false,
         },
-        CatalogId::Module(addr) => match UpstreamModule::new(state, addr, catalog) {
+        CatalogId::Module(addr) => match UpstreamModule::new(state, addr, catalog).await {
             Some(module) => module.versions(None).await.is_ok(),
             None => false,
         },

@@ -17,7 +17,7 @@ use crate::registry::{
 };
 use crate::server::policy::Rules;
 use crate::server::pull_through::providers::Provider;
-use crate::server::pull_through::version_lists::has_packages;
+use crate::server::pull_through::version_lists::{OUTAGE_WARNING, has_packages};
 use crate::server::refusal::Refusal;
 use crate::server::routes::ProviderList;
 
@@ -95,9 +95,8 @@ impl RecentList {
 
 /// The list while the upstream is down. A client may select an older version, so it is told why.
 fn render_stored(provider: &Provider<'_>, format: ProviderList) -> Result<Bytes, Refusal> {
-    let warning = "the upstream is unavailable, so this mirror offers only its stored versions";
-    let upstream =
-        AvailableVersions { warnings: vec![warning.to_owned()], ..AvailableVersions::default() };
+    let warnings = vec![OUTAGE_WARNING.to_owned()];
+    let upstream = AvailableVersions { warnings, ..AvailableVersions::default() };
 
     render(provider, &upstream, format).map(Bytes::from)
 }

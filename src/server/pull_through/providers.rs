@@ -83,13 +83,14 @@ impl ProviderUpstream {
 
 impl<'a> Provider<'a> {
     /// `None` unless the server pulls from the provider's host (promise 9).
-    pub(in crate::server) fn new(
+    pub(in crate::server) async fn new(
         state: &'a Arc<ServerState>,
         addr: &'a ProviderAddr,
         catalog: &Arc<Catalog>,
     ) -> Option<Self> {
         let pull = state.pull_through.as_ref()?;
-        let is_upstream = pull.upstreams.has_registry(addr.hostname());
+        let is_upstream = pull.upstreams.has_registry(addr.hostname())
+            && !state.is_origin_of(addr.hostname(), catalog).await;
 
         is_upstream.then(|| Self { state, pull, addr, catalog: Arc::clone(catalog) })
     }
@@ -100,7 +101,7 @@ impl<'a> Provider<'a> {
         addr: &'a ProviderAddr,
     ) -> Result<Option<Self>, Refusal> {
         let catalog = state.catalog_or_empty(&CatalogId::Provider(addr.clone())).await?;
-        Ok(Self::new(state, addr, &catalog))
+        Ok(Self::new(state, addr, &catalog).await)
     }
 
     /// Whether the upstream may have more for `route` than the mirror.
@@ -274,7 +275,7 @@ impl<'a> Provider<'a> {
         checked.map_err(|error| {
             if self.is_listed(version) {
                 self.pull.health.record_failure(&self.catalog, RequestKind::Details);
-                return upstream_refusal(&self.state.metrics, &error);
+                return upstream_refusal(&self.state.metrics, &self.catalog.name(), &error);
             }
             self.monitor().pull_failed(&entry, &error)
         })?
@@ -402,7 +403,7 @@ async fn fetch_meta(
     let meta = monitor.watch_package(kind, request).await.map_err(|error| match kind {
         RequestKind::Download => monitor.pull_failed(&entry, &error),
         RequestKind::List | RequestKind::Details => {
-            upstream_refusal(&monitor.state.metrics, &error)
+            upstream_refusal(&monitor.state.metrics, &monitor.catalog.name(), &error)
         }
     })?;
 

@@ -32,7 +32,7 @@ type Tasks<K, V> = Arc<Mutex<HashMap<K, watch::Receiver<Option<V>>>>>;
 
 /// At most one task for each key.
 #[derive(Debug)]
-pub(super) struct SharedTasks<K, V> {
+pub(in crate::server) struct SharedTasks<K, V> {
     tasks: Tasks<K, V>,
     permits: Arc<Semaphore>,
 }
@@ -49,12 +49,12 @@ where
     V: Clone + Send + Sync + 'static,
 {
     /// Runs `limit` tasks at once; the others wait.
-    pub(super) fn new(limit: usize) -> Self {
+    pub(in crate::server) fn new(limit: usize) -> Self {
         Self { tasks: Arc::default(), permits: Arc::new(Semaphore::new(limit)) }
     }
 
     /// The result of the task for `key`, which is `work` unless there is one already.
-    pub(super) async fn run(
+    pub(in crate::server) async fn run(
         &self,
         key: K,
         work: impl Future<Output = V> + Send + 'static,

@@ -24,6 +24,10 @@ use crate::server::pull_through::upstream_refusal;
 use crate::server::refusal::Refusal;
 use crate::version::ModuleVersion;
 
+/// The warning in a list that lacks the versions of the upstream.
+pub(super) const OUTAGE_WARNING: &str =
+    "the upstream is unavailable, so this mirror offers only its stored versions";
+
 /// The longest time for which a list that has failed is not requested again.
 const RETRY_DELAY: Duration = Duration::from_secs(2);
 
@@ -120,7 +124,9 @@ async fn fetch<V: VersionList>(monitor: Monitor, request: Request<V>) -> Result<
     };
 
     let list = monitor.watch_package(RequestKind::List, Box::pin(checked)).await;
-    let list = list.map_err(|error| upstream_refusal(&monitor.state.metrics, &error))?;
+    let list = list.map_err(|error| {
+        upstream_refusal(&monitor.state.metrics, &monitor.catalog.name(), &error)
+    })?;
 
     monitor.record_withdrawn(|entry| list.offers(entry) || is_unpublished(catalog, entry)).await;
     Ok(list)

@@ -34,7 +34,7 @@ impl BaseUrl {
         &self.0
     }
 
-    pub(super) fn is_https(&self) -> bool {
+    pub(in crate::server) fn is_https(&self) -> bool {
         self.0.scheme() == "https"
     }
 }

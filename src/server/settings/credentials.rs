@@ -6,7 +6,7 @@ use base64::engine::general_purpose::STANDARD;
 use crate::address::Hostname;
 use crate::registry::mirror_host;
 use crate::secret::Secret;
-use crate::server::access::Token;
+use crate::server::access::{Access, Identity};
 use crate::server::settings::{BaseUrl, ClientSettings, HostKind};
 
 const HEADER: &str = "\n# Your token for the mirror. Keep this file private.\n";
@@ -14,27 +14,50 @@ const HEADER: &str = "\n# Your token for the mirror. Keep this file private.\n";
 impl ClientSettings {
     /// The tools send the token of the host in a `host` block, not that of the mirror
     /// (facts/serving 1.2). A program that ignores the block sends it to that host. So only the
-    /// mirror's own host gets `token` itself (promise 5).
-    pub(super) fn cli_credentials(&self, url: &BaseUrl, token: &Token) -> String {
+    /// mirror's own host gets the token itself (promise 5).
+    pub(super) fn cli_credentials(
+        &self,
+        url: &BaseUrl,
+        access: &Access,
+        identity: &Identity<'_>,
+    ) -> String {
         let own_host = mirror_host(url.as_url());
 
         let mut text = HEADER.to_owned();
-        text.extend(own_host.iter().map(|host| credentials_block(host, token.secret())));
-        text.extend(provider_cache_comment(url));
+        if access.sign_in.is_some() {
+            text.extend(own_host.iter().map(login_comment));
+        } else {
+            text.extend(own_host.iter().map(|host| credentials_block(host, &identity.secret())));
+            text.extend(provider_cache_comment(url));
+        }
 
-        text.push_str("\n# Each of these opens only one host's packages in the mirror.\n");
+        let mut derived = String::new();
         for (host, kind) in &self.registries {
-            if *kind == HostKind::Registry && Some(host) != own_host.as_ref() {
-                text.push_str(&credentials_block(host, &token.for_host(host)));
+            if *kind == HostKind::Registry
+                && Some(host) != own_host.as_ref()
+                && !access.is_open(host)
+            {
+                derived.push_str(&credentials_block(host, &identity.for_host(host)));
             }
         }
+        if derived.is_empty() {
+            return text;
+        }
+
+        text.push_str("\n# Each of these opens only one host's packages in the mirror.\n");
+        if matches!(identity, Identity::User(_)) {
+            text.push_str(
+                "# They end with your login. Download this file again after the next one.\n",
+            );
+        }
+        text.push_str(&derived);
         text
     }
 
     /// Git sends the header only to URLs of the mirror. The empty value clears earlier ones: git
     /// reads the file twice where one download directory is inside another.
-    pub(super) fn git_credentials(url: &BaseUrl, token: &Token) -> String {
-        let login = STANDARD.encode(format!("token:{}", token.secret().expose()));
+    pub(super) fn git_credentials(url: &BaseUrl, identity: &Identity<'_>) -> String {
+        let login = STANDARD.encode(format!("token:{}", identity.secret().expose()));
 
         format!(
             "{HEADER}[http \"{url}git/\"]\n  extraHeader =\n  \
@@ -52,6 +75,14 @@ fn provider_cache_comment(url: &BaseUrl) -> Option<String> {
         "# Terragrunt's `--provider-cache` ignores the port {port} when it looks for a token.\n\
          # If you use it, and no other registry is named {name}, repeat the line for that name.\n"
     ))
+}
+
+/// The tools refuse `login` for a host that has a `credentials` block.
+fn login_comment(host: &Hostname) -> String {
+    format!(
+        "# A token for the server itself would block `terraform login {host}`.\n\
+         # Log in, or store a fixed token with `provender login {host} --token-stdin`.\n"
+    )
 }
 
 fn credentials_block(host: &Hostname, token: &Secret) -> String {

@@ -1,5 +1,6 @@
 //! The commands that set up a client of `provender serve`.
 
+use crate::server::access::Access;
 use crate::server::settings::{BaseUrl, CLI_CONFIG_PATH, GIT_CONFIG_PATH};
 use crate::settings::CliConfig;
 
@@ -13,9 +14,10 @@ const DOWNLOAD_DIRS: [&str; 3] =
 /// What the commands depend on.
 #[derive(Debug)]
 pub(crate) struct ClientSetup<'u> {
-    pub(crate) url: &'u BaseUrl,
+    url: &'u BaseUrl,
     /// If set, the downloaded files contain the client's token.
     pub(crate) requires_token: bool,
+    pub(crate) has_sign_in: bool,
 }
 
 /// Shell commands, and the sentence that introduces them, without its colon.
@@ -25,12 +27,33 @@ pub(in crate::server) struct SetupStep {
     pub(in crate::server) commands: String,
 }
 
-impl ClientSetup<'_> {
+impl<'u> ClientSetup<'u> {
+    pub(in crate::server) fn new(url: &'u BaseUrl, access: &Access) -> Self {
+        Self { url, requires_token: access.requires_token(), has_sign_in: access.sign_in.is_some() }
+    }
+
+    /// `None` if the server has no sign-in.
+    pub(in crate::server) fn login_step(&self) -> Option<SetupStep> {
+        self.has_sign_in.then(|| SetupStep {
+            title: "Sign in with `terraform`, `tofu` or `provender`",
+            commands: format!("terraform login {}", self.url.as_url().authority()),
+        })
+    }
+
     pub(in crate::server) fn tools_step(&self) -> SetupStep {
         let file = format!("~/.terraform.d/{}", CliConfig::SERVER_SETTINGS_NAME);
         let download = self.download(CLI_CONFIG_PATH, &file);
 
-        if self.requires_token {
+        if self.has_sign_in {
+            let host = self.url.as_url().authority();
+            SetupStep {
+                title: "To make `terraform` and `tofu` also take other registries' packages from here, run",
+                commands: format!(
+                    "mkdir -p ~/.terraform.d && chmod 700 ~/.terraform.d\n\
+                     TOKEN=$(provender auth token {host})\n{download}"
+                ),
+            }
+        } else if self.requires_token {
             SetupStep {
                 title: "To use this mirror with `terraform` or `tofu`, set `TOKEN` to your token and run",
                 commands: format!(
@@ -59,7 +82,9 @@ impl ClientSetup<'_> {
     }
 
     pub(in crate::server) fn provender_step(&self) -> SetupStep {
-        let title = if self.requires_token {
+        let title = if self.has_sign_in {
+            "`provender` needs only the login"
+        } else if self.requires_token {
             "`provender` takes your token from `provender.tfrc`"
         } else {
             "`provender` needs no settings"
@@ -77,7 +102,9 @@ impl ClientSetup<'_> {
             self.git_step().paragraph()
         };
 
-        [self.tools_step().paragraph(), git, self.provender_step().paragraph()].join("\n")
+        let mut paragraphs: Vec<_> = self.login_step().iter().map(SetupStep::paragraph).collect();
+        paragraphs.extend([self.tools_step().paragraph(), git, self.provender_step().paragraph()]);
+        paragraphs.join("\n")
     }
 
     fn download(&self, path: &str, file: &str) -> String {

@@ -116,7 +116,7 @@ impl ClientSettings {
     }
 }
 
-fn is_public_registry(host: &Hostname) -> bool {
+pub(super) fn is_public_registry(host: &Hostname) -> bool {
     Tool::ALL.map(Tool::default_host).contains(&host.for_comparison())
 }
 

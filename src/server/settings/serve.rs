@@ -9,8 +9,8 @@ use url::form_urlencoded;
 
 use crate::address::Hostname;
 use crate::diagnostic::with_causes;
-use crate::registry::{ServiceId, Services};
-use crate::server::access::Token;
+use crate::registry::{ServiceId, Services, mirror_host};
+use crate::server::access::Identity;
 use crate::server::refusal::Refusal;
 use crate::server::routes::parse_host;
 use crate::server::settings::{BaseUrl, ClientSettings, HostKind, is_public_registry};
@@ -20,10 +20,10 @@ use crate::server::state::ServerState;
 pub(in crate::server) async fn cli_config(
     state: &ServerState,
     url: &BaseUrl,
-    token: Option<&Token>,
+    identity: Option<&Identity<'_>>,
     query: Option<&str>,
 ) -> Result<Response, Refusal> {
-    let mut settings = ClientSettings::for_server(state).await?;
+    let mut settings = ClientSettings::for_server(state, url).await?;
     settings.discover_upstreams(state).await;
 
     for name in parameters(query, "include") {
@@ -32,8 +32,9 @@ pub(in crate::server) async fn cli_config(
         settings.include(&host).map_err(|error| Refusal::bad_request(&error.to_string()))?;
     }
 
+    let access = state.access.current();
     let mut text = settings.cli_config(url);
-    text.extend(token.map(|token| settings.cli_credentials(url, token)));
+    text.extend(identity.map(|identity| settings.cli_credentials(url, &access, identity)));
     Ok(private_file(text))
 }
 
@@ -41,16 +42,16 @@ pub(in crate::server) async fn cli_config(
 pub(in crate::server) async fn git_config(
     state: &ServerState,
     url: &BaseUrl,
-    token: Option<&Token>,
+    identity: Option<&Identity<'_>>,
     query: Option<&str>,
 ) -> Result<Response, Refusal> {
-    let mut settings = ClientSettings::for_server(state).await?;
+    let mut settings = ClientSettings::for_server(state, url).await?;
     for name in parameters(query, "exclude") {
         settings.git.exclude(&name).map_err(|error| Refusal::bad_request(&error.to_string()))?;
     }
 
     let mut text = settings.git_config(url);
-    text.extend(token.map(|token| ClientSettings::git_credentials(url, token)));
+    text.extend(identity.map(|identity| ClientSettings::git_credentials(url, identity)));
     Ok(private_file(text))
 }
 
@@ -65,8 +66,22 @@ fn private_file(text: String) -> Response {
 
 impl ClientSettings {
     /// Reads all catalogs, and adds the upstreams, of which the mirror may have nothing yet.
-    pub(in crate::server) async fn for_server(state: &ServerState) -> Result<Self, Refusal> {
+    pub(in crate::server) async fn for_server(
+        state: &ServerState,
+        url: &BaseUrl,
+    ) -> Result<Self, Refusal> {
         let mut settings = Self::read(&state.mirror).await?;
+
+        // A `host` block would hide the server's own services for logins and uploads. It remains
+        // where discovery cannot find the server.
+        let has_discovery = url.as_url().path() == "/" || state.access.current().sign_in.is_some();
+        if url.is_https()
+            && has_discovery
+            && let Some(own_host) = mirror_host(url.as_url())
+        {
+            settings.registries.remove(&own_host);
+        }
+
         let Some(pull) = &state.pull_through else { return Ok(settings) };
 
         for host in pull.upstreams.registries() {

@@ -20,13 +20,17 @@ pub(super) async fn check_exposure(
     let public_url = request.public_url.as_ref().map(BaseUrl::as_url);
     let listens_locally = request.listen.ip().to_canonical().is_loopback();
 
-    if request.tokens.is_some() {
+    if request.access.requires_token() {
         if !public_url.map_or(request.tls.is_some() || listens_locally, is_https_or_loopback) {
             return Err(ExitCode::Usage
                 .error("clients would send their tokens over the network without TLS")
                 .hint("add `--tls-cert` and `--tls-key`, or name a proxy that has TLS with `--public-url https://HOST`"));
         }
-        return Ok(HostCheck::AnyName);
+
+        // A public registry can name any location for a package, also a private one.
+        if !request.access.opens_public_packages {
+            return Ok(HostCheck::AnyName);
+        }
     }
 
     let private_access = if pulls { find_private_access(context, request).await } else { None };
@@ -35,9 +39,15 @@ pub(super) async fn check_exposure(
     };
 
     if !listens_locally || !public_url.is_none_or(is_loopback) {
+        let hint = if request.access.opens_public_packages {
+            "remove `--open-public-packages`, or add private packages with `provender mirror`"
+        } else {
+            "add `--token-file FILE`, or accept only this machine"
+        };
+
         return Err(ExitCode::Usage
             .error(format!("other machines could use {private_access} without a token"))
-            .hint("add `--token-file FILE`, or accept only this machine"));
+            .hint(hint));
     }
 
     // A web page could otherwise read private sources through a server on loopback.

@@ -1,16 +1,16 @@
-//! Starts a server. `options` resolves the `request` and reads the `token_files`, `exposure` refuses
+//! Starts a server. `options` resolves the `request` with its `access` options, `exposure` refuses
 //! what is unsafe, and `checks` warns about what will not work.
 
+mod access;
 mod checks;
 mod exposure;
 mod options;
 mod request;
-mod token_files;
 
 use std::path::{Path, PathBuf};
 
+pub(crate) use access::AccessRequest;
 pub(crate) use request::{PullThroughRequest, ServeRequest};
-pub(crate) use token_files::TokenFiles;
 
 use crate::context::RunContext;
 use crate::diagnostic::Diagnostic;
@@ -52,14 +52,18 @@ pub(crate) async fn serve(
         check_serving(&mirror, context.environment).await;
     }
 
+    let access = options.access.current();
+    if let Some(sign_in) = &access.sign_in {
+        Box::pin(sign_in.issuer.check()).await;
+    }
+
     let location = mirror.backend().location();
     let public_url = options.public_url.clone();
-    let requires_token = options.access.current().requires_token();
     let hosts = options.pull_through.iter().flat_map(|pull| pull.upstreams.hosts());
     let upstreams = hosts.map(ToString::to_string).collect();
 
     let server = Server::bind(mirror, options).await?;
-    let setup = ClientSetup { url: public_url.as_ref().unwrap_or(server.url()), requires_token };
+    let setup = ClientSetup::new(public_url.as_ref().unwrap_or(server.url()), &access);
     let start = ServerStart {
         mirror: location,
         url: server.url().clone(),

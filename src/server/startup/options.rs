@@ -13,11 +13,12 @@ use crate::server::listener::ServerOptions;
 use crate::server::origin_factory::origin_factory;
 use crate::server::policy::{LivePolicy, PolicyFiles};
 use crate::server::pull_through::{PullThroughOptions, Upstreams};
+use crate::server::startup::access::load_access;
 use crate::server::startup::checks::warn_about_unused_options;
 use crate::server::startup::exposure::check_exposure;
 use crate::server::startup::request::{PullThroughRequest, ServeRequest};
-use crate::server::startup::token_files::load_access;
 use crate::server::tls::TlsFiles;
+use crate::server::upload::PublishingOptions;
 use crate::settings::{PROJECT_FILE_NAME, home_dir, user_data_dir};
 use crate::signature::SignerFiles;
 
@@ -28,19 +29,29 @@ pub(super) async fn resolve_options(
     context: &RunContext<'_>,
     request: ServeRequest,
 ) -> Result<(Mirror, ServerOptions), Diagnostic> {
-    let (mirror, pull_through) = open_served_mirror(context, &request).await?;
+    let access = load_access(context, request.access.clone())?;
+    let (mirror, pull_through) =
+        open_served_mirror(context, &request, access.current().accepts_uploads()).await?;
     let pulls = pull_through.is_some();
 
     let host_check = check_exposure(context, &request, pulls).await?;
     let mode = activity_mode(context, request.mirror.as_deref(), pulls);
     let temp_dir = context.temp_dir();
 
+    let publishing = PublishingOptions {
+        max_upload_size: request.max_upload_size,
+        has_public_fallback: request.has_public_fallback,
+        is_writable: !matches!(mode, ActivityMode::ReadOnly),
+        temp_dir: temp_dir.clone(),
+    };
+
     let options = ServerOptions {
-        access: load_access(request.tokens)?,
+        access,
         host_check,
         activity: Activity::new(mirror.clone(), mode),
         policy: load_policy(context, request.keys.as_deref())?,
         pull_through,
+        publishing,
         access_log: request.access_log,
         public_url: request.public_url,
         listen: request.listen,
@@ -59,12 +70,15 @@ pub(super) async fn resolve_options(
 async fn open_served_mirror(
     context: &RunContext<'_>,
     request: &ServeRequest,
+    accepts_uploads: bool,
 ) -> Result<(Mirror, Option<PullThroughOptions>), Diagnostic> {
     let pull = &request.pull;
-    let access = if pull.is_enabled() { MirrorAccess::Write } else { MirrorAccess::Read };
+    let access =
+        if pull.is_enabled() || accepts_uploads { MirrorAccess::Write } else { MirrorAccess::Read };
 
     let location = match context.mirror_location(request.mirror.as_deref(), access)? {
         Some(named) if pull.is_enabled() => named,
+        Some(named) if accepts_uploads => return Ok((open_mirror(context, &named).await?, None)),
         Some(named) => return Ok((existing_mirror(context, &named).await?, None)),
         None => default_mirror(context)?,
     };

@@ -7,7 +7,7 @@ use std::time::Duration;
 use crate::address::Hostname;
 use crate::server::access_log::LogFormat;
 use crate::server::settings::BaseUrl;
-use crate::server::startup::token_files::TokenFiles;
+use crate::server::startup::access::AccessRequest;
 use crate::server::tls::TlsFiles;
 
 /// The arguments of `serve`.
@@ -18,11 +18,13 @@ pub(crate) struct ServeRequest {
     pub(crate) tls: Option<TlsFiles>,
     /// Where clients reach the proxy in front of the server.
     pub(crate) public_url: Option<BaseUrl>,
-    /// `None` if clients need no token.
-    pub(crate) tokens: Option<TokenFiles>,
+    pub(crate) access: AccessRequest,
     pub(crate) access_log: Option<LogFormat>,
     /// The file with the signing keys of providers, relative to `--chdir`.
     pub(crate) keys: Option<PathBuf>,
+    /// In bytes.
+    pub(crate) max_upload_size: u64,
+    pub(crate) has_public_fallback: bool,
     pub(crate) pull: PullThroughRequest,
 }
 

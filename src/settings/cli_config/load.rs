@@ -5,7 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use crate::address::{Hostname, Tool};
-use crate::diagnostic::Position;
+use crate::diagnostic::{Position, UserDisplay};
 use crate::fs;
 use crate::hcl::v1;
 use crate::settings::cli_config::env_expansion::expand;
@@ -98,6 +98,16 @@ impl CliConfig {
             loader.load_file(file, false);
         }
         Self { ignored_token_files: self.ignored_token_files, ..loader.finish() }
+    }
+
+    /// How to renew the tokens in `file`, if a server has handed it out.
+    pub(crate) fn renewal_hint(file: &Path) -> Option<String> {
+        is_server_settings(file).then(|| {
+            format!(
+                "download `{}` again with a current token, as the server's page `/-/setup` shows, and also `provender.gitconfig` if you use it",
+                file.user_display()
+            )
+        })
     }
 }
 

@@ -9,6 +9,10 @@ mod login_fixture;
 mod module_fixture;
 #[cfg(unix)]
 mod private_server_fixture;
+#[cfg(unix)]
+mod publish_fixture;
+#[cfg(unix)]
+mod sign_in_fixture;
 
 mod cache;
 mod cli;
@@ -19,6 +23,8 @@ mod install;
 mod lock;
 mod login;
 mod mirror;
+#[cfg(unix)]
+mod publish;
 mod security;
 #[cfg(unix)]
 mod serve;

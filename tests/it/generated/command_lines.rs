@@ -147,10 +147,11 @@ fn parse(parser: &mut Command, arguments: &str) -> Result<(), clap::Error> {
 
     match parser.try_get_matches_from_mut(words) {
         Ok(matches) => Cli::from_arg_matches(&matches).map(drop),
-        Err(error) => match error.kind() {
-            ErrorKind::DisplayHelp | ErrorKind::DisplayVersion => Ok(()),
-            _ => Err(error),
-        },
+        Err(error) => {
+            let is_help =
+                matches!(error.kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayVersion);
+            if is_help { Ok(()) } else { Err(error) }
+        }
     }
 }
 

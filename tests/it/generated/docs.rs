@@ -9,7 +9,13 @@ use clap::{Arg, Command};
 use super::command;
 
 /// Options of other programs that the pages show.
-const FOREIGN: [&str; 18] = [
+const FOREIGN: &[&str] = &[
+    "--armor",
+    "--clean",
+    "--export",
+    "--retry",
+    "--retry-connrefused",
+    "--skip",
     "--pace",
     "--storage",
     "--provider-cache",
@@ -76,7 +82,7 @@ fn options_in(text: &str) -> BTreeSet<String> {
 #[test]
 fn pages_name_only_options_that_exist() {
     let mut known = visible_options(&command());
-    known.extend(FOREIGN.map(str::to_owned));
+    known.extend(FOREIGN.iter().copied().map(str::to_owned));
     for page in pages() {
         let mentioned = options_in(&read(&page));
         let unknown: Vec<_> = mentioned.difference(&known).collect();

@@ -15,7 +15,7 @@ use super::fixture::{HOST, current_platform};
 use super::modules::{call, file, publish, repository, services};
 
 /// Names a directory with unpacked providers, `registry.terraform.io/hashicorp/TYPE/VERSION/OS_ARCH`.
-const REAL_PROVIDERS: &str = "PROVENDER_REAL_PROVIDERS";
+pub(super) const REAL_PROVIDERS: &str = "PROVENDER_REAL_PROVIDERS";
 
 /// The host of the archive. The tools use no proxy for `localhost`.
 const ARCHIVE_URL: &str = "http://files.example.test/mod.zip";
@@ -26,14 +26,21 @@ fn only_entry(dir: &Path) -> PathBuf {
     fs::read_dir(dir).unwrap().next().unwrap().unwrap().path()
 }
 
-/// The real program, signed with the test key as `acme/TYPE` 1.0.0.
-fn real_provider(dir: &Path, ty: &str) -> ProviderSpec {
+/// A package with the real program for this platform.
+pub(super) fn real_archive(dir: &Path, ty: &str) -> bytes::Bytes {
     let platform = current_platform();
     let version = only_entry(&dir.join("registry.terraform.io/hashicorp").join(ty));
     let content = fs::read(only_entry(&version.join(&platform))).unwrap();
     let program = ArchiveEntry { name: format!("terraform-provider-{ty}"), mode: 0o755, content };
+
+    zip(&[program])
+}
+
+/// The real program, signed with the test key as `acme/TYPE` 1.0.0.
+fn real_provider(dir: &Path, ty: &str) -> ProviderSpec {
+    let platform = current_platform();
     let provider = ProviderSpec::new(&format!("acme/{ty}")).platforms([&platform]);
-    provider.version("1.0.0").archive(&platform, zip(&[program]))
+    provider.version("1.0.0").archive(&platform, real_archive(dir, ty))
 }
 
 /// A module with one resource.

@@ -82,7 +82,7 @@ fn terragrunt_takes_its_source_from_the_server_and_the_rest_from_the_shim() {
     fixture.context.write("unit/.provender.lock.hcl", "<<<<<<<");
     fixture.context.env("TG_DOWNLOAD_DIR", fixture.context.path("downloads"));
     let outcome = fixture.context.run(init);
-    assert!(outcome.code != 0 && outcome.stderr.contains("module lock"), "{outcome}");
+    assert!(outcome.code == 1 && outcome.stderr.contains("module lock"), "{outcome}");
 }
 
 #[test]

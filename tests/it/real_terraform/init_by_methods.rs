@@ -216,7 +216,7 @@ fn the_tools_fail_where_install_warns_of_that() {
             fixture.root(dir, &[(&source, "")]);
         }
         let theirs = fixture.terraform("theirs", &["init", "-no-color"]);
-        assert_ne!(theirs.code, 0, "{theirs}");
+        assert_eq!(theirs.code, 1, "{theirs}");
         let ours = fixture.install("ours");
         assert!(ours.stderr.contains("cannot download"), "{ours}");
         // They need not download what is installed.

@@ -41,6 +41,8 @@ mod real_lock_files;
 mod same_command_line;
 #[cfg(unix)]
 mod served_mirror;
+#[cfg(target_os = "linux")]
+mod sign_in;
 #[cfg(unix)]
 mod terragrunt;
 #[cfg(unix)]

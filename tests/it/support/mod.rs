@@ -18,6 +18,7 @@
 //! | `bucket` | an object store that speaks the protocol of S3 |
 //! | `oci` | an OCI registry |
 //! | `oauth` | an authorization server that checks PKCE, and a browser for it |
+//! | `oidc` | an OIDC issuer |
 //! | `interactive` | a running program that prompts for input |
 //! | `nginx`, `external_store` | a real web server; real object stores |
 //! | `serve` | a running `provender serve`, and a raw HTTP client |
@@ -45,6 +46,7 @@ pub mod module_origins;
 pub mod nginx;
 pub mod oauth;
 pub mod oci;
+pub mod oidc;
 pub mod process;
 pub mod programs;
 pub mod provider;

@@ -59,8 +59,17 @@ impl MirrorServer {
             command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("it can start");
         let stdout = BufReader::new(child.stdout.take().expect("stdout is piped"));
         let mut server = Self { child, stdout, url: String::new() };
+
         let mut line = String::new();
-        server.stdout.read_line(&mut line).expect("it prints text");
+        if command.get_args().any(|arg| arg == "--access-log=json") {
+            // A larger buffer would take later lines away.
+            let stderr = server.child.stderr.as_mut().expect("stderr is piped");
+            let mut lines = BufReader::with_capacity(1, stderr).lines().map_while(Result::ok);
+            line = lines.find(|line| line.starts_with("Serving ")).unwrap_or_default();
+        } else {
+            server.stdout.read_line(&mut line).expect("it prints text");
+        }
+
         match line.trim_end().rsplit_once(" at ") {
             Some((_, url)) => url.clone_into(&mut server.url),
             None => panic!("the server did not start: {line}{}", server.wait().2),

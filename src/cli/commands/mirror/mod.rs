@@ -4,6 +4,7 @@ mod add;
 mod address;
 mod args;
 mod copy;
+mod delete;
 mod export;
 mod import;
 mod list;
@@ -52,8 +53,13 @@ enum MirrorCommand {
     /// them; without a terminal, it needs `--yes`.
     ///
     /// A removed version is no longer listed, but its files stay for two weeks. Until then, mirroring
-    /// it again needs no download.
+    /// it again needs no download. Published versions always stay.
     Prune(prune::PruneArgs),
+    /// Delete a published version, such as one with a leaked secret
+    ///
+    /// Its digests stay in the catalog, so its number cannot be used again. Other mirrors keep
+    /// their copies.
+    Delete(delete::DeleteArgs),
     /// Copy everything from one mirror to another
     ///
     /// Verifies each package on the way, and removes nothing from the destination.
@@ -69,6 +75,10 @@ enum MirrorCommand {
 }
 
 impl MirrorArgs {
+    pub(crate) fn has_subcommand(name: &str) -> bool {
+        MirrorCommand::has_subcommand(name)
+    }
+
     /// The part of the command that configures the session.
     pub(crate) fn options(&self) -> CommandOptions<'_> {
         let Some(command) = &self.command else {
@@ -81,6 +91,7 @@ impl MirrorArgs {
             MirrorCommand::Copy(args) => args.options(),
             MirrorCommand::Import(args) => args.options(),
             MirrorCommand::List(_)
+            | MirrorCommand::Delete(_)
             | MirrorCommand::Export(_)
             | MirrorCommand::Receipt(_)
             | MirrorCommand::Settings(_) => CommandOptions::default(),
@@ -96,6 +107,7 @@ impl MirrorArgs {
             MirrorCommand::List(args) => args.run(session).await.map(AnyReport::new),
             MirrorCommand::Verify(args) => args.run(session).await.map(AnyReport::new),
             MirrorCommand::Prune(args) => args.run(session).await.map(AnyReport::new),
+            MirrorCommand::Delete(args) => args.run(session).await.map(AnyReport::new),
             MirrorCommand::Copy(args) => args.run(session).await.map(AnyReport::new),
             MirrorCommand::Export(args) => args.run(session).await.map(AnyReport::new),
             MirrorCommand::Import(args) => args.run(session).await.map(AnyReport::new),

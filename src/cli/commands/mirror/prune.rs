@@ -13,6 +13,8 @@ use crate::mirror::list::ListedEntry;
 use crate::mirror::{self, Confirmation, PruneReport, PruneRequest};
 use crate::settings::parse_duration;
 
+const DAY: Duration = Duration::from_secs(24 * 60 * 60);
+
 #[derive(Debug, Args)]
 #[command(
     mut_arg("recursive", |arg| arg.help(
@@ -29,7 +31,9 @@ pub(super) struct PruneArgs {
     keep: TargetArgs,
 
     /// Remove only versions that nothing has requested for this long
-    #[arg(long, value_name = "DURATION", value_parser = parse_duration, default_value = "90d")]
+    ///
+    /// A mirror records use by day, so this is at least `1d`, or `0` to ignore all use.
+    #[arg(long, value_name = "DURATION", value_parser = parse_unused_for, default_value = "90d")]
     unused_for: Duration,
 
     /// How long to keep the files of a version that is no longer listed
@@ -73,5 +77,15 @@ impl PruneArgs {
             confirmation,
         };
         Box::pin(mirror::prune(session, &request)).await
+    }
+}
+
+fn parse_unused_for(text: &str) -> Result<Duration, String> {
+    let duration = parse_duration(text)?;
+
+    if duration.is_zero() || duration >= DAY {
+        Ok(duration)
+    } else {
+        Err("a mirror records use by day; write at least `1d`, or `0` to ignore all use".to_owned())
     }
 }

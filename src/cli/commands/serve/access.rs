@@ -2,33 +2,45 @@
 
 use std::path::PathBuf;
 
-use clap::{Args, ValueEnum};
+use clap::{ArgGroup, Args, ValueEnum};
 
+use crate::cli::commands::serve::sign_in::SignInArgs;
 use crate::cli::session::Session;
-use crate::server::{BaseUrl, LogFormat, TokenFiles};
+use crate::server::{AccessRequest, BaseUrl, LogFormat};
 
 const HEADING: &str = "Access and logging";
 
 #[derive(Debug, Args)]
+#[command(group = ArgGroup::new("tokens").args(["token_file", "oidc_issuer"]).multiple(true))]
 pub(super) struct AccessArgs {
     /// Require one of the tokens in this file, one per line; needs https or a loopback address
     ///
-    /// A comment names a token in the access log, as in `TOKEN # ci`.
+    /// A comment names a token in the access log, as in `TOKEN # ci`. With
+    /// `TOKEN publish=acme,platform`, it may also publish to these namespaces.
     #[arg(long, value_name = "FILE", help_heading = HEADING)]
     token_file: Option<PathBuf>,
 
-    /// File with a secret that signs the URLs of downloads together with the client's token; all
-    /// replicas need the same
-    #[arg(long, value_name = "FILE", requires = "token_file", help_heading = HEADING)]
+    /// File with a secret that signs logins and the URLs of downloads (or the secret in
+    /// `PROVENDER_SERVE_SIGNING_SECRET`); all replicas need the same
+    #[arg(long, value_name = "FILE", requires = "tokens", help_heading = HEADING)]
     signing_secret_file: Option<PathBuf>,
+
+    /// Require no token for the providers and modules of the two public registries
+    #[arg(long, requires = "tokens", help_heading = HEADING)]
+    open_public_packages: bool,
 
     /// URL of the proxy or load balancer through which clients reach this server
     #[arg(long, value_name = "URL", help_heading = HEADING)]
     pub(super) public_url: Option<BaseUrl>,
 
     /// Print a line for each request on standard output
+    ///
+    /// With `json`, the start-up message goes to standard error.
     #[arg(long, value_name = "FORMAT", help_heading = HEADING)]
     access_log: Option<LogFormatArg>,
+
+    #[command(flatten)]
+    sign_in: SignInArgs,
 }
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
@@ -45,12 +57,15 @@ impl AccessArgs {
         })
     }
 
-    pub(super) fn token_files(&self, session: &Session<'_>) -> Option<TokenFiles> {
-        let signing_secret = self.signing_secret_file.as_ref();
+    pub(super) fn request(&self, session: &Session<'_>) -> AccessRequest {
+        let resolve = |file: &PathBuf| session.resolve_path(file);
 
-        Some(TokenFiles {
-            tokens: session.resolve_path(self.token_file.as_ref()?),
-            signing_secret: signing_secret.map(|file| session.resolve_path(file)),
-        })
+        AccessRequest {
+            token_file: self.token_file.as_ref().map(resolve),
+            signing_secret_file: self.signing_secret_file.as_ref().map(resolve),
+            client_secret_file: self.sign_in.oidc_client_secret_file.as_ref().map(resolve),
+            sign_in: self.sign_in.options(),
+            opens_public_packages: self.open_public_packages,
+        }
     }
 }

@@ -2,6 +2,7 @@
 
 mod access;
 mod pull_through;
+mod sign_in;
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -9,6 +10,7 @@ use std::time::Duration;
 
 use clap::Args;
 
+use crate::cli::args::parse_size;
 use crate::cli::commands::serve::access::AccessArgs;
 use crate::cli::commands::serve::pull_through::PullThroughArgs;
 use crate::cli::interrupt::{OnHangup, wait_for_signal};
@@ -16,7 +18,7 @@ use crate::cli::output::print_server_start;
 use crate::cli::serve_variables::unknown_serve_variables;
 use crate::cli::session::Session;
 use crate::diagnostic::Diagnostic;
-use crate::server::{ServeRequest, TlsFiles, serve};
+use crate::server::{LogFormat, ServeRequest, TlsFiles, serve};
 
 #[derive(Debug, Args)]
 pub struct ServeArgs {
@@ -24,6 +26,10 @@ pub struct ServeArgs {
     /// `mirror` in the project file, or else one in your data directory, with `--pull-through`]
     #[arg(value_name = "MIRROR")]
     pub mirror: Option<String>,
+
+    /// Mirror to serve, instead of the argument
+    #[arg(long = "mirror", value_name = "LOCATION", conflicts_with = "mirror")]
+    mirror_option: Option<String>,
 
     /// Address and port to listen on; `0.0.0.0:8080` accepts other machines, and port 0 picks a
     /// free one
@@ -43,6 +49,17 @@ pub struct ServeArgs {
 
     #[command(flatten)]
     access: AccessArgs,
+
+    /// Largest release that a token may publish
+    #[arg(long, value_name = "SIZE", value_parser = parse_size, default_value = "2GiB", help_heading = "Own releases")]
+    max_upload_size: u64,
+
+    /// Serve public packages under this server's name, except in your own namespaces
+    ///
+    /// For Terragrunt's `TG_TF_DEFAULT_REGISTRY_HOST`. A server that neither accepts nor has own
+    /// releases always does this. A typo in a namespace can then lead to a public package.
+    #[arg(long, help_heading = "Own releases")]
+    public_fallback: bool,
 
     /// File that lists the signing keys of providers, as `mirror --keys` writes it
     ///
@@ -65,7 +82,13 @@ impl ServeArgs {
         let request = self.request(session);
         let stop = wait_for_signal(OnHangup::Continue);
 
-        serve(session, request, stop, &|start| print_server_start(&session.printer, start)).await
+        // A program that reads the JSON log must find nothing else on stdout.
+        let printer = match request.access_log {
+            Some(LogFormat::Json) => session.printer.with_output_on_stderr(),
+            Some(LogFormat::Text) | None => session.printer.clone(),
+        };
+
+        serve(session, request, stop, &|start| print_server_start(&printer, start)).await
     }
 
     fn request(&self, session: &Session<'_>) -> ServeRequest {
@@ -76,13 +99,15 @@ impl ServeArgs {
         });
 
         ServeRequest {
-            mirror: self.mirror.clone(),
+            mirror: self.mirror.as_ref().or(self.mirror_option.as_ref()).cloned(),
             listen: self.listen,
             tls,
             public_url: self.access.public_url.clone(),
-            tokens: self.access.token_files(session),
+            access: self.access.request(session),
             access_log: self.access.log_format(),
             keys: self.keys.clone(),
+            max_upload_size: self.max_upload_size,
+            has_public_fallback: self.public_fallback,
             pull: self.pull.request(),
         }
     }

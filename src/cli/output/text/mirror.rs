@@ -65,7 +65,7 @@ impl Report for PruneReport {
             printer.summary(format!("{verb} the files of {versions} pruned earlier"));
         }
 
-        if self.dry_run && self.empties_mirror {
+        if self.needs_allow_empty {
             printer.note("note: nothing would remain in the mirror, so this needs `--allow-empty`");
         }
     }
@@ -134,6 +134,16 @@ pub(crate) fn confirm_prune(
 
     let versions = pluralize(entries.len(), "version");
     confirm(printer, format!("Remove {versions} from the mirror? [y/N]"))
+}
+
+/// Shows what `mirror delete` is about to delete, and asks.
+pub(crate) fn confirm_delete(
+    printer: &Printer,
+    entries: &[ListedEntry],
+) -> BoxFuture<'static, bool> {
+    printer.prompt_details(&mirror_lines(entries));
+
+    confirm(printer, "Delete this version? It cannot be published again. [y/N]".to_owned())
 }
 
 /// Asks whether an export has the expected digest.

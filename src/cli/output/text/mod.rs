@@ -14,6 +14,7 @@ mod mermaid;
 mod mirror;
 mod outcomes;
 mod outdated;
+mod publish;
 mod serve;
 mod source_order;
 mod summary;
@@ -21,5 +22,5 @@ mod tree;
 mod upgrade;
 mod versions;
 
-pub(crate) use mirror::{confirm_digest, confirm_prune};
+pub(crate) use mirror::{confirm_delete, confirm_digest, confirm_prune};
 pub(crate) use serve::print_server_start;

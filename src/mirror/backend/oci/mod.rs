@@ -168,7 +168,8 @@ impl MirrorWrite for OciBackend {
                 return Ok(None);
             }
             let (tag, path) = (catalog_tag(&catalog.id), catalog.id.path());
-            let digest = self.catalogs().write(&tag, path.as_str(), catalog.render()).await?;
+            let bytes = catalog.render_checked()?;
+            let digest = self.catalogs().write(&tag, path.as_str(), bytes).await?;
             Ok(Some(Revision(digest.to_string())))
         })
     }

@@ -11,7 +11,7 @@ use crate::mirror::backend::oci::tags::{
     version_tags,
 };
 use crate::mirror::backend::oci::try_map;
-use crate::mirror::catalog::Catalog;
+use crate::mirror::catalog::{Catalog, ReservationState};
 use crate::mirror::layout::{MirrorPath, PackageFile};
 use crate::mirror::plan::{IndexChange, IndexCheck, MirrorPlan, ObservedFile};
 
@@ -82,6 +82,12 @@ impl Planner<'_> {
                 Some(_) => {}
             }
         }
+
+        let pending = self.catalog.reserved_entries(ReservationState::Pending);
+        for file in pending.flat_map(|entry| entry.files(id)) {
+            self.tags.remove(&package_tag(id, &file.path));
+        }
+
         let strays = self.tags.iter().filter(|tag| tag.starts_with(PACKAGE_PREFIX));
         plan.strays = self.with_content(strays.cloned().collect(), &id.package_dir()).await?;
         Ok(())

@@ -15,7 +15,7 @@ fn short_help_fits_a_screen_and_long_help_has_everything() {
 fn check_help(fixture: &Fixture, command: &Command, path: &[&str]) {
     let help = |option| fixture.cx.run([path, &[option]].concat()).expect_code(0).stdout;
     let (short, long) = (help("-h"), help("--help"));
-    let max_lines = if path.is_empty() { 55 } else { 42 };
+    let max_lines = if path.is_empty() { 57 } else { 42 };
     assert!(short.lines().count() <= max_lines, "{short}");
     assert!(short.lines().all(|line| line.chars().count() <= 100), "{short}");
 

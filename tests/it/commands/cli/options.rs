@@ -25,7 +25,8 @@ fn check_conventions(command: &Command) {
         assert_eq!(recursive.get_short(), Some('r'), "{name}");
         assert!(option("root").is_some(), "{name}");
     }
-    if option("dry-run").is_some() {
+    // These two act on one named version, so they have no state that could be out of date.
+    if option("dry-run").is_some() && !["publish", "delete"].contains(&name) {
         assert!(option("check").is_some(), "{name}");
     }
     for end in ["from", "to"] {
@@ -92,4 +93,17 @@ fn durations_in_variables_need_a_unit() {
         fixture.cx.env(variable, "30m");
         fixture.run(["list"]).expect_code(0);
     }
+}
+
+#[test]
+fn prune_refuses_less_than_a_day() {
+    assert_eq!(parse_error("mirror prune --unused-for 23h"), Some(ErrorKind::ValueValidation));
+    assert_eq!(parse_error("mirror prune --unused-for 24h"), None);
+}
+
+#[test]
+fn unknown_option_is_not_suggested_as_a_value() {
+    let refused = Fixture::standard().run(["install", "--zzz"]).expect_code(2);
+
+    assert!(!refused.stderr.contains("-- --zzz"), "{refused}");
 }

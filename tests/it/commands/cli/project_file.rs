@@ -116,7 +116,7 @@ fn the_tool_is_detected_from_the_file_and_not_chosen_by_the_user() {
     let install = |tool: &[&str]| fixture.cx.run(["install"].iter().chain(tool));
     install(&["--tool", "tofu"]).expect_code(0);
     let outcome = install(&[]);
-    assert_ne!(outcome.code, 0, "{outcome}");
+    assert_eq!(outcome.code, 12, "{outcome}");
 }
 
 #[test]
@@ -138,7 +138,7 @@ fn platforms_are_those_of_the_file_unless_an_option_names_them() {
     fixture.run(lock).expect_code(0);
     fs::remove_file(fixture.mirrored("net").join("terraform-provider-net_1.0.0_darwin_arm64.zip"))
         .unwrap();
-    assert_ne!(fixture.run(lock).code, 0);
+    fixture.run(lock).expect_code(11);
     // A root module is installed for this machine alone.
     fixture.run(["install", "--platform", LINUX]).expect_code(0);
     fixture.run(["verify", "--platform", LINUX]).expect_code(0);

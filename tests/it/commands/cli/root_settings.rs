@@ -173,7 +173,7 @@ fn allow_env_variable_adds_to_the_option() {
     fixture.cx.env("TF_VAR_b", "y");
 
     let outcome = fixture.install(["--allow-env", "TF_VAR_a"]);
-    assert!(outcome.code != 0 && outcome.stderr.contains("TF_VAR_b"), "{outcome}");
+    assert!(outcome.code == 12 && outcome.stderr.contains("TF_VAR_b"), "{outcome}");
 
     fixture.cx.env("PROVENDER_ALLOW_ENV", "OTHER, TF_VAR_b");
     fixture.install(["--allow-env", "TF_VAR_a"]).expect_code(0);

@@ -13,7 +13,7 @@ use crate::commands::module_fixture::call;
 fn is_refused_by_checks(fixture: &Fixture, reason: &str) {
     for check in [&["install", "--locked"][..], &["lock", "--check"]] {
         let outcome = fixture.cx.run(check.iter().chain(&["--recursive"]));
-        assert!(outcome.code != 0 && outcome.stderr.contains(reason), "{outcome}");
+        assert!(outcome.code == 11 && outcome.stderr.contains(reason), "{outcome}");
     }
 }
 
@@ -129,7 +129,7 @@ fn configuration_that_may_differ_when_the_tools_run_fails_a_check() {
         }
         fixture.install(["--locked", "--recursive"]).expect_code(0);
         symlink(target, fixture.cx.work_dir().join(link)).unwrap();
-        assert_ne!(fixture.install(["--locked", "--recursive"]).code, 0, "{link} -> {target}");
+        assert_eq!(fixture.install(["--locked", "--recursive"]).code, 1, "{link} -> {target}");
     }
     let fixture = scene();
     fixture.cx.write(".terraform/modules/m/main.tf", "");

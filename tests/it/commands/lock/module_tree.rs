@@ -346,6 +346,6 @@ fn package_that_fails_for_many_calls_is_reported_once() {
     for outcome in [lock_in(&modules, "a", &[]), modules.install("a", [])] {
         let errors: Vec<_> = outcome.stderr.lines().filter(|it| it.starts_with("error")).collect();
         assert_eq!(errors[1..], ["error: 2 more module calls failed for the same reason"]);
-        assert!(outcome.code != 0 && outcome.stderr.contains("`v2`"), "{outcome}");
+        assert!(outcome.code == 12 && outcome.stderr.contains("`v2`"), "{outcome}");
     }
 }

@@ -356,7 +356,7 @@ fn locked_providers_stay_where_a_module_with_constraints_may_be_missing() {
     fixture.cx.write("main.tf", root);
     for verb in ["install", "lock"] {
         let outcome = fixture.run([verb, "--upgrade", "--platform", "linux_amd64"]);
-        assert_ne!(outcome.code, 0, "{outcome}");
+        assert_eq!(outcome.code, 12, "{outcome}");
         assert_eq!(fixture.lock_file(), locked_value, "{verb}");
     }
 }
@@ -370,7 +370,7 @@ fn failed_download_of_a_module_locks_no_provider_that_it_may_constrain() {
         fixture.cx.write("main.tf", module([("acme/net", "")]) + &far());
 
         fixture.registry.route(&archive, Reply::status(404));
-        assert_ne!(fixture.run([verb, "--platform", LINUX]).code, 0, "{verb}");
+        assert_eq!(fixture.run([verb, "--platform", LINUX]).code, 12, "{verb}");
         assert_eq!(fixture.lock_file(), None, "{verb}");
 
         let members = [file("main.tf", &module([("acme/net", "< 2.0.0")]))];

@@ -96,7 +96,7 @@ fn failing_helper_is_called_once() {
     let fixture = LoginFixture::new();
     let calls = fixture.cx.path("calls");
     install(&fixture, &format!("#!/bin/sh\necho \"$*\" >>{}\nexit 1\n", calls.display()));
-    assert_ne!(fixture.run(["auth", "token", &fixture.host()]).code, 0);
+    fixture.run(["auth", "token", &fixture.host()]).expect_code(1);
     assert_eq!(fs::read_to_string(calls).unwrap().lines().count(), 1);
 }
 

@@ -28,7 +28,7 @@ fn missing_bucket_and_credentials_are_explained() {
     }
     fixture.cx.env_remove("AWS_ACCESS_KEY_ID");
     let refused = mirror(&fixture, &bucket.url("mirror"), &[]);
-    assert!(refused.code != 0 && refused.stderr.contains("AWS_ACCESS_KEY_ID"), "{refused}");
+    assert!(refused.code == 4 && refused.stderr.contains("AWS_ACCESS_KEY_ID"), "{refused}");
 }
 
 #[test]

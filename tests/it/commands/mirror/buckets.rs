@@ -294,5 +294,5 @@ fn unusual_endpoint_urls_do_not_panic() {
     // As if it were not set. Nothing answers at Amazon's address in tests.
     fixture.cx.env("AWS_ENDPOINT_URL", "");
     let outcome = fixture.run(["--offline", "mirror", "list", "--mirror", &url]);
-    assert!(outcome.code != 0 && !outcome.stderr.contains("bug"), "{outcome}");
+    assert!(outcome.code == 12 && !outcome.stderr.contains("bug"), "{outcome}");
 }

@@ -229,7 +229,7 @@ fn lock_file_of_a_root_module_stands_for_its_missing_modules() {
     fixture.cx.write("envs/a/main.tf", call);
     // The module is missing, so its requirements are unknown.
     let outcome = prune(&fixture, ["--recursive", "--yes"]);
-    assert_ne!(outcome.code, 0, "{outcome}");
+    assert_eq!(outcome.code, 1, "{outcome}");
     assert_visible(&fixture, &["1.0.0", "1.1.0", "1.2.0"]);
     write_lock(&fixture, "envs/a/.terraform.lock.hcl", "1.0.0");
     prune(&fixture, ["--recursive", "--yes"]).expect_code(0);

@@ -2,7 +2,7 @@
 
 use super::policy::{NET, deny, mirrored};
 use super::prune::{expire_requests, prune};
-use crate::commands::fixture::Fixture;
+use crate::commands::fixture::{Fixture, module};
 use crate::support::{Outcome, tree};
 
 fn run(fixture: &Fixture, line: &str) -> Outcome {
@@ -101,4 +101,45 @@ fn root_selects_lock_files_for_verify_and_prune() {
 
     prune(&fixture, ["--yes", "--unused-for", "0d", "--allow-empty"]).expect_code(0);
     run(&fixture, verify).expect_code(11);
+}
+
+#[test]
+fn mirror_without_targets_takes_only_the_current_root_module() {
+    let fixture = Fixture::standard();
+    fixture.cx.write("main.tf", module([("acme/net", "1.0.0")]));
+    fixture.cx.write("other/main.tf", module([("acme/missing", "")]));
+
+    assert_check_fails_until_applied(&fixture, "mirror --to m --platform linux_amd64");
+}
+
+#[test]
+fn global_options_may_precede_the_subcommand() {
+    let listed = run(&mirrored(), "mirror -q --format json list --mirror mirror").expect_code(0);
+
+    assert_eq!(listed.json()["command"], "mirror list");
+}
+
+#[test]
+fn prune_preview_asks_for_allow_empty_only_if_it_is_missing() {
+    let fixture = mirrored();
+    let line = "mirror prune --mirror mirror --unused-for 0 --check";
+    assert!(run(&fixture, line).stderr.contains("--allow-empty"));
+
+    let allowed = run(&fixture, &format!("{line} --allow-empty")).expect_code(11);
+    assert!(!allowed.stderr.contains("--allow-empty"), "{allowed}");
+}
+
+#[cfg(unix)]
+#[test]
+fn export_counts_identical_packages_separately() {
+    use crate::commands::module_fixture::file;
+    use crate::commands::serve::mirror_module_files;
+
+    let mut fixture = Fixture::standard();
+    let files = |_: &str| vec![file("sub/main.tf", "")];
+    mirror_module_files(&mut fixture, "mirror", &["1.0.0", "2.0.0"], &files);
+
+    let export = run(&fixture, "mirror export a.tar --mirror mirror --json").result();
+    assert_eq!(export["packages"], 2);
+    assert_eq!(export["modules"], 2);
 }

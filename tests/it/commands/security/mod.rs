@@ -19,7 +19,11 @@ mod secrets;
 #[cfg(unix)]
 mod server;
 #[cfg(unix)]
+mod sign_in;
+#[cfg(unix)]
 mod transit;
+#[cfg(unix)]
+mod uploads;
 #[cfg(unix)]
 mod writes;
 

@@ -102,7 +102,7 @@ fn git_and_provender_work_with_the_downloaded_settings() {
     let server = MirrorServer::start_with_token(&modules.fixture.cx, &["mirror"]);
     let install = ["-C", "a", "install", "--mirror", &server.url];
     let refused = modules.fixture.run(install);
-    assert!(refused.code != 0 && refused.stderr.contains("requires credentials"), "{refused}");
+    assert!(refused.code == 4 && refused.stderr.contains("requires credentials"), "{refused}");
     server.configure(&mut modules.fixture.cx);
     modules.requests();
     modules.fixture.run(install).expect_code(0);
@@ -145,8 +145,8 @@ fn requests_are_counted_and_logged_without_secrets() {
     for secret in [TOKEN, signed.rsplit('=').next().unwrap()] {
         assert!(!stdout.contains(secret) && !stderr.contains(secret));
     }
-    let lines = stdout.lines().filter(|line| line.starts_with('{'));
-    let lines: Vec<Value> = lines.map(|line| serde_json::from_str(line).unwrap()).collect();
+    let lines: Vec<Value> =
+        stdout.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     let hit = lines.iter().find(|line| line["cache"] == "hit").unwrap();
     assert_eq!(hit["path"], format!("/{}", archive_path("1.0.0")));
     assert_eq!((&hit["client"], &hit["bytes"]), (&"10.0.0.7".into(), &size.into()));
@@ -190,4 +190,47 @@ fn servers_that_would_expose_something_do_not_start() {
 
     hint: add `--token-file FILE`, or accept only this machine
     ");
+}
+
+#[test]
+fn rejected_token_from_the_settings_hints_at_a_new_download() {
+    let mut fixture = Fixture::standard();
+    mirror_to(&fixture, "mirror", &format!("{NET}@1.0.0"));
+    let server = MirrorServer::start_with_token(&fixture.cx, &["--mirror", "mirror"]);
+    server.configure(&mut fixture.cx);
+
+    let file = fixture.cx.home().join(".terraform.d/provender.tfrc");
+    let settings = std::fs::read_to_string(&file).unwrap();
+    std::fs::write(file, settings.replace("token = \"", "token = \"old")).unwrap();
+
+    for (line, code) in [
+        (format!("versions {NET}"), 4),
+        (format!("versions {NET} --mirror {}", server.url), 4),
+        (format!("login {HOST} --token-stdin"), 1),
+    ] {
+        let refused = fixture.cx.run(line.split(' ')).expect_code(code);
+        assert!(refused.stderr.contains("provender.tfrc` again"), "{refused}");
+    }
+}
+
+#[test]
+fn only_repairs_ignore_the_settings_of_a_server() {
+    let mut fixture = Fixture::standard();
+    mirror_to(&fixture, "mirror", &format!("{NET}@1.0.0"));
+    let server = MirrorServer::start_with_token(&fixture.cx, &["mirror"]);
+    server.configure(&mut fixture.cx);
+    let origin = fixture.cx.home().join(".terraform.d/origin.tfrc");
+    std::fs::write(origin, fixture.registry.host_block(HOST)).unwrap();
+
+    mirror_to(&fixture, "other", NET);
+    assert!(fixture.cx.work_dir().join("other").join(archive_path("1.0.0")).exists());
+
+    std::fs::remove_file(fixture.cx.work_dir().join("mirror").join(archive_path("1.0.0"))).unwrap();
+    fixture.run(["mirror", "verify", "--mirror", "mirror", "--fix"]).expect_code(0);
+
+    for (version, option) in [("2.0.0", "--accept-new-keys"), ("1.1.0", "--replace")] {
+        let address = format!("{NET}@{version}");
+        fixture.run(["mirror", &address, "--to", "mirror"]).expect_code(12);
+        fixture.run(["mirror", &address, "--to", "mirror", option]).expect_code(0);
+    }
 }

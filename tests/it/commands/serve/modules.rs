@@ -102,7 +102,7 @@ fn only_the_archive_request_fetches_a_module() {
     origins.fixture.cx.write("provender.hcl", rule);
     let server = start(&origins, &[]);
     let get = |name: &str| server.get(&format!("{SERVED}/{name}"));
-    assert_snapshot!(get("versions").text(), @r#"{"modules":[{"versions":[{"version":"1.0.0"},{"version":"2.0.0"}]}]}"#);
+    assert_snapshot!(get("versions").text(), @r#"{"modules":[{"versions":[{"version":"1.0.0"},{"version":"2.0.0"}]}],"warnings":["the upstream is unavailable, so this mirror offers only its stored versions"]}"#);
     assert_location(&server, "1.0.0", "module.zip//sub");
     assert_location(&server, "2.0.0", "module.zip");
     assert_eq!(get("1.0.0/module.zip").body, archives[0]);
@@ -192,9 +192,8 @@ fn clients_and_registries_reach_no_other_host_and_no_login() {
     );
 
     let server = start(&origins, &[]);
-    for version in ["1.0.0", "2.0.0", "3.0.0", "4.0.0"] {
-        assert_ne!(server.get(&format!("{SERVED}/{version}/module.zip")).status(), 200);
-    }
+    let status = |version| server.get(&format!("{SERVED}/{version}/module.zip")).status();
+    assert_eq!(["1.0.0", "2.0.0", "3.0.0", "4.0.0"].map(status), [502, 502, 502, 404]);
     assert_eq!(server.get(&format!("modules/{other}/acme/vpc/aws/versions")).status(), 404);
     for address in [&secret, &format!("{other}/a"), &format!("{host}@{other}/a")] {
         assert_eq!(list_refs(&server, address), 404, "{address}");
@@ -306,4 +305,18 @@ fn module_without_its_lfs_files_is_refused() {
 
     client.env("GIT_LFS_SKIP_SMUDGE", "1");
     client.run(["install", "--mirror", &server.url]).expect_code(0);
+}
+
+#[test]
+fn list_of_a_module_warns_while_the_upstream_is_down() {
+    let mut origins = ModuleFixture::new();
+    super::mirror_module(&mut origins.fixture, &["1.0.0"]);
+    origins.fixture.registry.fault(&format!("{ORIGIN}/versions"), Fault::status(400));
+    let server = start(&origins, &[]);
+    let client = client(&server);
+
+    for source in ["--no-mirror", &format!("--mirror={}", server.url)] {
+        let listed = client.run(["versions", &format!("{HOST}/acme/vpc/aws"), source]);
+        assert!(listed.code == 0 && listed.stderr.contains("its stored versions"), "{listed}");
+    }
 }

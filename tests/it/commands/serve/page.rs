@@ -15,7 +15,7 @@ use crate::support::{ProviderSpec, TestContext, programs};
 const HOSTILE: &str = r#""'></title><img src=x onerror=alert(1)><script>alert(1)</script>"#;
 const HOSTILE_AS_TEXT: &str = "&lt;img src=x onerror=alert(1)&gt;&lt;script&gt;alert(1)";
 
-fn browse(server: &MirrorServer, path: &str) -> RawResponse {
+pub(super) fn browse(server: &MirrorServer, path: &str) -> RawResponse {
     server.send(&format!("GET /{path}"), &["Accept: text/html"])
 }
 
@@ -25,7 +25,7 @@ fn write_catalog(cx: &TestContext, id: &str, entries: &[Value]) {
 }
 
 #[track_caller]
-fn assert_has(page: &str, present: &[&str], absent: &[&str]) {
+pub(super) fn assert_has(page: &str, present: &[&str], absent: &[&str]) {
     for text in present {
         assert!(page.contains(text), "`{text}` is missing: {page}");
     }

@@ -76,7 +76,7 @@ fn only_the_pinned_keys_may_sign_stored_and_pulled_versions() {
     let server = MirrorServer::from_command(fixture.cx.command(serve));
     let stored = server.get(&archive_path("1.0.0"));
     assert!(stored.status() == 410 && stored.text().contains("signed by key"), "{stored:?}");
-    assert_ne!(server.get(&archive_path("2.0.0")).status(), 200);
+    assert_eq!(server.get(&archive_path("2.0.0")).status(), 502);
     assert_eq!(fixture.downloads("acme/net", "2.0.0"), 0);
     pin(Signer::publisher());
     await_status(&server, &archive_path("1.0.0"), 200);

@@ -264,3 +264,16 @@ fn assert_nothing_stored(fixture: &Fixture) {
     names.retain(|it| root.join(it).is_file() && !it.contains("/."));
     assert_eq!(names, [""; 0]);
 }
+
+#[test]
+fn failed_download_is_logged_with_its_package_and_cause() {
+    let fixture = Fixture::standard();
+    fixture.registry.fault(&origin_path(), Fault::status(400));
+    let mut server = start(&fixture, &[]);
+    assert_eq!(server.get(&archive_path("1.0.0")).status(), 502);
+
+    let log = server.stop_and_read_log();
+    let line = log.lines().find(|line| line.contains(&format!("{NET} 1.0.0: ")));
+    assert!(line.is_some_and(|line| line.contains(" 400")), "{log}");
+    assert!(!log.contains("the log has the cause"), "{log}");
+}

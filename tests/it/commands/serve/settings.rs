@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use super::{NET, mirror_module, mirror_to};
+use super::{NET, mirror_module, mirror_to, stored_token};
 use crate::commands::fixture::{Fixture, HOST};
 use crate::support::serve::{MirrorServer, RawResponse, TOKEN};
 use crate::support::{ProviderSpec, Reply, TestRegistry};
@@ -11,11 +11,6 @@ const SETTINGS: &str = "settings/provender.tfrc";
 
 fn get(server: &MirrorServer, path: &str, token: &str) -> RawResponse {
     server.send(&format!("GET /{path}"), &[&format!("Authorization: Bearer {token}")])
-}
-
-fn stored_token<'s>(settings: &'s str, host: &str) -> &'s str {
-    let start = format!("credentials \"{host}\" {{ token = \"");
-    settings.lines().find_map(|line| line.strip_prefix(&start)?.strip_suffix("\" }")).unwrap()
 }
 
 fn registry_with(service: &str) -> TestRegistry {

@@ -179,11 +179,11 @@ fn listing(count: usize, size: usize) -> String {
 #[test]
 fn endless_listings_and_objects_are_cut_off() {
     let (fixture, bucket) = with_filled_bucket();
-    for (listing, words) in [
-        (listing(1, 1), "it has more than 1 bytes"),
-        (listing(100_001, 1), "more than 100000 files"),
-        (listing(2, 3 << 30), "more than 2147483648 bytes"),
-        (" ".repeat(33 << 20), "sends more than the allowed"),
+    for (listing, code, words) in [
+        (listing(1, 1), 10, "it has more than 1 bytes"),
+        (listing(100_001, 1), 10, "more than 100000 files"),
+        (listing(2, 3 << 30), 10, "more than 2147483648 bytes"),
+        (" ".repeat(33 << 20), 13, "sends more than the allowed"),
     ] {
         bucket.server.clear_requests();
         bucket.server.intercept(move |request| {
@@ -191,7 +191,7 @@ fn endless_listings_and_objects_are_cut_off() {
             Some(Reply::body(if is_listing { listing.clone() } else { "long".to_owned() }))
         });
         let outcome = install(&fixture, &[&source(&bucket, "dir")], &["-v"]);
-        assert!(outcome.code != 0 && outcome.stderr.contains(words), "{words}: {outcome}");
+        assert!(outcome.code == code && outcome.stderr.contains(words), "{words}: {outcome}");
         assert!(bucket.server.requests().len() < 5, "{words}");
     }
 }

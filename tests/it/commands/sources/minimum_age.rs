@@ -342,7 +342,7 @@ fn a_new_package_of_a_locked_version_is_held_back() {
         for outcome in
             [fixture.run(["lock"]), fixture.run(["lock"]), fixture.mirror(["--root", "."])]
         {
-            assert_ne!(outcome.code, 0, "{outcome}");
+            assert_eq!(outcome.code, 12, "{outcome}");
             assert!(redact_times(&outcome).stderr.contains(HELD), "{outcome}");
         }
     }

@@ -270,7 +270,7 @@ fn no_submodule_is_fetched_offline() {
     add_submodule(&repository, "sub", other.url.trim_start_matches("git::"), &commit);
     repository.commit([("main.tf", "")], "v1");
     fixture.root("a", [("x", &format!("git::file://{}", repository.work.display()))]);
-    assert_ne!(fixture.install("a", ["--offline"]).code, 0);
+    fixture.install("a", ["--offline"]).expect_code(12);
     assert_eq!(fixture.requests(), [""; 0]);
     fixture.install("a", []).expect_code(0);
 }

@@ -1,0 +1,217 @@
+//! What the caller of a module needs to know: its inputs, outputs and providers.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::path::{Path, PathBuf};
+
+use crate::address::{ProviderAddr, Tool};
+use crate::configuration::eval::ExpressionText;
+use crate::configuration::scan::declaration::DeclarationDecoder;
+use crate::configuration::scan::file_set::{ConfigFile, FileSet, ModuleKind, Syntax, is_ignored};
+use crate::configuration::scan::module::Module;
+use crate::configuration::scan::problem::ConfigProblems;
+use crate::configuration::scan::requirements::RequirementCollector;
+use crate::configuration::scan::schema::BodySchema;
+use crate::configuration::scan::source_file::SourceFile;
+use crate::configuration::scan::syntax::Content;
+use crate::configuration::scan::{json, native, schema};
+use crate::hcl::with_large_stack;
+use crate::version::VersionConstraints;
+
+/// The declarations of one module, with override files applied. Nothing is evaluated.
+#[derive(Debug, Default)]
+pub(crate) struct ModuleInterface {
+    pub(crate) inputs: BTreeMap<String, DeclaredValue>,
+    pub(crate) outputs: BTreeMap<String, DeclaredValue>,
+    /// Also those that resources only imply. Addresses have the default host of [`Self::TOOL`].
+    pub(crate) providers: BTreeMap<ProviderAddr, VersionConstraints>,
+    /// The first error in the files, with its location. The other fields may then be incomplete.
+    pub(crate) problem: Option<String>,
+}
+
+/// A `variable` or `output` block.
+#[derive(Debug, Default)]
+pub(crate) struct DeclaredValue {
+    pub(crate) description: Option<String>,
+    /// The expression as written.
+    pub(crate) ty: Option<String>,
+    /// The expression as written. An input without one is required.
+    pub(crate) default: Option<String>,
+    pub(crate) is_sensitive: bool,
+}
+
+impl ModuleInterface {
+    /// Whose rules apply. OpenTofu reads the files of both tools.
+    pub(crate) const TOOL: Tool = Tool::Tofu;
+
+    /// Reads the contents of one directory's files, by name. Blocks. Fails only if no thread can
+    /// be started.
+    pub(crate) fn parse(files: BTreeMap<String, Vec<u8>>) -> io::Result<Self> {
+        with_large_stack(move || Self::parse_files(files))
+    }
+
+    fn parse_files(mut files: BTreeMap<String, Vec<u8>>) -> Self {
+        let names = files.keys().filter(|name| !is_ignored(name));
+        let names: Vec<_> = names.map(|name| (name.clone(), PathBuf::from(name))).collect();
+        let set = FileSet::from_names(&names, Self::TOOL, ModuleKind::Child);
+
+        let mut interface = Self::default();
+        let mut module = Module::default();
+        let mut problems = ConfigProblems::default();
+        for (index, file) in set.primary.iter().chain(&set.overrides).enumerate() {
+            let bytes = files.remove(&file.name).unwrap_or_default();
+            let source = match SourceFile::from_bytes(&file.path, file.syntax, bytes) {
+                Ok(source) => source,
+                Err(problem) => {
+                    problems.push(*problem);
+                    continue;
+                }
+            };
+
+            interface.add_values(&read(file, &source, &schema::INTERFACE, &mut problems));
+
+            let content = read(file, &source, &schema::CONFIGURATION, &mut problems);
+            let mut decoder = DeclarationDecoder { tool: Self::TOOL, problems: &mut problems };
+            if index < set.primary.len() {
+                module.add_file(&content, &mut decoder);
+            } else {
+                module.override_with(&content, &mut decoder);
+            }
+        }
+
+        interface.providers = required_providers(&module, &mut problems);
+        if let Err(error) = problems.into_result(Path::new(".")) {
+            interface.problem = error.problems().first().map(ToString::to_string);
+        }
+        interface
+    }
+
+    fn add_values(&mut self, file: &Content) {
+        for (kind, values) in [("variable", &mut self.inputs), ("output", &mut self.outputs)] {
+            for block in file.blocks(kind) {
+                values.entry(block.labels[0].clone()).or_default().merge(&block.content);
+            }
+        }
+    }
+}
+
+impl DeclaredValue {
+    /// A block in an override file replaces only the arguments that it has.
+    fn merge(&mut self, block: &Content) {
+        if let Some(description) = block.attribute("description") {
+            self.description = description.value.to_text();
+        }
+        if let Some(ty) = block.attribute("type") {
+            self.ty = as_written(&ty.text.clone().into_type());
+        }
+        if let Some(default) = block.attribute("default") {
+            self.default = as_written(&default.text);
+        }
+        if let Some(sensitive) = block.attribute("sensitive") {
+            self.is_sensitive = sensitive.value.to_text().as_deref() != Some("false");
+        }
+    }
+}
+
+fn read(
+    file: &ConfigFile,
+    source: &SourceFile,
+    schema: &'static BodySchema,
+    problems: &mut ConfigProblems,
+) -> Content {
+    match file.syntax {
+        // Without the parse cache, in which a server would keep files that it does not read again.
+        Syntax::Native => native::parse(source, schema, problems),
+        Syntax::Json => json::read(source, schema, problems),
+    }
+}
+
+fn required_providers(
+    module: &Module,
+    problems: &mut ConfigProblems,
+) -> BTreeMap<ProviderAddr, VersionConstraints> {
+    let mut collector = RequirementCollector {
+        tool: ModuleInterface::TOOL,
+        module,
+        problems,
+        requirements: BTreeMap::new(),
+        locations: BTreeMap::new(),
+        constraints: Vec::new(),
+        built_in: BTreeSet::new(),
+    };
+
+    collector.collect();
+    collector.requirements
+}
+
+/// The text of an expression, without the indentation of its block.
+fn as_written(expression: &ExpressionText) -> Option<String> {
+    let (ExpressionText::Native(text) | ExpressionText::Json(text, _)) = expression else {
+        return None;
+    };
+
+    let indentation = |line: &str| line.len() - line.trim_ascii_start().len();
+    let later_lines = text.lines().skip(1).filter(|line| !line.trim().is_empty());
+    let common = later_lines.map(indentation).min().unwrap_or(0);
+
+    let lines: Vec<_> = text.lines().map(|line| &line[indentation(line).min(common)..]).collect();
+    Some(lines.join("\n"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn parse(files: &[(&str, &str)]) -> ModuleInterface {
+        let files = files.iter().map(|&(name, text)| (name.to_owned(), text.as_bytes().to_vec()));
+        ModuleInterface::parse(files.collect()).unwrap()
+    }
+
+    #[test]
+    fn both_syntaxes_give_the_same_input() {
+        let native = "variable \"a\" {\n  type = list(number)\n  default = [\n    1\n  ]\n  \
+            description = <<-E\n    Ports\n  E\n}\n";
+        let json = r#"{"variable": {"a": {
+            "type": "list(number)",
+            "description": "Ports\n",
+            "default": [
+              1
+            ]
+        }}}"#;
+
+        for file in [("a.tf", native), ("a.tofu", native), ("a.tf.json", json)] {
+            let interface = parse(&[file]);
+            let input = &interface.inputs["a"];
+
+            assert_eq!(input.ty.as_deref(), Some("list(number)"), "{file:?}");
+            assert_eq!(input.default.as_deref(), Some("[\n  1\n]"), "{file:?}");
+            assert_eq!(input.description.as_deref(), Some("Ports\n"), "{file:?}");
+        }
+    }
+
+    #[test]
+    fn files_are_selected_and_merged_as_by_the_tool() {
+        let interface = parse(&[
+            (".hidden.tf", "variable \"hidden\" {}"),
+            ("a_override.tf", "variable \"a\" { default = 2 }"),
+            ("main.tf", "variable \"shadowed\" {}"),
+            ("main.tofu", "variable \"a\" {\n  type = number\n  default = 1\n}"),
+        ]);
+
+        assert_eq!(interface.inputs.len(), 1);
+        assert_eq!(interface.inputs["a"].ty.as_deref(), Some("number"));
+        assert_eq!(interface.inputs["a"].default.as_deref(), Some("2"));
+    }
+
+    #[test]
+    fn invalid_file_does_not_hide_the_others() {
+        let interface = parse(&[
+            ("broken.tf", "variable {"),
+            ("main.tf", "resource \"random_id\" \"a\" {}\noutput \"id\" { sensitive = true }"),
+        ]);
+
+        assert!(interface.outputs["id"].is_sensitive);
+        assert_eq!(interface.providers.keys().next().unwrap().ty(), "random");
+        assert!(interface.problem.unwrap().starts_with("broken.tf:1"));
+    }
+}

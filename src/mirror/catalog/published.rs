@@ -1,0 +1,174 @@
+//! The rule that a published version never changes (promise 9).
+//!
+//! Not every store can create a large file conditionally. So a publisher first reserves its version
+//! in the catalog, then stores the packages, and then adds the entry. Clients see no reservation.
+
+use serde::{Deserialize, Serialize};
+
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::mirror::Overwrite;
+use crate::mirror::catalog::{Catalog, Contents, Entry, EntryId, ProviderRelease, UpstreamChanges};
+
+/// The digests of a published version that is not among the entries.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Reservation {
+    pub(crate) state: ReservationState,
+    pub(crate) entry: Entry,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum ReservationState {
+    /// Some of its packages may be stored. The same content completes it.
+    Pending,
+    /// None of its files may exist, and nothing brings it back.
+    Deleted,
+}
+
+impl Catalog {
+    /// Whether any version was ever published.
+    pub(crate) fn has_own_releases(&self) -> bool {
+        self.immutable_entries().next().is_some()
+    }
+
+    pub(crate) fn is_published(&self, id: &EntryId) -> bool {
+        self.get(id).is_some_and(|entry| entry.published)
+    }
+
+    pub(crate) fn is_deleted(&self, id: &EntryId) -> bool {
+        self.reserved.get(id).is_some_and(|reserved| reserved.state == ReservationState::Deleted)
+    }
+
+    pub(crate) fn reserved_entries(&self, state: ReservationState) -> impl Iterator<Item = &Entry> {
+        let matching = self.reserved.values().filter(move |reserved| reserved.state == state);
+        matching.map(|reserved| &reserved.entry)
+    }
+
+    /// The contents of a version that is published, pending or deleted.
+    pub(in crate::mirror) fn immutable_entry(&self, id: &EntryId) -> Option<&Entry> {
+        let published = self.get(id).filter(|entry| entry.published);
+        published.or_else(|| self.reserved.get(id).map(|reserved| &reserved.entry))
+    }
+
+    fn immutable_entries(&self) -> impl Iterator<Item = &Entry> {
+        let reserved = self.reserved.values().map(|reserved| &reserved.entry);
+        self.entries().filter(|entry| entry.published).chain(reserved)
+    }
+
+    /// Keeps other content from getting the version of `entry`, which [`Self::add_published`] must
+    /// accept.
+    pub(in crate::mirror) fn reserve(&mut self, entry: &Entry) {
+        if self.immutable_entry(&entry.id()).is_none() {
+            let state = ReservationState::Pending;
+            self.reserved.insert(entry.id(), Reservation { state, entry: entry.clone() });
+        }
+    }
+
+    /// Adds `entry` as published. Fails, and changes nothing, if its version has other content.
+    pub(in crate::mirror) fn add_published(&mut self, entry: &Entry) -> Result<(), Diagnostic> {
+        let contents = self.unchanged_contents(entry)?.unwrap_or_else(|| entry.contents.clone());
+
+        // The hint of `merge` names `--replace`.
+        self.merge(contents, Overwrite::Refuse).map_err(|error| {
+            ExitCode::Verification.error(error.to_string()).hint("publish a new version")
+        })?;
+        self.mark_published(&entry.id());
+        Ok(())
+    }
+
+    pub(in crate::mirror) fn mark_published(&mut self, id: &EntryId) {
+        let Some(entry) = self.get_mut(id) else { return };
+
+        entry.published = true;
+        entry.pulled = false;
+        entry.upstream = UpstreamChanges::default();
+        self.reserved.remove(id);
+    }
+
+    /// Removes a published or pending version, and keeps its digests.
+    pub(in crate::mirror) fn delete_published(&mut self, id: &EntryId) {
+        let Some(published) = self.immutable_entry(id) else { return };
+        let entry = Entry::new(published.contents.clone());
+
+        self.reserved.insert(id.clone(), Reservation { state: ReservationState::Deleted, entry });
+        self.remove(id);
+    }
+
+    /// What may be merged in place of `new`; `None` if its version was never published. Fails with
+    /// exit code 10 if `new` would change what clients get for a published version.
+    pub(super) fn unchanged_contents(&self, new: &Entry) -> Result<Option<Contents>, Diagnostic> {
+        let id = new.id();
+        let refuse = |problem: &str| {
+            ExitCode::Verification
+                .error(format!("{} {problem}", self.entry_name(new)))
+                .hint("a published version never changes; publish a new version")
+        };
+
+        if self.is_deleted(&id) {
+            return Err(refuse("was deleted, and its number cannot be used again"));
+        }
+        if let Some(published) = self.immutable_entry(&id) {
+            let problem = if self.is_published(&id) {
+                "is already published with other content"
+            } else {
+                "is reserved by an unfinished upload of other content"
+            };
+            let contents = same_contents(&published.contents, &new.contents);
+            return contents.map(Some).ok_or_else(|| refuse(problem));
+        }
+
+        let alias = self.immutable_entries().map(Entry::id).find(|other| is_alias(other, &id));
+        match alias.and_then(|alias| alias.version()) {
+            Some(version) if self.get(&id).is_none_or(|entry| entry.files(&self.id).is_empty()) => {
+                Err(refuse(&format!("would be taken for the published version {version}")))
+            }
+            Some(_) | None => Ok(None),
+        }
+    }
+}
+
+/// The tools ignore build metadata, and some file systems ignore case.
+fn is_alias(one: &EntryId, other: &EntryId) -> bool {
+    let has_same_precedence = match (one, other) {
+        (EntryId::Provider(one), EntryId::Provider(other)) => one.cmp_precedence(other).is_eq(),
+        (EntryId::Module(one), EntryId::Module(other)) => one.cmp_precedence(other).is_eq(),
+        _ => false,
+    };
+    let lower_case = |id: &EntryId| id.version().map(|version| version.to_lowercase());
+
+    has_same_precedence || lower_case(one) == lower_case(other)
+}
+
+/// The packages of `new` with the documents of `published`; `None` if they differ.
+fn same_contents(published: &Contents, new: &Contents) -> Option<Contents> {
+    match (published, new) {
+        (Contents::Provider(old), Contents::Provider(new)) => {
+            same_release(old, new).map(Contents::Provider)
+        }
+        (Contents::Module(old), Contents::Module(new)) => {
+            let (old, new) = old.package.as_ref().zip(new.package.as_ref())?;
+            (old.sha256 == new.sha256 && old.subdir == new.subdir).then(|| published.clone())
+        }
+        _ => None,
+    }
+}
+
+/// A copy with only some platforms may get the others of the same SHA256SUMS document.
+fn same_release(old: &ProviderRelease, new: &ProviderRelease) -> Option<ProviderRelease> {
+    if let Some(checksums) = &new.checksums
+        && old.checksums.as_ref()?.document != checksums.document
+    {
+        return None;
+    }
+
+    let mut packages = new.packages.clone();
+    for (platform, package) in &mut packages {
+        match old.packages.get(platform) {
+            Some(stored) if stored.sha256 == package.sha256 => package.clone_from(stored),
+            None if new.checksums.is_some() => {}
+            Some(_) | None => return None,
+        }
+    }
+
+    Some(ProviderRelease { packages, ..old.clone() })
+}

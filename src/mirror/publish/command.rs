@@ -1,0 +1,137 @@
+//! `publish`: collects the files of a release, checks them, and hands them to a server or a mirror.
+
+use std::path::{Path, PathBuf};
+
+use serde::Serialize;
+
+use crate::context::RunContext;
+use crate::diagnostic::{Diagnostic, ExitCode, ResultExt as _};
+use crate::fs::{RootedPath, TempDir, run_blocking, run_cpu_bound};
+use crate::mirror::publish::client::upload;
+use crate::mirror::publish::dist::Dist;
+use crate::mirror::publish::id::ADDRESS_HINT;
+use crate::mirror::publish::links::check_links;
+use crate::mirror::publish::module_files::ModuleSelection;
+use crate::mirror::publish::release::Manifest;
+use crate::mirror::publish::{CheckedRelease, PublishAction, Release, ReleaseId, StoreError};
+use crate::mirror::trust::{NewKeyPolicy, TrustPolicy};
+use crate::mirror::{MirrorLocation, open_mirror};
+use crate::report::WriteMode;
+
+pub(crate) struct PublishRequest<'a> {
+    /// `ADDRESS@VERSION`.
+    pub release: &'a str,
+    /// `None` for `.` with a module, and `dist` with a provider.
+    pub dir: Option<&'a str>,
+    /// The file with the public key of a provider.
+    pub key: Option<&'a Path>,
+    /// `None` to upload to the host of the address.
+    pub mirror: Option<&'a str>,
+    pub new_keys: NewKeyPolicy,
+    pub mode: WriteMode,
+}
+
+#[derive(Debug, Serialize)]
+pub(crate) struct PublishReport {
+    pub address: String,
+    pub version: String,
+    pub action: PublishAction,
+    /// Relative to the published directory.
+    pub files: Vec<String>,
+    /// Of all archives, in bytes.
+    pub size: u64,
+}
+
+/// What the publisher's directory yields.
+pub(super) struct LocalFiles {
+    pub(super) manifest: Manifest,
+    pub(super) archives: Vec<PathBuf>,
+    /// The files that went into both.
+    pub(super) names: Vec<String>,
+}
+
+/// Fails with exit code 10 if the release is invalid or its version has other content, and with 4
+/// if the server refuses the token. A dry run only reads the directory.
+pub(crate) async fn publish(
+    context: &RunContext<'_>,
+    request: &PublishRequest<'_>,
+) -> Result<PublishReport, Diagnostic> {
+    let id: ReleaseId = request.release.parse()?;
+    publish_release(context, request, &id).await.with_context(|| format!("cannot publish {id}"))
+}
+
+async fn publish_release(
+    context: &RunContext<'_>,
+    request: &PublishRequest<'_>,
+    id: &ReleaseId,
+) -> Result<PublishReport, Diagnostic> {
+    let location =
+        request.mirror.map(|text| MirrorLocation::parse(text, &context.dir)).transpose()?;
+
+    let scratch = TempDir::create_scratch_in(&context.temp_dir())?;
+    let collected = collect(context, request, id, location.as_ref(), scratch.path().clone());
+    let LocalFiles { manifest, archives, names } = collected.await?;
+    let release = Release { id: id.clone(), manifest, archives, scratch }.check().await?;
+
+    let action = match (request.mode, &location) {
+        (WriteMode::DryRun, _) => PublishAction::WouldPublish,
+        (WriteMode::Write, None) => Box::pin(upload(context, &release)).await?,
+        (WriteMode::Write, Some(location)) => {
+            Box::pin(store(context, &release, location, request.new_keys)).await?
+        }
+    };
+
+    let size = release.sizes().iter().sum();
+    Ok(PublishReport { address: id.address(), version: id.version(), action, files: names, size })
+}
+
+async fn collect(
+    context: &RunContext<'_>,
+    request: &PublishRequest<'_>,
+    id: &ReleaseId,
+    location: Option<&MirrorLocation>,
+    scratch: RootedPath,
+) -> Result<LocalFiles, Diagnostic> {
+    if let ReleaseId::Provider(addr, version) = id {
+        let dist = Dist {
+            addr: addr.clone(),
+            version: version.clone(),
+            dir: context.resolve_path(Path::new(request.dir.unwrap_or("dist"))),
+            key: request.key.map(|key| context.resolve_path(key)),
+        };
+
+        check_links(context, &dist.dir)?;
+        if let Some(key) = &dist.key {
+            check_links(context, key)?;
+        }
+        return run_blocking(move || dist.read()).await;
+    }
+
+    if request.key.is_some() {
+        return Err(ExitCode::Usage.error("`--key` is only for providers").hint(ADDRESS_HINT));
+    }
+    let mirror =
+        if let Some(MirrorLocation::Dir(dir)) = location { Some(dir.as_path()) } else { None };
+
+    let selection = ModuleSelection::new(context, request.dir, mirror).await?;
+    run_cpu_bound(move || selection.pack(&scratch)).await
+}
+
+async fn store(
+    context: &RunContext<'_>,
+    release: &CheckedRelease,
+    location: &MirrorLocation,
+    new_keys: NewKeyPolicy,
+) -> Result<PublishAction, Diagnostic> {
+    if matches!(location, MirrorLocation::Http(_)) {
+        return Err(ExitCode::Usage
+            .error("`--mirror` needs a directory, a bucket or an OCI registry")
+            .hint("to upload to the host of the address, leave out `--mirror`"));
+    }
+
+    let mirror = open_mirror(context, location).await?;
+    let trust = TrustPolicy::load(context, context.tool, &context.signer_files(None))?;
+
+    let stored = release.store(&mirror, &TrustPolicy { new_keys, ..trust }).await;
+    stored.map_err(|(StoreError::Conflict(error) | StoreError::Storage(error))| error)
+}

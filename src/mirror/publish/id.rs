@@ -1,0 +1,126 @@
+//! [`ReleaseId`]: the address and version under which something is published.
+
+use std::fmt;
+use std::str::FromStr;
+
+use crate::address::{Hostname, ModuleAddr, ProviderAddr, Tool};
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::mirror::{CatalogId, EntryId};
+use crate::version::{ModuleVersion, Version};
+
+pub(super) const ADDRESS_HINT: &str =
+    "a module is `HOST/NAMESPACE/NAME/SYSTEM@1.2.3`, and a provider is `HOST/NAMESPACE/TYPE@1.2.3`";
+
+/// Has a complete semantic version, and a host that is not a public registry.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum ReleaseId {
+    Module(ModuleAddr, ModuleVersion),
+    Provider(ProviderAddr, Version),
+}
+
+impl ReleaseId {
+    pub(crate) fn host(&self) -> &Hostname {
+        match self {
+            Self::Module(addr, _) => addr.hostname(),
+            Self::Provider(addr, _) => addr.hostname(),
+        }
+    }
+
+    pub(crate) fn namespace(&self) -> &str {
+        match self {
+            Self::Module(addr, _) => addr.namespace(),
+            Self::Provider(addr, _) => addr.namespace(),
+        }
+    }
+
+    pub(crate) fn catalog(&self) -> CatalogId {
+        match self {
+            Self::Module(addr, _) => CatalogId::Module(addr.clone()),
+            Self::Provider(addr, _) => CatalogId::Provider(addr.clone()),
+        }
+    }
+
+    pub(super) fn entry(&self) -> EntryId {
+        match self {
+            Self::Module(_, version) => EntryId::Module(version.clone()),
+            Self::Provider(_, version) => EntryId::Provider(version.clone()),
+        }
+    }
+
+    pub(super) fn address(&self) -> String {
+        match self {
+            Self::Module(addr, _) => addr.to_string(),
+            Self::Provider(addr, _) => addr.to_string(),
+        }
+    }
+
+    pub(super) fn version(&self) -> String {
+        self.entry().version().unwrap_or_default()
+    }
+}
+
+impl FromStr for ReleaseId {
+    type Err = Diagnostic;
+
+    /// Parses `ADDRESS@VERSION`. The version may start with `v`, as tags do.
+    fn from_str(text: &str) -> Result<Self, Diagnostic> {
+        let invalid =
+            |problem: &str| ExitCode::Usage.error(format!("`{text}` {problem}")).hint(ADDRESS_HINT);
+
+        let (address, version) = text.split_once('@').ok_or_else(|| invalid("has no version"))?;
+        let version = version.strip_prefix('v').unwrap_or(version);
+        if semver::Version::parse(version).is_err() {
+            return Err(invalid("does not end with a version of three numbers"));
+        }
+
+        // Without its host, a module would pass for a provider.
+        let first = address.split('/').next().unwrap_or_default();
+        let has_host = first.contains(['.', ':']) || first == "localhost";
+
+        let id = match address.split('/').count() {
+            4 => Self::Module(ModuleAddr::parse(address, Tool::Tofu)?, version.parse()?),
+            3 if !has_host => return Err(invalid("has no host, such as `tf.example.com`")),
+            3 => Self::Provider(ProviderAddr::parse(address, Tool::Tofu)?, version.parse()?),
+            _ => return Err(invalid("is not an address with a host")),
+        };
+
+        if matches!(&id, Self::Provider(_, version) if version.is_unspecified()) {
+            return Err(invalid("has the version 0.0.0, which the tools never select"));
+        }
+        if !id.catalog().may_have_own_releases() {
+            return Err(ExitCode::Usage
+                .error(format!("`{}` is a public registry", id.host()))
+                .hint("use the host name of your own server"));
+        }
+        Ok(id)
+    }
+}
+
+impl fmt::Display for ReleaseId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "`{}` {}", self.address(), self.version())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn release_needs_a_private_host_and_a_complete_version() {
+        for (text, expected) in [
+            ("a.test/acme/vpc/aws@v1.2.3", Some("`a.test/acme/vpc/aws` 1.2.3")),
+            ("a.test/Acme/Net@1.0.0-rc.1", Some("`a.test/acme/net` 1.0.0-rc.1")),
+            ("a.test/acme/vpc/aws@1.2", None),
+            ("a.test/acme/vpc/aws", None),
+            ("a.test/acme/net@0.0.0", None),
+            ("acme/net@1.0.0", None),
+            ("acme/vpc/aws@1.2.0", None),
+            ("localhost/acme/vpc/aws@1.0.0", None),
+            ("Registry.Terraform.io:443/acme/net@1.0.0", None),
+        ] {
+            let id = text.parse::<ReleaseId>().ok().map(|id| id.to_string());
+            assert_eq!(id.as_deref(), expected, "{text}");
+        }
+    }
+}

@@ -1,0 +1,33 @@
+//! Keeps the symlinks of a checkout from choosing files outside it.
+
+use std::path::{Path, PathBuf};
+
+use crate::context::RunContext;
+use crate::diagnostic::{Diagnostic, UserDisplay as _};
+use crate::fs::{DiskError, canonicalize};
+use crate::mirror::publish::release::invalid;
+use crate::settings::{find_repository_root, home_dir};
+
+/// Fails if a component of `path` is a symlink that is in a repository and leads out of it.
+pub(super) fn check_links(context: &RunContext<'_>, path: &Path) -> Result<(), Diagnostic> {
+    let home = home_dir(context.environment);
+    let mut parent = PathBuf::from(".");
+
+    for component in path.components() {
+        let current = parent.join(component);
+
+        if current.is_symlink()
+            && let Some(repository) = find_repository_root(&parent, home.as_deref())
+        {
+            let target = canonicalize(&current).map_err(DiskError::wrap("read", &current))?;
+            if !target.starts_with(repository) {
+                let link = current.user_display();
+                return Err(invalid(format!("the symlink `{link}` leads out of its repository"))
+                    .hint(format!("if you mean `{}`, use that path", target.user_display())));
+            }
+        }
+
+        parent = current;
+    }
+    Ok(())
+}

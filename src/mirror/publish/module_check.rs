@@ -1,0 +1,173 @@
+//! Checks the archive of a module: it has no state, has a configuration, and is complete.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use serde::{Deserialize, Serialize};
+
+use crate::address::{ModuleSource, PackageDir, contains_git_dir, normalize_file_name};
+use crate::archive::{ModuleFormat, ModuleLimits, ZipReader, check_installable, unpack_module};
+use crate::configuration::{is_configuration_file, literal_call_sources};
+use crate::diagnostic::Diagnostic;
+use crate::fs::{DiskError, RootedPath, TempDir, file_names, sha256_file};
+use crate::hash::Sha256Digest;
+use crate::mirror::Contents;
+use crate::mirror::catalog::{ModulePackage, ModuleRelease};
+use crate::mirror::publish::release::invalid;
+use crate::version::ModuleVersion;
+
+pub(super) const PARENT_HINT: &str =
+    "to pack a parent directory, name the module in it after `//`, as in `modules//vpc`";
+pub(super) const SELECTION_HINT: &str = "in a repository, only the files that git tracks are published; check `git status` and `.terraformignore`";
+
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct ModuleManifest {
+    pub(super) sha256: Sha256Digest,
+    /// The directory of the module in the archive.
+    #[serde(default)]
+    pub(super) subdir: String,
+}
+
+/// Whether a file or directory with this name holds state, a backup of it, or local data of a tool.
+pub(super) fn is_never_published(name: &str) -> bool {
+    let name = normalize_file_name(name);
+    let is_state = name.contains(".tfstate") && !is_configuration_file(&name);
+
+    is_state || name == ".terraform" || contains_git_dir(&name)
+}
+
+/// Unpacks `archive` below `scratch`, and returns its catalog entry. Blocks.
+pub(super) fn check_module(
+    version: &ModuleVersion,
+    manifest: &ModuleManifest,
+    archive: &Path,
+    scratch: &RootedPath,
+) -> Result<Contents, Diagnostic> {
+    let sha256 = sha256_file(archive)?;
+    if sha256 != manifest.sha256 {
+        return Err(invalid("the archive was damaged on its way").hint("run the command again"));
+    }
+    let subdir = parse_subdir(&manifest.subdir)?;
+    check_names(archive)?;
+
+    let unpacked = TempDir::create_private_in(scratch)?;
+    unpack_module(archive, ModuleFormat::Zip, unpacked.path(), ModuleLimits::default())?;
+    check_installable(unpacked.path().unchecked())?;
+    check_calls(unpacked.path().unchecked(), &subdir)?;
+
+    let package = ModulePackage {
+        sha256,
+        size: archive.metadata().map_err(DiskError::wrap("read", archive))?.len(),
+        subdir: (!subdir.is_root()).then(|| subdir.to_string()),
+        commit: None,
+        archive: Some(sha256),
+    };
+    Ok(Contents::Module(ModuleRelease { version: version.clone(), package: Some(package) }))
+}
+
+/// The directory becomes a part of a URL in a header, without escaping.
+pub(super) fn parse_subdir(text: &str) -> Result<PackageDir, Diagnostic> {
+    let is_plain = text.chars().all(|c| c.is_ascii_alphanumeric() || "-_./+".contains(c));
+
+    match text.parse() {
+        Ok(dir) if is_plain => Ok(dir),
+        Ok(_) | Err(_) => {
+            Err(invalid(format!("`{}` cannot be the directory of a module", text.escape_debug()))
+                .hint("after `//`, name a subdirectory with only letters, digits and `-_./+`"))
+        }
+    }
+}
+
+fn check_names(archive: &Path) -> Result<(), Diagnostic> {
+    for entry in ZipReader::open(archive)?.entries() {
+        let name = String::from_utf8_lossy(&entry.name);
+        if name.split(['/', '\\']).any(is_never_published) {
+            let name = name.escape_debug();
+            return Err(invalid(format!("the package has `{name}`, which may contain secrets")));
+        }
+    }
+    Ok(())
+}
+
+/// Follows the local calls of everything that the package offers. Examples and tests are not read.
+fn check_calls(root: &Path, subdir: &PackageDir) -> Result<(), Diagnostic> {
+    let mut pending = offered_modules(root, subdir)?;
+    if pending.is_empty() {
+        return Err(no_configuration());
+    }
+
+    let mut seen = BTreeSet::new();
+    while let Some(dir) = pending.pop() {
+        if !seen.insert(dir.to_string()) {
+            continue;
+        }
+        for source in call_sources(root, &dir)?.unwrap_or_default() {
+            pending.extend(called_dir(root, &dir, &source)?);
+        }
+    }
+    Ok(())
+}
+
+pub(super) fn no_configuration() -> Diagnostic {
+    invalid("the package has no configuration")
+        .hint("name the directory that has the `.tf` files")
+        .hint(SELECTION_HINT)
+}
+
+/// The module, and its submodules in `modules`. Some packages have only these.
+fn offered_modules(root: &Path, subdir: &PackageDir) -> Result<Vec<PackageDir>, Diagnostic> {
+    let mut candidates = vec![subdir.clone()];
+    let submodules = subdir.to_path(root).join("modules");
+    if submodules.is_dir() {
+        for name in file_names(&submodules)? {
+            candidates.extend(format!("{subdir}/modules/{name}").parse::<PackageDir>());
+        }
+    }
+
+    let mut modules = Vec::new();
+    for dir in candidates {
+        if dir.to_path(root).is_dir() && call_sources(root, &dir)?.is_some() {
+            modules.push(dir);
+        }
+    }
+    Ok(modules)
+}
+
+fn call_sources(root: &Path, dir: &PackageDir) -> Result<Option<BTreeSet<String>>, Diagnostic> {
+    literal_call_sources(&dir.to_path(root)).map_err(|mut error| {
+        // The publisher knows a file by its name in the package.
+        error.map_paths(|path| path.strip_prefix(root).unwrap_or(path).to_owned());
+
+        match error.problems().first() {
+            Some(problem) => invalid(format!("the configuration is invalid: {problem}")),
+            None => error.into(),
+        }
+    })
+}
+
+/// The directory that the module in `dir` calls as `source`; `None` for a download.
+fn called_dir(
+    root: &Path,
+    dir: &PackageDir,
+    source: &str,
+) -> Result<Option<PackageDir>, Diagnostic> {
+    let caller = if dir.is_root() { "the module".to_owned() } else { format!("`{dir}`") };
+    let refuse = |problem: &str| {
+        invalid(format!("{caller} calls `{}`, which is {problem}", source.escape_debug()))
+    };
+
+    if source.starts_with('/') || source.starts_with("file:") {
+        return Err(refuse("outside the package").hint("use a relative path"));
+    }
+    if !ModuleSource::is_local(source) {
+        return Ok(None);
+    }
+
+    let Ok(called) = format!("{dir}/{}", source.replace('\\', "/")).parse::<PackageDir>() else {
+        return Err(refuse("outside the package").hint(PARENT_HINT));
+    };
+    if !called.to_path(root).is_dir() {
+        return Err(refuse("not in the package").hint(SELECTION_HINT));
+    }
+    Ok(Some(called))
+}

@@ -1,0 +1,192 @@
+//! Checks the archives of a provider against their signed SHA256SUMS document.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
+
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::address::{PackageId, Platform, ProviderAddr};
+use crate::archive::inspect;
+use crate::diagnostic::{Diagnostic, ResultExt as _};
+use crate::fs::{DiskError, sha256_file};
+use crate::hash::Sha256Digest;
+use crate::mirror::Contents;
+use crate::mirror::catalog::{
+    Checksums, PinnedKey, ProviderPackage, ProviderRelease, base64_bytes,
+};
+use crate::mirror::publish::release::invalid;
+use crate::registry::is_supported_protocol;
+use crate::signature::{Shasums, SignatureError, Signer, SigningKey, Verdict, verify_detached};
+use crate::version::Version;
+
+pub(super) const EXPORT_HINT: &str = "export the public key with `gpg --armor --export KEY_ID > release.asc`, and pass `--key release.asc`";
+
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct ProviderManifest {
+    #[serde(with = "base64_bytes")]
+    pub(super) shasums: Vec<u8>,
+    #[serde(with = "base64_bytes")]
+    pub(super) signature: Vec<u8>,
+    /// The public key, in ASCII armor.
+    pub(super) key: String,
+    /// The versions of the plugin protocol. The tools accept an empty list.
+    #[serde(default)]
+    pub(super) protocols: Vec<String>,
+}
+
+pub(super) struct CheckedProvider {
+    pub(super) contents: Contents,
+    pub(super) signer: Signer,
+    pub(super) key: PinnedKey,
+}
+
+/// A line of SHA256SUMS.
+pub(super) struct ListedArchive {
+    pub(super) filename: String,
+    sha256: Sha256Digest,
+}
+
+/// The platform of a file, if its name is that of a package of this release.
+pub(super) fn archive_platform(
+    addr: &ProviderAddr,
+    version: &Version,
+    filename: &str,
+) -> Option<Platform> {
+    let (rest, arch) = filename.strip_suffix(".zip")?.rsplit_once('_')?;
+    let (_, os) = rest.rsplit_once('_')?;
+    let platform = format!("{os}_{arch}").to_lowercase().parse().ok()?;
+
+    let id = PackageId { addr: addr.clone(), version: version.clone(), platform };
+    id.matches_filename(filename).then_some(id.platform)
+}
+
+/// The packages of this release in a SHA256SUMS document, which may also list other files.
+pub(super) fn listed_archives(
+    addr: &ProviderAddr,
+    version: &Version,
+    shasums: &[u8],
+) -> BTreeMap<Platform, ListedArchive> {
+    let mut archives = BTreeMap::new();
+    for (name, sha256) in Shasums::parse(shasums).digests() {
+        if let Ok(filename) = str::from_utf8(name)
+            && let Some(platform) = archive_platform(addr, version, filename)
+        {
+            archives.insert(platform, ListedArchive { filename: filename.to_owned(), sha256 });
+        }
+    }
+    archives
+}
+
+/// Requires one of `archives` for each signed package, since none can be added later. Blocks.
+pub(super) fn check_provider(
+    addr: &ProviderAddr,
+    version: &Version,
+    manifest: &ProviderManifest,
+    archives: &[PathBuf],
+) -> Result<CheckedProvider, Diagnostic> {
+    check_documents(manifest)?;
+    let signer = verify_signature(manifest)?;
+
+    let listed = listed_archives(addr, version, &manifest.shasums);
+    if listed.is_empty() || listed.len() != archives.len() {
+        return Err(invalid("the archives are not those that SHA256SUMS lists for this version"));
+    }
+
+    let mut packages = BTreeMap::new();
+    for ((platform, listed), path) in listed.into_iter().zip(archives) {
+        packages.insert(platform, check_archive(addr, listed, path, &signer)?);
+    }
+
+    let key = PinnedKey {
+        fingerprint: signer.fingerprint.clone(),
+        key_id: signer.key_id.clone(),
+        ascii_armor: manifest.key.clone(),
+    };
+    let checksums = Checksums {
+        document: manifest.shasums.clone(),
+        signature: manifest.signature.clone(),
+        key: Some(key.digest()),
+        signed_at: Timestamp::try_from(signer.signed_at).ok(),
+    };
+    let release = ProviderRelease {
+        version: version.clone(),
+        protocols: manifest.protocols.clone(),
+        checksums: Some(checksums),
+        packages,
+    };
+    Ok(CheckedProvider { contents: Contents::Provider(release), signer, key })
+}
+
+fn check_documents(manifest: &ProviderManifest) -> Result<(), Diagnostic> {
+    let ProviderManifest { shasums, signature, key, protocols } = manifest;
+
+    // Every client gets the whole text, also the parts that no parser reads (promise 5).
+    if key.contains("PRIVATE KEY") {
+        return Err(invalid("the key file contains a private key").hint(EXPORT_HINT));
+    }
+
+    let lengths = [shasums.len(), signature.len(), key.len(), protocols.concat().len()];
+    if lengths.into_iter().any(|len| len as u64 > Shasums::MAX_BYTES) {
+        return Err(invalid("SHA256SUMS, its signature or the key is too large for clients"));
+    }
+
+    if !is_supported_protocol(protocols).is_ok_and(|is_supported| is_supported) {
+        return Err(invalid("the manifest names no plugin protocol that the tools support")
+            .hint("set `protocol_versions` in `terraform-registry-manifest.json` to `[\"5.0\"]` or `[\"6.0\"]`"));
+    }
+    Ok(())
+}
+
+/// The usual messages and hints address the users of a registry, not the publisher.
+fn verify_signature(manifest: &ProviderManifest) -> Result<Signer, Diagnostic> {
+    let keys = [SigningKey { ascii_armor: manifest.key.clone() }];
+    let result = verify_detached(&manifest.shasums, &manifest.signature, &keys, SystemTime::now());
+
+    result.map_err(|error| {
+        if let SignatureError::UnreadableKey { source, .. } = &error {
+            return invalid("cannot read the key file").caused_by(source).hint(EXPORT_HINT);
+        }
+        if let SignatureError::UnknownIssuer { issuers, invalid_keys, .. } = &error
+            && invalid_keys.is_empty()
+        {
+            let issuers = issuers.join("`, `");
+            let message = format!("the key file lacks key `{issuers}`, which signed SHA256SUMS");
+            return invalid(message).hint(EXPORT_HINT);
+        }
+
+        invalid("the signature of SHA256SUMS is invalid")
+            .caused_by(&error)
+            .hint("sign it again with `gpg --detach-sign`, without `--armor`; use an RSA, Ed25519 or NIST key")
+    })
+}
+
+fn check_archive(
+    addr: &ProviderAddr,
+    ListedArchive { filename, sha256 }: ListedArchive,
+    path: &Path,
+    signer: &Signer,
+) -> Result<ProviderPackage, Diagnostic> {
+    let name = filename.escape_debug().to_string();
+
+    let actual = sha256_file(path)?;
+    if actual != sha256 {
+        let message = format!("`{name}` has SHA-256 {actual}, but SHA256SUMS lists {sha256}");
+        return Err(invalid(message).hint("build and sign the release again"));
+    }
+    let contents =
+        inspect(path, addr.ty()).with_context(|| format!("`{name}` is not a provider package"))?;
+
+    Ok(ProviderPackage {
+        filename,
+        sha256,
+        size: path.metadata().map_err(DiskError::wrap("read", path))?.len(),
+        h1: contents.h1_zip,
+        h1_reported: false,
+        verdict: Verdict::Signed {
+            key_id: signer.key_id.clone(),
+            expired: signer.expired.is_some(),
+        },
+    })
+}

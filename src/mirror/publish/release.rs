@@ -1,0 +1,76 @@
+//! A release before and after its checks.
+
+use std::path::PathBuf;
+
+use serde::{Deserialize, Serialize};
+
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::fs::{TempDir, run_cpu_bound};
+use crate::mirror::Entry;
+use crate::mirror::catalog::PinnedKey;
+use crate::mirror::publish::ReleaseId;
+use crate::mirror::publish::module_check::{ModuleManifest, check_module};
+use crate::mirror::publish::provider_check::{ProviderManifest, check_provider};
+use crate::signature::Signer;
+
+/// What a publisher says about its archives.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Manifest {
+    Module(ModuleManifest),
+    Provider(ProviderManifest),
+}
+
+/// Untrusted files on this machine's disk.
+pub(crate) struct Release {
+    pub(crate) id: ReleaseId,
+    pub(crate) manifest: Manifest,
+    /// One for a module. Those of a provider are sorted by platform.
+    pub(crate) archives: Vec<PathBuf>,
+    /// A private directory for the checks, which may also hold the archives.
+    pub(crate) scratch: TempDir,
+}
+
+/// A release that the tools can install. Only [`Release::check`] creates one.
+pub(crate) struct CheckedRelease {
+    pub(super) files: Release,
+    /// Its packages have the order of the archives.
+    pub(super) entry: Entry,
+    /// `None` for a module.
+    pub(super) signer: Option<(Signer, PinnedKey)>,
+}
+
+impl Release {
+    /// Makes all checks that need no mirror. Fails with exit code 10 if the release is at fault.
+    pub(crate) async fn check(self) -> Result<CheckedRelease, Diagnostic> {
+        run_cpu_bound(move || self.check_blocking()).await
+    }
+
+    fn check_blocking(self) -> Result<CheckedRelease, Diagnostic> {
+        let (contents, signer) = match (&self.id, &self.manifest, self.archives.as_slice()) {
+            (ReleaseId::Module(_, version), Manifest::Module(manifest), [archive]) => {
+                (check_module(version, manifest, archive, self.scratch.path())?, None)
+            }
+            (ReleaseId::Provider(addr, version), Manifest::Provider(manifest), archives) => {
+                let checked = check_provider(addr, version, manifest, archives)?;
+                (checked.contents, Some((checked.signer, checked.key)))
+            }
+            _ => return Err(invalid("the upload does not match the kind of its address")),
+        };
+
+        contents.validate(&self.id.catalog()).map_err(invalid)?;
+        Ok(CheckedRelease { files: self, entry: Entry::new(contents), signer })
+    }
+}
+
+impl CheckedRelease {
+    /// Of each archive, in bytes.
+    pub(super) fn sizes(&self) -> Vec<u64> {
+        self.entry.files(&self.files.id.catalog()).iter().map(|file| file.size).collect()
+    }
+}
+
+/// The error for a release that is at fault.
+pub(super) fn invalid(message: impl Into<String>) -> Diagnostic {
+    ExitCode::Verification.error(message)
+}

@@ -1,0 +1,170 @@
+//! Adds a checked release to a mirror: reserve the version, store the packages, add the entry.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::mirror::publish::CheckedRelease;
+use crate::mirror::publish::delete::delete_files;
+use crate::mirror::publish::release::invalid;
+use crate::mirror::trust::{TrustError, TrustPolicy};
+use crate::mirror::{
+    Catalog, CatalogId, Entry, Mirror, Overwrite, PackageFile, Snapshot, StagedFile, today,
+};
+
+/// What publishing did.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum PublishAction {
+    Published,
+    /// The mirror had the same content.
+    Kept,
+    /// The same content has replaced files that were lost or damaged.
+    Restored,
+    WouldPublish,
+}
+
+pub(crate) enum StoreError {
+    /// The release contradicts the mirror. Names no storage, so a client may see it.
+    Conflict(Diagnostic),
+    Storage(Diagnostic),
+}
+
+impl From<Diagnostic> for StoreError {
+    fn from(error: Diagnostic) -> Self {
+        Self::Storage(error)
+    }
+}
+
+impl CheckedRelease {
+    /// Of several writers with different content, exactly one succeeds. After an interruption, the
+    /// same content finishes the job (promise 10).
+    pub(crate) async fn store(
+        &self,
+        mirror: &Mirror,
+        trust: &TrustPolicy,
+    ) -> Result<PublishAction, StoreError> {
+        let id = self.entry.id();
+        let mut snapshot = mirror.read(&self.files.id.catalog()).await?;
+        let was_published = snapshot.catalog.is_published(&id);
+        if snapshot.revision.is_none() {
+            self.check_spelling(mirror).await?;
+        }
+
+        // Copying comes first, so that a full disk reserves nothing.
+        let planned = self.added_to(&snapshot.catalog, trust).map_err(StoreError::Conflict)?;
+        let entry = planned.get(&id).unwrap_or(&self.entry);
+        let staged = self.stage_missing(mirror, &snapshot.catalog, entry).await?;
+        let action = match (was_published, staged.is_empty()) {
+            (false, _) => PublishAction::Published,
+            (true, true) => PublishAction::Kept,
+            (true, false) => PublishAction::Restored,
+        };
+
+        let reserve = |catalog: &mut Catalog| {
+            catalog.keys = self.added_to(catalog, trust)?.keys;
+            catalog.reserve(&self.entry);
+            Ok(())
+        };
+        update(mirror, &mut snapshot, &reserve).await?;
+
+        for (file, staged) in staged {
+            mirror.put(&file, staged.content, Overwrite::Replace).await?;
+        }
+
+        let add = |catalog: &mut Catalog| {
+            *catalog = self.added_to(catalog, trust)?;
+            Ok(())
+        };
+        let added = update(mirror, &mut snapshot, &add).await;
+        if snapshot.catalog.is_deleted(&id) {
+            delete_files(mirror, &snapshot.catalog.id, &self.entry).await?;
+        }
+        added.map(|()| action)
+    }
+
+    /// A copy of `catalog` with this release, and with its key pinned.
+    fn added_to(&self, catalog: &Catalog, trust: &TrustPolicy) -> Result<Catalog, Diagnostic> {
+        let mut changed = catalog.clone();
+        changed.add_published(&self.entry)?;
+        changed.request(&self.entry.id(), today(), &BTreeSet::new());
+
+        if let Some((signer, key)) = &self.signer
+            && let CatalogId::Provider(addr) = &catalog.id
+        {
+            trust.for_adding_to(catalog).check_signer(addr, Some(signer)).map_err(untrusted)?;
+            changed.pin(key.clone());
+        }
+        Ok(changed)
+    }
+
+    /// Other registries ignore the case of a module's address, and so do some file systems.
+    async fn check_spelling(&self, mirror: &Mirror) -> Result<(), StoreError> {
+        let new = self.files.id.catalog();
+        let name = new.to_string();
+
+        for known in mirror.backend().catalog_ids().await? {
+            if known != new && known.to_string().eq_ignore_ascii_case(&name) {
+                let known = Catalog::new(known).name();
+                let error = invalid(format!("the address differs from `{known}` only in case"));
+                return Err(StoreError::Conflict(error.hint("use that spelling")));
+            }
+        }
+        Ok(())
+    }
+
+    /// Copies the archives of the planned `entry` that the mirror lacks, or has with other bytes.
+    async fn stage_missing(
+        &self,
+        mirror: &Mirror,
+        stored: &Catalog,
+        entry: &Entry,
+    ) -> Result<Vec<(PackageFile, StagedFile)>, StoreError> {
+        let files = Entry { status: entry.status.clone(), ..self.entry.clone() }.files(&stored.id);
+
+        let mut missing = Vec::new();
+        for (file, path) in files.into_iter().zip(&self.files.archives) {
+            if let Some(found) = mirror.locate(&file).await? {
+                if mirror.digest(&found).await? == file.sha256 {
+                    continue;
+                }
+
+                // The catalog may have been lost, and this may be the only copy.
+                if stored.immutable_entry(&file.entry).is_none() {
+                    let error = invalid("the mirror has this version with other content");
+                    return Err(StoreError::Conflict(error.hint("publish a new version")));
+                }
+            }
+
+            let staged =
+                StagedFile::copy(mirror, &stored.id, path).await.map_err(Diagnostic::from)?;
+            if staged.sha256 != file.sha256 {
+                return Err(ExitCode::Local.error("an archive has changed since its check").into());
+            }
+            missing.push((file, staged));
+        }
+        Ok(missing)
+    }
+}
+
+/// Like [`Mirror::update`], but tells the errors of `change` from those of the storage.
+async fn update(
+    mirror: &Mirror,
+    snapshot: &mut Snapshot,
+    change: &(dyn Fn(&mut Catalog) -> Result<(), Diagnostic> + Sync),
+) -> Result<(), StoreError> {
+    let updated = mirror.update(snapshot, |catalog| Ok(change(catalog))).await?;
+    updated.map_err(StoreError::Conflict)
+}
+
+/// A token alone cannot replace a pinned key (promise 3).
+fn untrusted(error: TrustError) -> Diagnostic {
+    if !matches!(error, TrustError::NewKey { .. }) {
+        return error.into();
+    }
+
+    invalid(error.to_string()).hint(
+        "to change keys, the operator publishes this version with `--mirror MIRROR --accept-new-keys`",
+    )
+}

@@ -1,0 +1,56 @@
+//! The namespaces to which tokens may publish (promise 9).
+
+use crate::server::access::{Access, Token};
+
+/// Parses what follows a token on its line: nothing, or `publish=NAMESPACE,…`.
+pub(super) fn parse_grant(text: &str) -> Option<Vec<String>> {
+    if text.is_empty() {
+        return Some(Vec::new());
+    }
+
+    let parse = |name: &str| {
+        let is_plain = name.chars().all(|c| c.is_alphanumeric() || "-_".contains(c));
+        (is_plain && !name.is_empty()).then(|| name.to_lowercase())
+    };
+    text.strip_prefix("publish=")?.split(',').map(str::trim).map(parse).collect()
+}
+
+impl Token {
+    pub(in crate::server) fn may_publish(&self, namespace: &str) -> bool {
+        self.namespaces.contains(&namespace.to_lowercase())
+    }
+}
+
+impl Access {
+    pub(in crate::server) fn accepts_uploads(&self) -> bool {
+        self.tokens.iter().any(|token| !token.namespaces.is_empty())
+    }
+
+    /// Whether any token may publish to `namespace`.
+    pub(in crate::server) fn grants(&self, namespace: &str) -> bool {
+        self.tokens.iter().any(|token| token.may_publish(namespace))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn grant_lists_plain_namespaces() {
+        for (text, expected) in [
+            ("", Some("")),
+            ("publish=Acme, team_b", Some("acme team_b")),
+            ("publish=", None),
+            ("publish=*", None),
+            ("publish=acme/vpc", None),
+            ("acme", None),
+        ] {
+            assert_eq!(
+                parse_grant(text).map(|names| names.join(" ")).as_deref(),
+                expected,
+                "{text}"
+            );
+        }
+    }
+}

@@ -1,0 +1,39 @@
+//! [`Identity`]: who has sent a request.
+
+use crate::address::Hostname;
+use crate::secret::Secret;
+use crate::server::access::Token;
+use crate::server::sign_in::{Purpose, User};
+
+/// A client that has sent a valid token, or one that was derived from it.
+pub(in crate::server) enum Identity<'a> {
+    /// A line of the token file.
+    Token(&'a Token),
+    User(User<'a>),
+}
+
+impl Identity<'_> {
+    /// Only a line of the token file can grant more than reading (promise 9).
+    pub(in crate::server) fn file_token(&self) -> Option<&Token> {
+        match self {
+            Self::Token(token) => Some(token),
+            Self::User(_) => None,
+        }
+    }
+
+    /// The token to send to the server itself.
+    pub(in crate::server) fn secret(&self) -> Secret {
+        match self {
+            Self::Token(token) => token.secret().clone(),
+            Self::User(user) => user.token(Purpose::Read),
+        }
+    }
+
+    /// The token to store under the name `host`. It opens only that host's packages.
+    pub(in crate::server) fn for_host(&self, host: &Hostname) -> Secret {
+        match self {
+            Self::Token(token) => token.for_host(host),
+            Self::User(user) => user.token(Purpose::Registry(host)),
+        }
+    }
+}

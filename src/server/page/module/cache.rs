@@ -1,0 +1,147 @@
+//! Keeps the documentation that was requested last.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+
+use crate::diagnostic::{Diagnostic, with_causes};
+use crate::fs::run_blocking;
+use crate::hash::Sha256Digest;
+use crate::mirror::PackageFile;
+use crate::server::page::module::Unavailable;
+use crate::server::page::module::contents::ModuleContents;
+use crate::server::page::module::sections::Documentation;
+use crate::server::pull_through::SharedTasks;
+use crate::server::state::ServerState;
+
+const MAX_ENTRIES: usize = 64;
+const MAX_CACHED_BYTES: usize = 16 << 20;
+const MAX_CONCURRENT_READS: usize = 2;
+
+/// A package in a bucket or an OCI registry is copied to a temporary file first.
+const MAX_PACKAGE_BYTES: u64 = 256 << 20;
+
+type Outcome = Result<Arc<Documentation>, Unavailable>;
+
+/// Names content, so an entry is never stale.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+struct Key {
+    package: Sha256Digest,
+    subdir: String,
+    submodule: String,
+}
+
+/// Failures are not kept, so a repaired package shows at once.
+#[derive(Debug)]
+pub(in crate::server) struct DocumentationCache {
+    /// The most recently used comes first.
+    entries: Mutex<VecDeque<(Key, Arc<Documentation>)>>,
+    reads: SharedTasks<Key, Outcome>,
+}
+
+impl Default for DocumentationCache {
+    fn default() -> Self {
+        Self { entries: Mutex::default(), reads: SharedTasks::new(MAX_CONCURRENT_READS) }
+    }
+}
+
+impl DocumentationCache {
+    fn get(&self, key: &Key) -> Option<Arc<Documentation>> {
+        let mut entries = self.entries.lock();
+        let index = entries.iter().position(|(cached, _)| cached == key)?;
+
+        let (key, documentation) = entries.remove(index)?;
+        entries.push_front((key, Arc::clone(&documentation)));
+        Some(documentation)
+    }
+
+    fn insert(&self, key: Key, documentation: Arc<Documentation>) {
+        let mut entries = self.entries.lock();
+        entries.push_front((key, documentation));
+        entries.truncate(MAX_ENTRIES);
+
+        let mut bytes = 0;
+        entries.retain(|(_, documentation)| {
+            bytes += documentation.size();
+            bytes <= MAX_CACHED_BYTES
+        });
+    }
+}
+
+/// The documentation of the directory `subdir/submodule` of a package. Either part may be empty.
+pub(super) async fn get(
+    state: &Arc<ServerState>,
+    file: &PackageFile,
+    subdir: &str,
+    submodule: &str,
+) -> Outcome {
+    if file.size > MAX_PACKAGE_BYTES {
+        return Err(Unavailable::TooLarge);
+    }
+
+    let key =
+        Key { package: file.sha256, subdir: subdir.to_owned(), submodule: submodule.to_owned() };
+    if let Some(documentation) = state.documentation.get(&key) {
+        return Ok(documentation);
+    }
+
+    let work = Box::pin(read_and_keep(Arc::clone(state), file.clone(), key.clone()));
+    state.documentation.reads.run(key, work).await.unwrap_or(Err(Unavailable::Unreadable))
+}
+
+async fn read_and_keep(state: Arc<ServerState>, file: PackageFile, key: Key) -> Outcome {
+    match read(&state, &file, key.clone()).await {
+        Ok(documentation) => {
+            let documentation = Arc::new(documentation);
+            state.documentation.insert(key, Arc::clone(&documentation));
+            Ok(documentation)
+        }
+        Err(error) => {
+            let cause = with_causes(&error);
+            tracing::warn!("cannot show the documentation in `{}`: {cause}", file.path);
+            Err(Unavailable::Unreadable)
+        }
+    }
+}
+
+async fn read(
+    state: &ServerState,
+    file: &PackageFile,
+    key: Key,
+) -> Result<Documentation, Diagnostic> {
+    let _in_use = state.capacity.protect(&file.catalog, &file.entry);
+    let archive = state.mirror.fetch_verified(file).await?;
+
+    run_blocking(move || {
+        ModuleContents::read(&archive, &key.subdir, &key.submodule).map(Documentation::new)
+    })
+    .await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn key(number: usize) -> Key {
+        Key { package: Sha256Digest([0; 32]), subdir: number.to_string(), submodule: String::new() }
+    }
+
+    #[test]
+    fn full_cache_drops_the_least_recently_used_entry() {
+        for (size, capacity) in [(1, MAX_ENTRIES), (MAX_CACHED_BYTES / 4, 4)] {
+            let mut documentation = Documentation::default();
+            documentation.submodules.insert("a".repeat(size));
+            let documentation = Arc::new(documentation);
+
+            let cache = DocumentationCache::default();
+            for number in 0..=capacity {
+                cache.insert(key(number), Arc::clone(&documentation));
+                assert!(cache.get(&key(0)).is_some());
+            }
+
+            assert!(cache.get(&key(1)).is_none());
+            assert!(cache.get(&key(2)).is_some());
+        }
+    }
+}

@@ -1,0 +1,145 @@
+//! Reads one module directory from a zip archive, within limits (promise 8). Nothing is unpacked.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use crate::archive::{ZipEntry, ZipReader};
+use crate::configuration::{ModuleInterface, is_configuration_file};
+use crate::diagnostic::{Diagnostic, ExitCode};
+
+const MAX_README_BYTES: u64 = 1 << 20;
+
+/// For all configuration files of one directory.
+const MAX_CONFIGURATION_BYTES: u64 = 4 << 20;
+
+const MAX_SUBMODULES: usize = 500;
+
+/// In order of preference. Case does not matter.
+const README_NAMES: [&str; 3] = ["README.md", "README.markdown", "README"];
+
+/// The files below a directory, by their path in it.
+type Files<'a> = BTreeMap<&'a str, &'a ZipEntry>;
+
+pub(super) struct ModuleContents {
+    pub(super) readme: Readme,
+    /// `None` if the configuration is too large.
+    pub(super) interface: Option<ModuleInterface>,
+    /// Paths such as `modules/endpoints`.
+    pub(super) submodules: BTreeSet<String>,
+}
+
+pub(super) enum Readme {
+    Missing,
+    TooLarge,
+    Markdown(String),
+}
+
+impl ModuleContents {
+    /// Reads the directory `subdir/submodule` of the archive at `path`. Blocks.
+    pub(super) fn read(path: &Path, subdir: &str, submodule: &str) -> Result<Self, Diagnostic> {
+        let archive = ZipReader::open(path)?;
+
+        let files = files_below(&archive, subdir, submodule);
+        if files.is_empty() {
+            return Err(ExitCode::Verification.error("the module's directory has no files"));
+        }
+
+        let submodules: BTreeSet<_> = files.keys().copied().filter_map(parent_submodule).collect();
+
+        Ok(Self {
+            readme: read_readme(&archive, &files)?,
+            interface: read_interface(&archive, &files)?,
+            submodules: submodules.into_iter().take(MAX_SUBMODULES).map(str::to_owned).collect(),
+        })
+    }
+}
+
+fn files_below<'a>(archive: &'a ZipReader, subdir: &str, submodule: &str) -> Files<'a> {
+    let parts = subdir.split('/').chain(submodule.split('/'));
+    let parts = parts.filter(|part| !matches!(*part, "" | "."));
+    let prefix: String = parts.flat_map(|part| [part, "/"]).collect();
+
+    let mut files = Files::new();
+    for entry in archive.entries() {
+        if !entry.is_directory()
+            && let Ok(path) = std::str::from_utf8(entry.path.as_bytes())
+            && let Some(relative) = path.strip_prefix(prefix.as_str())
+        {
+            files.insert(relative, entry);
+        }
+    }
+    files
+}
+
+/// The directory of a configuration file below `modules`, where the standard module structure has
+/// the modules that others may call.
+fn parent_submodule(path: &str) -> Option<&str> {
+    let (directory, name) = path.rsplit_once('/')?;
+    let below_modules = directory.strip_prefix("modules/")?;
+
+    let is_hidden = path.split('/').any(|part| part.starts_with('.'));
+    let is_example =
+        below_modules.split('/').skip(1).any(|part| matches!(part, "examples" | "test" | "tests"));
+
+    (is_configuration_file(name) && !is_hidden && !is_example).then_some(directory)
+}
+
+fn read_readme(archive: &ZipReader, files: &Files<'_>) -> Result<Readme, Diagnostic> {
+    let found = README_NAMES
+        .iter()
+        .find_map(|name| files.iter().find(|(path, _)| path.eq_ignore_ascii_case(name)));
+    let Some((_, entry)) = found else {
+        return Ok(Readme::Missing);
+    };
+    if entry.size > MAX_README_BYTES {
+        return Ok(Readme::TooLarge);
+    }
+
+    let bytes = archive.read_to_vec(entry)?;
+    let text = String::from_utf8_lossy(&bytes);
+    Ok(Readme::Markdown(text.trim_start_matches('\u{feff}').to_owned()))
+}
+
+fn read_interface(
+    archive: &ZipReader,
+    files: &Files<'_>,
+) -> Result<Option<ModuleInterface>, Diagnostic> {
+    let mut contents = BTreeMap::new();
+    let mut bytes = 0;
+    for (&path, &entry) in files {
+        if path.contains('/') || !is_configuration_file(path) {
+            continue;
+        }
+
+        bytes += entry.size;
+        if bytes > MAX_CONFIGURATION_BYTES {
+            return Ok(None);
+        }
+        contents.insert(path.to_owned(), archive.read_to_vec(entry)?);
+    }
+
+    let interface = ModuleInterface::parse(contents)
+        .map_err(|error| ExitCode::Local.error("cannot start a thread").caused_by(&error))?;
+    Ok(Some(interface))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn submodules_are_configurations_below_modules() {
+        for (path, expected) in [
+            ("modules/a/main.tf", Some("modules/a")),
+            ("modules/a/b/main.tofu.json", Some("modules/a/b")),
+            ("modules/test/main.tf", Some("modules/test")),
+            ("modules/a/README.md", None),
+            ("modules/a/examples/b/main.tf", None),
+            ("modules/a/.terraform/main.tf", None),
+            ("examples/a/main.tf", None),
+            ("main.tf", None),
+        ] {
+            assert_eq!(parent_submodule(path), expected, "{path}");
+        }
+    }
+}

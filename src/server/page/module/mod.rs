@@ -1,0 +1,75 @@
+//! The documentation of a registry module, from its stored package.
+//!
+//! - `contents` reads the README and the configuration from the archive, within limits.
+//! - `markdown` converts the README, and `sections` renders everything.
+//! - `cache` runs these steps once for all requests, and keeps the result.
+
+mod cache;
+mod contents;
+mod markdown;
+mod sections;
+
+use std::sync::Arc;
+
+use maud::{Markup, html};
+
+pub(in crate::server) use cache::DocumentationCache;
+
+use crate::mirror::modules::stored_package;
+use crate::mirror::{Catalog, CatalogId, Entry};
+use crate::server::state::ServerState;
+
+/// Why a stored package has no documentation.
+#[derive(Debug, Clone, Copy)]
+enum Unavailable {
+    TooLarge,
+    /// Only the log has the cause, since that names the mirror's storage.
+    Unreadable,
+}
+
+/// The part of the page for `entry`, or for its `submodule` unless that is empty.
+///
+/// It is empty unless clients can install `entry` as a registry module, and `None` if there is no
+/// such submodule. Pulls nothing, and does not count as a use of the package.
+pub(super) async fn render(
+    state: &Arc<ServerState>,
+    catalog: &Catalog,
+    entry: &Entry,
+    submodule: &str,
+) -> Option<Markup> {
+    let id = entry.id();
+    let is_offered = matches!(catalog.id, CatalogId::Module(_)) && entry.status.is_listed();
+    let (package, file) = match stored_package(catalog, &id) {
+        Some(stored) if is_offered => stored,
+        Some(_) | None => return submodule.is_empty().then(|| html! {}),
+    };
+    let subdir = package.subdir.as_deref().unwrap_or_default();
+
+    let root = match cache::get(state, &file, subdir, "").await {
+        Ok(root) => root,
+        Err(reason) => return submodule.is_empty().then(|| notice(reason)),
+    };
+
+    let selected = if submodule.is_empty() {
+        Ok(Arc::clone(&root))
+    } else if root.submodules.contains(submodule) {
+        cache::get(state, &file, subdir, submodule).await
+    } else {
+        return None;
+    };
+
+    let version = id.version().unwrap_or_default();
+    Some(match selected {
+        Ok(documentation) => documentation.render(&version, &root.submodules),
+        Err(reason) => notice(reason),
+    })
+}
+
+fn notice(reason: Unavailable) -> Markup {
+    let text = match reason {
+        Unavailable::TooLarge => "The package is too large to show. Clients can still install it.",
+        Unavailable::Unreadable => "The server cannot read this package. Its log has the reason.",
+    };
+
+    html! { section.notice.warn { h2 { "No documentation" } p { (text) } } }
+}

@@ -1,0 +1,198 @@
+//! Renders the README, inputs, outputs, providers and submodules of a module.
+//!
+//! Rows have ids such as `input_NAME`, to which the tables of `terraform-docs` link.
+
+use std::collections::BTreeSet;
+
+use maud::{Markup, html};
+
+use crate::configuration::{DeclaredValue, ModuleInterface};
+use crate::server::page::module::contents::{ModuleContents, Readme};
+use crate::server::page::module::markdown;
+use crate::server::page::query_link;
+use crate::server::page::widgets::prose;
+
+/// The limit for the HTML of one section. Each response has a copy.
+const MAX_SECTION_BYTES: usize = 2 << 20;
+
+/// The rendered documentation of one directory.
+#[derive(Debug, Default)]
+pub(super) struct Documentation {
+    sections: Vec<Section>,
+    /// Why inputs, outputs or providers may be missing.
+    problem: Option<String>,
+    pub(super) submodules: BTreeSet<String>,
+}
+
+#[derive(Debug)]
+struct Section {
+    title: &'static str,
+    /// The number of rows, if it is a list.
+    count: Option<usize>,
+    body: Markup,
+}
+
+impl Documentation {
+    pub(super) fn new(contents: ModuleContents) -> Self {
+        let mut sections = vec![readme(&contents.readme)];
+
+        let problem = if let Some(interface) = contents.interface {
+            sections.extend([inputs(&interface), outputs(&interface), providers(&interface)]);
+            interface.problem
+        } else {
+            Some("The configuration is too large to show.".to_owned())
+        };
+
+        Self { sections, problem, submodules: contents.submodules }
+    }
+
+    /// The size of its texts, in bytes.
+    pub(super) fn size(&self) -> usize {
+        let bodies = self.sections.iter().map(|section| &section.body.0);
+        bodies.chain(&self.problem).chain(&self.submodules).map(String::len).sum()
+    }
+
+    /// All sections, after links to them. `submodules` are those of the whole package.
+    pub(super) fn render(&self, version: &str, submodules: &BTreeSet<String>) -> Markup {
+        let links = (!submodules.is_empty()).then(|| submodule_links(version, submodules));
+        let sections: Vec<&Section> = self.sections.iter().chain(&links).collect();
+
+        html! {
+            @if let Some(problem) = &self.problem {
+                section.notice.warn {
+                    h2 { "This documentation may be incomplete" }
+                    p { (prose(problem)) }
+                }
+            }
+            nav.tabs.contents aria-label="Contents" {
+                @for part in &sections { a href={ "#" (part.id()) } { (part.label()) } }
+                a href="#list" { "Versions" }
+            }
+            @for part in &sections {
+                section id=(part.id()) { h2 { (part.label()) } (part.body) }
+            }
+        }
+    }
+}
+
+impl Section {
+    fn list(title: &'static str, rows: &mut dyn ExactSizeIterator<Item = Markup>) -> Self {
+        let count = rows.len();
+
+        let mut items = html! {};
+        for row in rows {
+            if items.0.len() + row.0.len() > MAX_SECTION_BYTES {
+                return Self { title, count: Some(count), body: remark("Too large to show.") };
+            }
+            items.0.push_str(&row.0);
+        }
+
+        let body = html! {
+            @if count == 0 { (remark("None.")) } @else { ul.card.values { (items) } }
+        };
+        Self { title, count: Some(count), body }
+    }
+
+    /// Has a period, unlike the ids of a README's headings.
+    fn id(&self) -> String {
+        format!("module.{}", self.title.to_lowercase())
+    }
+
+    fn label(&self) -> Markup {
+        html! {
+            (self.title)
+            @if let Some(count) = self.count { " " span.count { (count) } }
+        }
+    }
+}
+
+fn readme(readme: &Readme) -> Section {
+    let too_large = || remark("The README is too large to show.");
+    let body = match readme {
+        Readme::Missing => remark("This module has no README."),
+        Readme::TooLarge => too_large(),
+        Readme::Markdown(text) => markdown::to_html(text)
+            .filter(|content| content.0.len() <= MAX_SECTION_BYTES)
+            .map_or_else(too_large, |content| html! { article.card.readme { (content) } }),
+    };
+
+    Section { title: "README", count: None, body }
+}
+
+/// Required inputs come first.
+fn inputs(interface: &ModuleInterface) -> Section {
+    let mut inputs: Vec<_> = interface.inputs.iter().collect();
+    inputs.sort_by_key(|(_, input)| input.default.is_some());
+
+    Section::list("Inputs", &mut inputs.into_iter().map(|(name, input)| input_row(name, input)))
+}
+
+fn input_row(name: &str, value: &DeclaredValue) -> Markup {
+    let id = format!("input_{name}");
+
+    html! {
+        li id=(id) {
+            div.badges {
+                (row_name(&id, name, value))
+                @if value.default.is_none() { span.badge.warn { "required" } }
+            }
+            (description(value))
+            dl {
+                div { dt { "Type" } dd { code { (value.ty.as_deref().unwrap_or("any")) } } }
+                @if let Some(expression) = &value.default {
+                    div {
+                        dt { "Default" }
+                        dd { @if value.is_sensitive { "hidden" } @else { code { (expression) } } }
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn outputs(interface: &ModuleInterface) -> Section {
+    let mut rows = interface.outputs.iter().map(|(name, value)| {
+        let id = format!("output_{name}");
+        html! { li id=(id) { div.badges { (row_name(&id, name, value)) } (description(value)) } }
+    });
+
+    Section::list("Outputs", &mut rows)
+}
+
+fn providers(interface: &ModuleInterface) -> Section {
+    let mut rows = interface.providers.iter().map(|(addr, constraints)| {
+        let versions = constraints.to_string();
+        html! {
+            li.badges id={ "provider_" (addr.ty()) } {
+                span.key { (addr.for_display(ModuleInterface::TOOL)) }
+                span.badge.version { @if versions.is_empty() { "any version" } @else { (versions) } }
+            }
+        }
+    });
+
+    Section::list("Providers", &mut rows)
+}
+
+fn submodule_links(version: &str, submodules: &BTreeSet<String>) -> Section {
+    let mut rows = submodules.iter().map(|path| {
+        let link = query_link(&[("version", version), ("submodule", path.as_str())]);
+        html! { li { a.key href=(link) { (path) } } }
+    });
+
+    Section::list("Submodules", &mut rows)
+}
+
+fn row_name(id: &str, name: &str, value: &DeclaredValue) -> Markup {
+    html! {
+        a.key href={ "#" (id) } { (name) }
+        @if value.is_sensitive { span.badge.plain { "sensitive" } }
+    }
+}
+
+fn description(value: &DeclaredValue) -> Markup {
+    html! { @if let Some(text) = &value.description { p { (prose(text.trim())) } } }
+}
+
+fn remark(text: &str) -> Markup {
+    html! { p.remark { (text) } }
+}

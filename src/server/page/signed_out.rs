@@ -1,0 +1,31 @@
+//! The page for a visitor who could not sign in. It shows nothing of the mirror.
+
+use axum::http::StatusCode;
+use axum::http::request::Parts;
+use axum::response::{IntoResponse, Response};
+use maud::html;
+
+use crate::server::page::layout;
+use crate::server::page::widgets::prose;
+
+/// `reason` is a message in the usual form, and `link` begins a new login.
+pub(in crate::server) fn signed_out(
+    request: &Parts,
+    status: StatusCode,
+    reason: &str,
+    link: &str,
+) -> Response {
+    let mut sentence = format!("{reason}.");
+    if let Some(first) = sentence.get_mut(..1) {
+        first.make_ascii_uppercase();
+    }
+
+    let content = html! {
+        div.wrap.narrow.empty {
+            h1 { "You are not signed in" }
+            p { (prose(&sentence)) }
+            p { a href=(link) { "Sign in again" } }
+        }
+    };
+    (status, layout::page(request, "Not signed in", &content)).into_response()
+}

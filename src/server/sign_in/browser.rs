@@ -1,0 +1,164 @@
+//! Sign-in for the pages. The server takes the part of the tool, and keeps the verifier and then the
+//! user's token in cookies.
+
+use std::time::Duration;
+
+use axum::http::StatusCode;
+use axum::http::header::{AUTHORIZATION, CACHE_CONTROL, COOKIE, SET_COOKIE};
+use axum::http::request::Parts;
+use axum::response::{AppendHeaders, IntoResponse, Redirect, Response};
+use url::{Url, form_urlencoded};
+
+use crate::diagnostic::Diagnostic;
+use crate::login::PkceVerifier;
+use crate::login::oauth::random_bytes;
+use crate::server::page;
+use crate::server::refusal::Refusal;
+use crate::server::request::{accepts_html, base_url, header_text, query_parameter};
+use crate::server::routes::{Route, SignInRoute};
+use crate::server::settings::BaseUrl;
+use crate::server::sign_in::issuer::Grant;
+use crate::server::sign_in::{
+    LOGIN_TIMEOUT, LoginClient, PendingLogin, Purpose, SignIn, SignInError, User,
+};
+
+const SESSION_COOKIE: &str = "provender-session";
+/// The address of the wanted page travels in `state`, which issuers limit.
+const MAX_PAGE_URL_LEN: usize = 800;
+
+impl SignIn {
+    /// The user whose session cookie the request has, if that opens `route`.
+    pub(in crate::server) fn session(&self, route: &Route, request: &Parts) -> Option<User<'_>> {
+        if !route.is_for_browsers() {
+            return None;
+        }
+
+        cookies(request, SESSION_COOKIE)
+            .find_map(|token| User::from_token(&self.keys, Purpose::Session, token).ok())
+    }
+}
+
+/// Sends a browser that has no session to the login. `None` for other clients.
+pub(in crate::server) fn ask_to_sign_in(
+    route: Option<&Route>,
+    request: &Parts,
+) -> Option<Response> {
+    let has_token = request.headers.contains_key(AUTHORIZATION);
+    if !route?.is_for_browsers() || !accepts_html(request) || has_token {
+        return None;
+    }
+
+    let next = request.uri.path_and_query()?.as_str();
+    let next: String = form_urlencoded::byte_serialize(next.as_bytes()).collect();
+    let start = format!("{}?next={next}", SignInRoute::Start.url(&base_url(request).ok()?));
+
+    // The content security policy keeps the search form from following a redirect to the issuer.
+    if header_text(&request.headers, "sec-fetch-site") == Some("same-origin")
+        && query_parameter(request, "q").is_some()
+    {
+        let reason = "sign in to search this server";
+        return Some(page::signed_out(request, StatusCode::FORBIDDEN, reason, &start));
+    }
+
+    Some(([(CACHE_CONTROL, "no-store")], Redirect::to(&start)).into_response())
+}
+
+/// Redirects to the issuer. The parameter `next` is the path of the page to show afterwards.
+pub(super) async fn start(
+    sign_in: &SignIn,
+    base: &BaseUrl,
+    request: &Parts,
+) -> Result<Response, Refusal> {
+    let next = page_url(base, &query_parameter(request, "next").unwrap_or_default());
+    let verifier = PkceVerifier::from_random(random_bytes().map_err(Diagnostic::from)?);
+    let login = PendingLogin {
+        callback: SignInRoute::Callback.url(base),
+        challenge: verifier.challenge(),
+        client: LoginClient::Browser(next.clone()),
+    };
+
+    let cookie = set_cookie(base, &verifier_cookie(&login), verifier.expose(), LOGIN_TIMEOUT);
+    Ok(match sign_in.redirect_to_issuer(&login).await {
+        Ok(redirect) => ([(SET_COOKIE, cookie)], redirect).into_response(),
+        Err(error) => page::signed_out(request, StatusCode::BAD_GATEWAY, &error.0, &next),
+    })
+}
+
+/// Begins the session and redirects to `next`, or shows why the user is refused.
+pub(super) async fn finish(
+    sign_in: &SignIn,
+    base: &BaseUrl,
+    login: &PendingLogin,
+    next: &str,
+    code: Result<String, SignInError>,
+    request: &Parts,
+) -> Response {
+    let response = match redeem(sign_in, login, code, request).await {
+        Ok(user) => {
+            let token = user.token(Purpose::Session);
+            let cookie =
+                set_cookie(base, SESSION_COOKIE, token.expose(), sign_in.issuer.options.ttl);
+            ([(SET_COOKIE, cookie)], Redirect::to(next)).into_response()
+        }
+        Err(error) => page::signed_out(request, StatusCode::FORBIDDEN, &error.0, next),
+    };
+
+    let removal = set_cookie(base, &verifier_cookie(login), "", Duration::ZERO);
+    (AppendHeaders([(SET_COOKIE, removal)]), response).into_response()
+}
+
+/// Only the browser that has begun a login can finish it, since no other has the verifier.
+async fn redeem<'a>(
+    sign_in: &'a SignIn,
+    login: &PendingLogin,
+    code: Result<String, SignInError>,
+    request: &Parts,
+) -> Result<User<'a>, SignInError> {
+    let verifier = cookies(request, &verifier_cookie(login))
+        .filter_map(|value| PkceVerifier::parse(value).ok())
+        .find(|verifier| verifier.challenge() == login.challenge);
+    let Some(verifier) = verifier else {
+        let reason = "this login is over, or the browser does not keep cookies";
+        return Err(SignInError(reason.to_owned()));
+    };
+
+    let grant = Grant { code: &code?, verifier: &verifier, callback: &login.callback };
+    sign_in.authenticate(&grant, request).await
+}
+
+/// The URL of `path` on this server; that of the home page if `path` leads elsewhere.
+fn page_url(base: &BaseUrl, path: &str) -> String {
+    let home = base.to_string();
+    let url = Url::parse(&format!("{home}{}", path.trim_start_matches('/')));
+
+    match url.map(String::from) {
+        Ok(url) if url.starts_with(&home) && url.len() <= MAX_PAGE_URL_LEN => url,
+        _ => home,
+    }
+}
+
+/// Each login has its own cookie, so that several tabs can sign in at once.
+fn verifier_cookie(login: &PendingLogin) -> String {
+    format!("provender-login-{:.8}", login.challenge)
+}
+
+/// With `SameSite=Strict`, the browser would omit the cookie when it returns from the issuer.
+fn set_cookie(base: &BaseUrl, name: &str, value: &str, lifetime: Duration) -> String {
+    let path = base.as_url().path();
+    let max_age = lifetime.as_secs();
+    let secure = if base.is_https() { "; Secure" } else { "" };
+
+    format!("{name}={value}; Path={path}; Max-Age={max_age}; HttpOnly; SameSite=Lax{secure}")
+}
+
+/// The values of the cookies called `name` (RFC 6265, 4.2.1). Other sites of the domain may have set
+/// cookies that are not text.
+fn cookies<'r>(request: &'r Parts, name: &str) -> impl Iterator<Item = &'r str> {
+    let headers = request.headers.get_all(COOKIE).into_iter();
+    let pairs = headers.flat_map(|header| header.as_bytes().split(|byte| *byte == b';'));
+
+    pairs.filter_map(move |pair| {
+        let (key, value) = str::from_utf8(pair).ok()?.trim().split_once('=')?;
+        (key == name).then_some(value)
+    })
+}

@@ -1,0 +1,125 @@
+//! The server's own JSON Web Tokens (RFC 7519). They are signed, not encrypted.
+//!
+//! The `aud` of a token is its [`Purpose`], so that one kind cannot replace another (RFC 8725, 3.12).
+
+mod hs256;
+
+use std::fmt;
+use std::time::Duration;
+
+use jsonwebtoken::errors::ErrorKind;
+use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey, Header, Validation};
+use ring::hmac;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use crate::address::Hostname;
+use crate::secret::Secret;
+
+/// The only use for which a token is accepted.
+#[derive(Debug, Clone, Copy)]
+pub(in crate::server) enum Purpose<'a> {
+    /// The `state` that the issuer returns to the callback.
+    State,
+    /// The authorization code that a tool redeems.
+    Code,
+    /// What `login` stores. It reads the whole mirror.
+    Read,
+    /// The cookie of a browser.
+    Session,
+    /// A derived token, which is stored under the name of this registry (promise 5).
+    Registry(&'a Hostname),
+}
+
+impl Purpose<'_> {
+    fn audience(self) -> String {
+        match self {
+            Self::State => "provender:state".to_owned(),
+            Self::Code => "provender:code".to_owned(),
+            Self::Read => "provender:read".to_owned(),
+            Self::Session => "provender:session".to_owned(),
+            Self::Registry(host) => format!("provender:registry:{}", host.for_comparison()),
+        }
+    }
+}
+
+/// The payload of a token. `T` is a struct, whose fields become further claims.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Payload<T> {
+    aud: String,
+    /// In seconds since 1970.
+    pub(super) exp: u64,
+    #[serde(flatten)]
+    pub(super) content: T,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(in crate::server) enum JwtError {
+    Expired,
+    /// The text is not a token of this server, or has another purpose.
+    Invalid,
+}
+
+/// The keys that are derived from the signing secret.
+pub(in crate::server) struct Keys {
+    secret: hmac::Key,
+    encoding: EncodingKey,
+    decoding: DecodingKey,
+}
+
+impl Keys {
+    pub(in crate::server) fn new(signing_secret: &[u8]) -> Self {
+        hs256::install();
+
+        // The labels have spaces, so no line of the token file derives the same key.
+        let secret = hmac::Key::new(hmac::HMAC_SHA256, signing_secret);
+        let key = hmac::sign(&secret, b"JSON Web Tokens");
+
+        Self {
+            secret,
+            encoding: EncodingKey::from_secret(key.as_ref()).expect("a digest is not empty"),
+            decoding: DecodingKey::from_secret(key.as_ref()).expect("a digest is not empty"),
+        }
+    }
+
+    /// The key that signs the URLs of this user's downloads.
+    pub(in crate::server) fn url_key(&self, user: &str) -> hmac::Key {
+        let key = hmac::sign(&self.secret, format!("URLs of {user}").as_bytes());
+        hmac::Key::new(hmac::HMAC_SHA256, key.as_ref())
+    }
+
+    pub(super) fn sign(&self, purpose: Purpose<'_>, exp: u64, content: &impl Serialize) -> Secret {
+        let payload = Payload { aud: purpose.audience(), exp, content };
+        let token = jsonwebtoken::encode(&Header::new(Algorithm::HS256), &payload, &self.encoding);
+
+        Secret::new(token.expect("the payload is JSON, and the key is for HMAC"))
+    }
+
+    pub(super) fn verify<T: DeserializeOwned>(
+        &self,
+        purpose: Purpose<'_>,
+        token: &str,
+    ) -> Result<Payload<T>, JwtError> {
+        let mut validation = Validation::new(Algorithm::HS256);
+        validation.leeway = 0;
+        validation.set_audience(&[purpose.audience()]);
+        validation.set_required_spec_claims(&["aud", "exp"]);
+
+        match jsonwebtoken::decode(token, &self.decoding, &validation) {
+            Ok(token) => Ok(token.claims),
+            Err(error) if *error.kind() == ErrorKind::ExpiredSignature => Err(JwtError::Expired),
+            Err(_) => Err(JwtError::Invalid),
+        }
+    }
+}
+
+impl fmt::Debug for Keys {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Keys").finish_non_exhaustive()
+    }
+}
+
+/// The `exp` of a token that is issued now.
+pub(super) fn expiry(lifetime: Duration) -> u64 {
+    jsonwebtoken::get_current_timestamp() + lifetime.as_secs()
+}

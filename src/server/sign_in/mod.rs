@@ -1,0 +1,194 @@
+//! Sign-in with an OIDC issuer, for `terraform login` and for browsers.
+//!
+//! The server is a broker without state: what it must remember travels in a signed token, so
+//! replicas share only the signing secret.
+//!
+//! 1. `authorize` (for tools) or `start` (for browsers) redirects to the issuer, with the
+//!    [`PendingLogin`] as `state`.
+//! 2. The issuer redirects to `callback`. A tool gets the issuer's code inside a code of ours.
+//! 3. The code is redeemed with the client secret and the PKCE verifier. A tool sends its verifier
+//!    to `token`, and a browser has one in a cookie.
+//!
+//! `tool` and `browser` have the handlers. `issuer` talks to the issuer, and `claims` decides who
+//! may sign in. `user` and `jwt` make the tokens.
+
+pub(super) mod browser;
+mod claims;
+mod issuer;
+mod jwt;
+mod tool;
+mod user;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::body::Body;
+use axum::http::StatusCode;
+use axum::http::header::CACHE_CONTROL;
+use axum::http::request::Parts;
+use axum::response::{IntoResponse, Redirect, Response};
+use serde::{Deserialize, Serialize};
+
+pub(crate) use claims::RequiredClaim;
+pub(super) use issuer::Issuer;
+pub(super) use jwt::{JwtError, Keys, Purpose};
+pub(super) use tool::login_service;
+pub(super) use user::User;
+
+use crate::diagnostic::{Diagnostic, with_causes};
+use crate::login::oauth::OAuthErrorResponse;
+use crate::secret::Secret;
+use crate::server::access_log::record_user;
+use crate::server::page;
+use crate::server::refusal::Refusal;
+use crate::server::request::{base_url, query_parameter};
+use crate::server::routes::SignInRoute;
+use crate::server::settings::BaseUrl;
+use crate::server::sign_in::issuer::Grant;
+use crate::server::state::ServerState;
+
+/// How long a user may take on the issuer's pages.
+const LOGIN_TIMEOUT: Duration = Duration::from_secs(30 * 60);
+
+/// The options for sign-in, without the secrets.
+#[derive(Debug, Clone)]
+pub(crate) struct SignInOptions {
+    pub(crate) issuer: BaseUrl,
+    pub(crate) client_id: String,
+    /// Not empty: many issuers sign in anybody.
+    pub(crate) claims: Vec<RequiredClaim>,
+    /// Empty for the default.
+    pub(crate) scopes: Vec<String>,
+    /// How long a login lasts.
+    pub(crate) ttl: Duration,
+}
+
+/// The issuer, and the secrets as they were last read.
+#[derive(Debug)]
+pub(super) struct SignIn {
+    pub(super) issuer: Arc<Issuer>,
+    pub(super) client_secret: Secret,
+    pub(super) keys: Keys,
+}
+
+/// A login whose user is at the issuer.
+#[derive(Serialize, Deserialize)]
+struct PendingLogin {
+    /// The URL to which the issuer redirects.
+    callback: String,
+    /// The hash of the verifier that can finish the login.
+    challenge: String,
+    client: LoginClient,
+}
+
+/// Who has begun a login.
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum LoginClient {
+    Tool(tool::Listener),
+    /// With the URL of the page that it wants.
+    Browser(String),
+}
+
+/// Why a login has failed, in words for its user.
+#[derive(Debug, Serialize, Deserialize)]
+struct SignInError(String);
+
+impl SignInError {
+    fn from_issuer(error: &OAuthErrorResponse) -> Self {
+        Self(format!("the issuer refused the login: {error}"))
+    }
+}
+
+/// Logs the error. The user does not get it, since it may describe the server's network.
+impl From<Diagnostic> for SignInError {
+    fn from(error: Diagnostic) -> Self {
+        tracing::warn!("cannot sign in a user: {}", with_causes(&error));
+        Self("the server got no usable response from its issuer; its log has the cause".to_owned())
+    }
+}
+
+/// Fails with 404 if the server has no issuer.
+pub(super) async fn respond(
+    state: &ServerState,
+    route: SignInRoute,
+    request: &Parts,
+    body: Body,
+) -> Result<Response, Refusal> {
+    let access = state.access.current();
+    let sign_in = access.sign_in.as_ref().ok_or_else(Refusal::not_found)?;
+    let base = base_url(request)?;
+
+    let response = match route {
+        SignInRoute::Authorize => tool::authorize(sign_in, &base, request).await?,
+        SignInRoute::Start => browser::start(sign_in, &base, request).await?,
+        SignInRoute::Callback => sign_in.callback(&base, request).await,
+        SignInRoute::Token => tool::token(sign_in, request, body).await?,
+    };
+
+    Ok(([(CACHE_CONTROL, "no-store")], response).into_response())
+}
+
+impl SignIn {
+    async fn redirect_to_issuer(&self, login: &PendingLogin) -> Result<Response, SignInError> {
+        let state = self.keys.sign(Purpose::State, jwt::expiry(LOGIN_TIMEOUT), login);
+        let url = self.issuer.authorization_url(&login.callback, &login.challenge, &state).await?;
+
+        Ok(Redirect::to(url.as_str()).into_response())
+    }
+
+    async fn callback(&self, base: &BaseUrl, request: &Parts) -> Response {
+        let state = query_parameter(request, "state").unwrap_or_default();
+        let Ok(state) = self.keys.verify::<PendingLogin>(Purpose::State, &state) else {
+            let reason = "this login has expired, or began on a server with another secret; \
+                          if you ran `login` in a terminal, run it again";
+            return page::signed_out(
+                request,
+                StatusCode::BAD_REQUEST,
+                reason,
+                base.as_url().as_str(),
+            );
+        };
+
+        let login = state.content;
+        let code = issuer_code(request);
+        match &login.client {
+            LoginClient::Tool(listener) => tool::redirect_with_code(self, &login, listener, code),
+            LoginClient::Browser(next) => {
+                browser::finish(self, base, &login, next, code, request).await
+            }
+        }
+    }
+
+    /// Redeems the issuer's code, checks the required claims, and logs the result.
+    async fn authenticate(
+        &self,
+        grant: &Grant<'_>,
+        request: &Parts,
+    ) -> Result<User<'_>, SignInError> {
+        let log_refusal = |error: &SignInError| tracing::info!("refused a login: {}", error.0);
+        let options = &self.issuer.options;
+
+        let account = Box::pin(self.issuer.redeem(grant, &self.client_secret)).await;
+        let account = account.inspect_err(log_refusal)?;
+        let name = account.name();
+        record_user(request, &name);
+
+        account.check(&options.claims).map_err(SignInError).inspect_err(log_refusal)?;
+        tracing::info!("signed in `{name}` (subject `{}`)", account.subject());
+
+        Ok(User::new(&self.keys, name, options.ttl))
+    }
+}
+
+/// The code or the error in the issuer's redirect (RFC 6749, 4.1.2).
+fn issuer_code(request: &Parts) -> Result<String, SignInError> {
+    if let Some(error) = query_parameter(request, "error") {
+        let description = query_parameter(request, "error_description");
+        let error = OAuthErrorResponse::new(&error, description.as_deref());
+        return Err(SignInError::from_issuer(&error));
+    }
+
+    query_parameter(request, "code")
+        .ok_or_else(|| SignInError("the issuer sent no code".to_owned()))
+}

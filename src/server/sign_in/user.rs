@@ -1,0 +1,51 @@
+//! [`User`]: somebody who has signed in, and their tokens.
+
+use std::time::Duration;
+
+use ring::hmac;
+use serde::{Deserialize, Serialize};
+
+use crate::secret::Secret;
+use crate::server::sign_in::jwt::{JwtError, Keys, Purpose, expiry};
+
+/// A signed-in user, who may read but not publish.
+pub(in crate::server) struct User<'a> {
+    subject: Subject,
+    /// The end of the login, in seconds since 1970.
+    expires: u64,
+    keys: &'a Keys,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Subject {
+    sub: String,
+}
+
+impl<'a> User<'a> {
+    pub(super) fn new(keys: &'a Keys, name: String, lifetime: Duration) -> Self {
+        Self { subject: Subject { sub: name }, expires: expiry(lifetime), keys }
+    }
+
+    pub(in crate::server) fn from_token(
+        keys: &'a Keys,
+        purpose: Purpose<'_>,
+        token: &str,
+    ) -> Result<Self, JwtError> {
+        let payload = keys.verify(purpose, token)?;
+        Ok(Self { subject: payload.content, expires: payload.exp, keys })
+    }
+
+    /// What the logs call the user.
+    pub(in crate::server) fn name(&self) -> &str {
+        &self.subject.sub
+    }
+
+    /// A token that ends with the login, so that deriving one never extends it.
+    pub(in crate::server) fn token(&self, purpose: Purpose<'_>) -> Secret {
+        self.keys.sign(purpose, self.expires, &self.subject)
+    }
+
+    pub(in crate::server) fn url_key(&self) -> hmac::Key {
+        self.keys.url_key(self.name())
+    }
+}

@@ -1,0 +1,161 @@
+//! Accepts the uploads of `provender publish`. `mirror::publish::wire` describes the protocol.
+//!
+//! An upload goes to a private directory (`receive`). Only a checked release reaches the mirror.
+
+mod receive;
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use axum::body::Body;
+use axum::http::request::Parts;
+use axum::http::{Method, StatusCode};
+use axum::response::{IntoResponse as _, Response};
+use futures_util::FutureExt as _;
+
+use crate::address::Hostname;
+use crate::diagnostic::{Diagnostic, ExitCode, with_causes};
+use crate::http::is_loopback;
+use crate::mirror::Catalog;
+use crate::mirror::publish::wire::{UploadError, UploadLimits, UploadResult};
+use crate::mirror::publish::{CheckedRelease, PublishAction, ReleaseId, StoreError};
+use crate::server::access::Token;
+use crate::server::discovery::is_publishing;
+use crate::server::refusal::Refusal;
+use crate::server::reply::{Reply, to_json};
+use crate::server::routes::parse_host;
+use crate::server::state::ServerState;
+use crate::server::upload::receive::receive;
+
+/// The settings for own releases.
+#[derive(Debug)]
+pub(crate) struct PublishingOptions {
+    /// In bytes.
+    pub(crate) max_upload_size: u64,
+    /// Whether the server's name leads to public packages although it has own releases.
+    pub(crate) has_public_fallback: bool,
+    /// False if only a file in a checkout has named the mirror (promise 2).
+    pub(crate) is_writable: bool,
+    pub(crate) temp_dir: PathBuf,
+}
+
+impl ServerState {
+    /// Whether `host` is that of the public URL, or else this server on loopback. The `Host` header
+    /// does not count: with it, a token could publish under the name of any registry (promise 9).
+    fn is_own_name(&self, host: &Hostname) -> bool {
+        match &self.public_url {
+            Some(url) => parse_host(url.as_url().authority()).as_ref() == Some(host),
+            None => is_loopback(&host.url("/")) && host.port().unwrap_or(443) == self.port,
+        }
+    }
+
+    /// Whether no upstream may add to a `catalog` of `host` (promise 9). The catalog is newer than
+    /// the listing of the mirror, and a listing that fails keeps the upstream out.
+    pub(super) async fn is_origin_of(&self, host: &Hostname, catalog: &Catalog) -> bool {
+        catalog.id.may_have_own_releases()
+            && self.is_own_name(host)
+            && (catalog.has_own_releases() || is_publishing(self).boxed().await.unwrap_or(true))
+    }
+}
+
+pub(super) async fn respond(
+    state: &Arc<ServerState>,
+    id: &ReleaseId,
+    token: Option<&Token>,
+    request: &Parts,
+    body: Body,
+) -> Result<Response, Refusal> {
+    let publisher = authorize(state, id, token)?.name().to_owned();
+    if request.method != Method::PUT {
+        let limits = UploadLimits { max_size: state.publishing.max_upload_size };
+        return Ok(Reply::Metadata(to_json(&limits)).into_response());
+    }
+
+    let release = match receive(id, body, &state.publishing).await?.check().await {
+        Ok(release) => release,
+        Err(error) if error.exit_code() == ExitCode::Verification => {
+            return Ok(reject(StatusCode::UNPROCESSABLE_ENTITY, id, &error));
+        }
+        Err(error) => return Err(cannot_store(error)),
+    };
+
+    // A task goes on if the client hangs up.
+    let task = tokio::spawn(store(Arc::clone(state), id.clone(), release, publisher).boxed());
+    task.await.map_err(|error| cannot_store(Diagnostic::from_error(ExitCode::Local, &error)))?
+}
+
+fn authorize<'t>(
+    state: &ServerState,
+    id: &ReleaseId,
+    token: Option<&'t Token>,
+) -> Result<&'t Token, Refusal> {
+    let refuse = |reason: String| Refusal::new(StatusCode::FORBIDDEN, reason);
+
+    let namespace = id.namespace();
+    let token = token.filter(|token| token.may_publish(namespace)).ok_or_else(|| {
+        refuse(format!("this needs a token with `publish={namespace}` in the server's `--token-file`; other tokens and logins only read"))
+    })?;
+
+    let host = id.host();
+    if !state.is_own_name(host) {
+        return Err(refuse(match &state.public_url {
+            Some(url) => format!("use the server's own name, `{}`", url.as_url().authority()),
+            None => format!(
+                "the server must know its name; start it with `--public-url https://{host}`"
+            ),
+        }));
+    }
+
+    if !state.publishing.is_writable {
+        return Err(refuse(
+            "the mirror is read-only; name it on the server's command line".to_owned(),
+        ));
+    }
+    Ok(token)
+}
+
+async fn store(
+    state: Arc<ServerState>,
+    id: ReleaseId,
+    release: CheckedRelease,
+    publisher: String,
+) -> Result<Response, Refusal> {
+    let stored = release.store(&state.mirror, &state.policy.current().trust).await;
+    state.capacity.record_upload(id.catalog());
+
+    let action = match stored {
+        Ok(action) => action,
+        Err(StoreError::Conflict(error)) => return Ok(reject(StatusCode::CONFLICT, &id, &error)),
+        Err(StoreError::Storage(error)) => return Err(cannot_store(error)),
+    };
+
+    match action {
+        PublishAction::Published => tracing::info!("`{publisher}` has published {id}"),
+        PublishAction::Restored => tracing::info!("`{publisher}` has restored {id}"),
+        PublishAction::Kept | PublishAction::WouldPublish => {}
+    }
+
+    let status =
+        if action == PublishAction::Published { StatusCode::CREATED } else { StatusCode::OK };
+    Ok((status, Reply::Metadata(to_json(&UploadResult { action }))).into_response())
+}
+
+/// Tells the publisher what is wrong with its release.
+fn reject(status: StatusCode, id: &ReleaseId, error: &Diagnostic) -> Response {
+    let hints = error.hints().iter().map(ToString::to_string).collect();
+    let error = with_causes(error);
+    tracing::info!("refused an upload of {id}: {error}");
+
+    (status, Reply::Metadata(to_json(&UploadError { error, hints }))).into_response()
+}
+
+/// Logs the error. The client does not get it, since it names the server's storage.
+fn cannot_store(error: impl Into<Diagnostic>) -> Refusal {
+    let error: Diagnostic = error.into();
+    tracing::warn!("cannot store an upload: {}", with_causes(&error));
+
+    Refusal::new(
+        StatusCode::INTERNAL_SERVER_ERROR,
+        "the server cannot store the release; see its log",
+    )
+}

@@ -1,0 +1,181 @@
+//! A published version stays as it is, until the operator deletes it.
+
+use std::fs;
+
+use insta::assert_snapshot;
+
+use crate::commands::publish_fixture::{NET, VPC, context, expect_error, run, write_dist};
+use crate::support::oci::{OciAuth, TestOciRegistry};
+use crate::support::serve::MirrorServer;
+use crate::support::signing::Signer;
+use crate::support::{TestBucket, TestContext, tree};
+
+fn publish_both(cx: &TestContext, mirror: &str, size: usize) {
+    write_dist(cx, "1.0.0", size, Signer::publisher());
+
+    run(cx, &format!("publish {VPC}@1.0.0 vpc --mirror {mirror}")).expect_code(0);
+    run(cx, &format!("publish {NET}@1.0.0 --key key.asc --mirror {mirror}")).expect_code(0);
+}
+
+/// The names and digests of the archives in a mirror.
+fn packages(cx: &TestContext, mirror: &str) -> Vec<String> {
+    let mut files = tree::tree_with_digests(&cx.work_dir().join(mirror));
+    files.retain(|line| line.contains(".zip"));
+    files
+}
+
+/// Exports a mirror, and returns the command that imports it.
+fn export(cx: &TestContext, from: &str, to: &str) -> String {
+    let result = run(cx, &format!("mirror export x.tar --mirror {from} --json")).result();
+    format!("mirror import x.tar --mirror {to} --digest {}", result["digest"].as_str().unwrap())
+}
+
+#[test]
+fn release_crosses_an_air_gap_and_survives_prune_size_limit_and_minimum_age() {
+    let cx = context();
+    publish_both(&cx, "m", 2 << 20);
+    run(&cx, &export(&cx, "m", "inside")).expect_code(0);
+
+    run(&cx, "mirror prune --mirror inside --unused-for 0 --grace 0 --allow-empty --yes")
+        .expect_code(0);
+    let serve = "serve inside --pull-through --max-size 1MiB --min-age 7d";
+    let mut server = MirrorServer::from_command(cx.command(serve.split(' ')));
+    server.wait_for_stderr("MiB published");
+
+    assert_eq!(server.get(&format!("{NET}/1.0.0/download/linux/amd64")).status(), 200);
+    assert_eq!(packages(&cx, "inside").len(), 3);
+    assert_eq!(packages(&cx, "inside"), packages(&cx, "m"));
+}
+
+#[test]
+fn no_command_replaces_a_published_version() {
+    let cx = context();
+    publish_both(&cx, "m", 10);
+    cx.write("vpc/main.tf", "# other");
+    publish_both(&cx, "other", 20);
+    let before = packages(&cx, "m");
+
+    for line in [
+        format!("publish {VPC}@1.0.0 vpc --mirror m"),
+        format!("publish {VPC}@1.0.0+build vpc --mirror m"),
+        format!("publish {NET}@1.0.0 --key key.asc --mirror m"),
+        format!("mirror {NET} --from other --to m --replace --platform linux_amd64"),
+        "mirror copy --from other --to m --replace".to_owned(),
+        export(&cx, "other", "m") + " --replace",
+    ] {
+        expect_error(&cx, &line, 10, "a published version never changes");
+    }
+
+    assert_eq!(packages(&cx, "m"), before);
+    run(&cx, "mirror verify --mirror m").expect_code(0);
+}
+
+#[test]
+fn copy_of_some_platforms_can_be_completed() {
+    let cx = context();
+    publish_both(&cx, "m", 10);
+
+    run(&cx, "mirror copy --from m --to copy --platform linux_amd64").expect_code(0);
+    run(&cx, "mirror copy --from m --to copy").expect_code(0);
+
+    assert_eq!(packages(&cx, "copy"), packages(&cx, "m"));
+}
+
+#[test]
+fn repair_keeps_a_damaged_file_and_the_same_content_restores_it() {
+    let cx = context();
+    publish_both(&cx, "m", 10);
+    let damaged = cx.write(&format!("m/modules/{VPC}/1.0.0/module.zip"), "damaged");
+    let lost = format!("m/{NET}/terraform-provider-net_1.0.0_linux_amd64.zip");
+    fs::remove_file(cx.work_dir().join(lost)).unwrap();
+
+    expect_error(&cx, "mirror verify --mirror m --fix", 10, "publish the same content again");
+    assert!(damaged.exists());
+
+    publish_both(&cx, "m", 10);
+    run(&cx, "mirror verify --mirror m").expect_code(0);
+}
+
+#[test]
+fn denied_version_keeps_its_files_and_its_status() {
+    let cx = context();
+    publish_both(&cx, "m", 10);
+    cx.write("provender.hcl", format!("deny \"{VPC}\" {{}}"));
+    run(&cx, &export(&cx, "m", "m")).expect_code(0);
+
+    publish_both(&cx, "m", 10);
+
+    assert!(cx.work_dir().join(format!("m/modules/{VPC}/unlisted/1.0.0/module.zip")).exists());
+    run(&cx, "mirror verify --mirror m").expect_code(0);
+}
+
+#[test]
+fn deleted_version_never_comes_back() {
+    let cx = context();
+    publish_both(&cx, "m", 10);
+    let import = export(&cx, "m", "m");
+
+    expect_error(&cx, &format!("mirror delete {VPC}@1.0.0 --mirror m"), 2, "--yes");
+    expect_error(&cx, &format!("mirror delete {VPC}@1.0.1 --mirror m -y"), 12, "not published");
+    let remote = format!("mirror delete {VPC}@1.0.0 --mirror https://127.0.0.1:1");
+    expect_error(&cx, &remote, 2, "where the server's storage is");
+    run(&cx, &format!("mirror delete {VPC}@1.0.0 --mirror m --dry-run")).expect_code(0);
+    assert_eq!(packages(&cx, "m").len(), 3);
+
+    for address in [VPC, NET] {
+        let outcome = run(&cx, &format!("mirror delete {address}@1.0.0 --mirror m --yes"));
+        assert!(outcome.expect_code(0).stderr.contains("rotate any secret"));
+    }
+    run(&cx, &format!("{import} --replace")).expect_code(0);
+    assert_snapshot!(run(&cx, &format!("publish {VPC}@1.0.0 vpc --mirror m")), @"
+    code: 10
+    --- stdout
+    --- stderr
+    error: cannot publish `tf.example.test/acme/vpc/aws` 1.0.0
+      caused by: tf.example.test/acme/vpc/aws 1.0.0 was deleted, and its number cannot be used again
+
+    hint: a published version never changes; publish a new version
+    ");
+
+    assert_eq!(packages(&cx, "m"), [""; 0]);
+    run(&cx, "mirror verify --mirror m").expect_code(0);
+}
+
+#[test]
+fn buckets_and_oci_registries_take_and_delete_releases() {
+    let mut cx = context();
+    let bucket = TestBucket::start(&mut cx);
+    let oci = TestOciRegistry::start(OciAuth::None);
+
+    for mirror in [bucket.url("m"), oci.url("m")] {
+        publish_both(&cx, &mirror, 10);
+        run(&cx, &format!("mirror delete {NET}@1.0.0 --mirror {mirror} --yes")).expect_code(0);
+
+        run(&cx, &format!("mirror verify --mirror {mirror}")).expect_code(0);
+        let listing = run(&cx, &format!("mirror list --mirror {mirror} --json")).result();
+        assert_eq!(listing["entries"][0]["address"], VPC);
+        assert_eq!(listing["entries"][0]["published"], true);
+    }
+}
+
+#[test]
+fn interrupted_release_is_hidden_until_the_same_content_finishes_it() {
+    let mut cx = context();
+    let bucket = TestBucket::start(&mut cx);
+    let mirror = bucket.url("m");
+    let publish = format!("publish {NET}@1.0.0 --key key.asc --mirror {mirror}");
+    write_dist(&cx, "1.0.0", 10, Signer::publisher());
+
+    // Two requests test conditional puts, one reserves the version, and one stores a package.
+    bucket.reject_after("PUT", 4, 403, "AccessDenied");
+    run(&cx, &publish).expect_code(4);
+    bucket.stop_rejecting();
+    assert_eq!(bucket.keys().iter().filter(|key| key.starts_with(&format!("m/{NET}"))).count(), 1);
+    run(&cx, &format!("mirror verify --mirror {mirror}")).expect_code(0);
+
+    write_dist(&cx, "1.0.0", 20, Signer::publisher());
+    expect_error(&cx, &publish, 10, "unfinished upload");
+
+    publish_both(&cx, &mirror, 10);
+    run(&cx, &format!("mirror verify --mirror {mirror}")).expect_code(0);
+}

@@ -1,0 +1,6 @@
+//! `provender publish` and `provender mirror delete`. Promise 9 is in `security/uploads.rs`.
+
+mod lifetime;
+mod modules;
+mod providers;
+mod upload;

@@ -1,0 +1,71 @@
+//! `publish` with a server.
+
+use insta::assert_snapshot;
+
+use crate::commands::module_fixture::call;
+use crate::commands::publish_fixture::{
+    READER, context, expect_error, run, start_server, write_dist,
+};
+use crate::support::serve::{MirrorServer, TOKEN};
+use crate::support::signing::Signer;
+use crate::support::tls::Authority;
+use crate::support::{TestBucket, TestContext};
+
+fn start_with_tls(cx: &mut TestContext, arguments: &str) -> MirrorServer {
+    let (certificate, key) = Authority::shared().server_pem(&[]);
+    cx.write("server.pem", certificate);
+    cx.write("server.key", key);
+
+    let server =
+        start_server(cx, &format!("{arguments} --tls-cert server.pem --tls-key server.key"));
+    use_token(cx, &server, TOKEN);
+    server
+}
+
+fn use_token(cx: &mut TestContext, server: &MirrorServer, token: &str) {
+    cx.config(&format!("credentials \"{}\" {{ token = \"{token}\" }}", server.address()));
+}
+
+#[test]
+fn large_release_is_uploaded_to_a_bucket_and_installed_at_once() {
+    let mut cx = context();
+    let bucket = TestBucket::start(&mut cx);
+    let server = start_with_tls(&mut cx, &bucket.url("m"));
+    let host = server.address();
+    write_dist(&cx, "1.0.0", 12 << 20, Signer::publisher());
+    let provider = format!("net = {{ source = \"{host}/acme/net\" }}");
+    cx.write("vpc/main.tf", format!("terraform {{\nrequired_providers {{\n{provider}\n}}\n}}\n"));
+
+    assert_snapshot!(run(&cx, &format!("publish {host}/acme/net@1.0.0 dist --key key.asc")), @"
+    code: 0
+    --- stdout
+    published `127.0.0.1:[PORT]/acme/net` 1.0.0 (4 files, 12.0 MiB)
+    --- stderr
+    ");
+    run(&cx, &format!("publish {host}/acme/vpc/aws@1.0.0 vpc")).expect_code(0);
+
+    cx.write("main.tf", call("vpc", &format!("{host}/acme/vpc/aws")));
+    run(&cx, "install --min-age 7d --platform linux_amd64").expect_code(0);
+    assert!(cx.read(".terraform.lock.hcl").contains("/acme/net"));
+}
+
+#[test]
+fn refused_upload_says_why() {
+    let mut cx = context();
+    let server = start_with_tls(&mut cx, "m --max-upload-size 4KiB");
+    let host = server.address();
+    let publish = format!("publish {host}/acme/vpc/aws@1.0.0 vpc");
+    run(&cx, &publish).expect_code(0);
+
+    cx.write("vpc/main.tf", "# other");
+    expect_error(&cx, &publish, 10, "already published with other content");
+
+    write_dist(&cx, "1.0.0", 8 << 10, Signer::publisher());
+    let large = format!("publish {host}/acme/net@1.0.0 --key key.asc");
+    expect_error(&cx, &large, 13, "--max-upload-size");
+
+    for (token, expected) in [(READER, "publish=acme"), ("unknown", "--token-stdin")] {
+        use_token(&mut cx, &server, token);
+        expect_error(&cx, &publish, 4, expected);
+    }
+}

@@ -1,0 +1,96 @@
+//! The real tools sign in through npm's `oidc-provider`, and use published releases.
+
+use std::fs::{self, Permissions};
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::Path;
+use std::process::Command;
+
+use super::air_gap::{REAL_PROVIDERS, real_archive};
+use super::fixture::current_platform;
+use crate::support::archive::zh;
+use crate::support::serve::{MirrorServer, TOKEN};
+use crate::support::signing::Signer;
+use crate::support::terraform::{self, RealTool};
+use crate::support::{InteractiveProcess, Outcome, TestContext, oidc, programs};
+
+/// Names the directory of the npm package.
+const OIDC_PROVIDER: &str = "PROVENDER_OIDC_PROVIDER";
+
+/// The tools respond to the callback only after this program has ended.
+const BROWSER: &str = "#!/bin/sh\ncurl -sL -b '' --cacert \"$SSL_CERT_FILE\" \
+    -H \"X-User: $LOGIN_AS\" \"$1\" >/dev/null 2>&1 &\n";
+
+fn start_issuer(cx: &mut TestContext) -> Option<InteractiveProcess> {
+    let package = programs::from_variable(OIDC_PROVIDER)?;
+    let script = cx.write("issuer.mjs", include_str!("issuer.mjs"));
+    let mut node = Command::new(programs::find("node")?);
+    node.arg(script).arg(package).arg(oidc::CLIENT_SECRET);
+
+    let issuer = InteractiveProcess::start(node);
+    oidc::configure(cx, &issuer.wait_for_url());
+    Some(issuer)
+}
+
+/// Uploads the real provider `random`, and a module that uses it.
+fn publish(cx: &mut TestContext, host: &str, providers: &Path) {
+    cx.config(&format!("credentials \"{host}\" {{ token = \"{TOKEN}\" }}\n"));
+
+    let release = "terraform-provider-random_2.0.0";
+    let name = format!("{release}_{}.zip", current_platform());
+    let archive = real_archive(providers, "random");
+    let sums = format!("{}  {name}\n", zh(&archive).trim_start_matches("zh:"));
+    cx.write(&format!("dist/{name}"), archive);
+    cx.write(&format!("dist/{release}_SHA256SUMS"), &sums);
+    cx.write(&format!("dist/{release}_SHA256SUMS.sig"), Signer::publisher().sign(sums.as_bytes()));
+    cx.write("release.asc", Signer::publisher().armor());
+
+    let provider = format!("{host}/acme/random");
+    cx.run(["publish", &format!("{provider}@2.0.0"), "dist", "--key=release.asc"]).expect_code(0);
+
+    let module = format!(
+        "terraform {{\n required_providers {{\n random = {{ source = \"{provider}\" }}\n }}\n}}\n\
+         resource \"random_pet\" \"this\" {{}}\n"
+    );
+    cx.write("pet/main.tf", module);
+    cx.run(["publish", &format!("{host}/acme/pet/any@1.4.0"), "pet"]).expect_code(0);
+}
+
+fn log_in(client: &TestContext, tool: &RealTool, host: &str, user: &str) -> Outcome {
+    let browser = client.path("bin/xdg-open");
+    fs::write(&browser, BROWSER).unwrap();
+    fs::set_permissions(&browser, Permissions::from_mode(0o755)).unwrap();
+
+    // Only its check for updates, which is off, makes `terraform` create this directory.
+    fs::create_dir_all(client.home().join(".terraform.d")).unwrap();
+
+    let script = format!("echo yes | LOGIN_AS={user} \"$0\" login -no-color {host}");
+    client.run_program(Path::new("sh"), ["-c", &script, tool.program.to_str().unwrap()])
+}
+
+#[test]
+fn tools_log_in_and_apply_published_releases() {
+    let mut operator = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+    let Some(providers) = programs::from_variable(REAL_PROVIDERS) else { return };
+    let Some(_issuer) = start_issuer(&mut operator) else { return };
+
+    let tokens = operator.write("tokens", format!("{TOKEN} publish=acme"));
+    operator.env("PROVENDER_SERVE_TOKEN_FILE", tokens);
+    let server = MirrorServer::start_with_tls(&operator, "mirror");
+    let host = server.address();
+    publish(&mut operator, host, &providers);
+
+    for tool in terraform::all() {
+        let client = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+        client.write("main.tf", format!("module \"pet\" {{ source = \"{host}/acme/pet/any\" }}\n"));
+        let run = |arguments: &str| client.run_program(&tool.program, arguments.split(' '));
+
+        let refused = log_in(&client, &tool, host, "eve").expect_code(1);
+        assert!(refused.stderr.contains("`platform`"), "{refused}");
+        run("init").expect_code(1);
+
+        log_in(&client, &tool, host, "ada").expect_code(0);
+        run("init").expect_code(0);
+        let applied = run("apply -auto-approve -no-color").expect_code(0);
+        assert!(applied.stdout.contains("1 added"), "{applied}");
+    }
+}
