@@ -1,3 +1,4 @@
+# There is no release to install yet, so this action has never run.
 name: Set up provender
 description: Installs a release of provender and keeps its package cache between runs
 inputs:
@@ -17,22 +18,22 @@ runs:
         GH_REPO: ${{ github.action_repository }}
         VERSION: ${{ inputs.version }}
       run: |
+        format=tar.gz
         case $RUNNER_OS-$RUNNER_ARCH in
           Linux-X64) target=x86_64-unknown-linux-musl ;;
           Linux-ARM64) target=aarch64-unknown-linux-musl ;;
           macOS-X64) target=x86_64-apple-darwin ;;
           macOS-ARM64) target=aarch64-apple-darwin ;;
+          Windows-X64) target=x86_64-pc-windows-msvc format=zip ;;
           *) echo "::error::provender has no release for $RUNNER_OS on $RUNNER_ARCH"; exit 1 ;;
         esac
         version=${VERSION#v}
         name=provender-$version-$target
         cd "$RUNNER_TEMP"
-        gh release download "v$version" --pattern "$name.tar.gz" --clobber
-        gh attestation verify "$name.tar.gz" --repo "$GH_REPO"
-        tar -xzf "$name.tar.gz"
-        mkdir -p provender-bin
-        mv "$name/provender" provender-bin/
-        echo "$RUNNER_TEMP/provender-bin" >>"$GITHUB_PATH"
+        gh release download "v$version" --pattern "$name.$format" --clobber
+        gh attestation verify "$name.$format" --repo "$GH_REPO"
+        if [ "$format" = zip ]; then 7z x -y "$name.zip"; else tar -xzf "$name.tar.gz"; fi
+        echo "$RUNNER_TEMP/$name" >>"$GITHUB_PATH"
         echo "PROVENDER_CACHE_DIR=$RUNNER_TEMP/provender-cache" >>"$GITHUB_ENV"
     - if: inputs.cache == 'true'
       uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5

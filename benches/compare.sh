@@ -6,8 +6,10 @@
 # with its first build. Beside each cold job, it prints the floor: the time of inflate and SHA-256 alone on all cores, if
 # `cargo build --example floor` has put that program beside the first build. Absolute times mean nothing on a shared machine; the ratios do.
 #
-# ROUNDS (3) is how often each job runs, and JOBS a pattern of job names. The registry, 1 GiB, is built once in WORKDIR, by
-# default a temporary directory. RESULTS names a file that keeps each measurement, for `compare/chart.py`.
+# ROUNDS (3) is how often each job runs. JOBS and TOOLS are patterns that select jobs and other tools, such as
+# JOBS='!(*slow line)', TOOLS='tofu|floor' or TOOLS=none. ROOTS (200) is the number of root modules in the large repository.
+# The registry of SPEC (compare/spec.json, 1 GiB) is built once in WORKDIR, by default a temporary directory.
+# RESULTS names a file that keeps each measurement, for `compare/update_docs.py`.
 # Everything is on loopback. Needs terraform, git, nginx, openssl, gpg and python3 (3.11).
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)/compare
@@ -28,12 +30,15 @@ stop() {
 trap stop EXIT
 trap 'exit 130' INT TERM
 
+# matches NAME PATTERN: an empty pattern matches every name.
+matches() { [[ $1 == @(${2:-*}) ]]; }
+
 tools=() builds=0
 for tool in terraform tofu terragrunt provider-mirror tfupdate; do
-  ! command -v "$tool" >/dev/null || tools+=("$tool")
+  if matches "$tool" "${TOOLS:-}" && command -v "$tool" >/dev/null; then tools+=("$tool"); fi
 done
 floor=$(dirname "$(realpath "$1")")/examples/floor
-[ ! -x "$floor" ] || tools+=(floor)
+if matches floor "${TOOLS:-}" && [ -x "$floor" ]; then tools+=(floor); fi
 for build; do
   tool=provender$((++builds))
   ln -s "$(realpath "$build")" "$run/bin/$tool"
@@ -41,9 +46,12 @@ for build; do
 done
 PATH=$run/bin:$PATH
 
-if [ ! -f "$reg/complete" ]; then
+spec=${SPEC:-$here/spec.json}
+if [ ! -f "$reg/complete" ] || ! cmp -s "$spec" "$reg/spec.json"; then
   echo "building the registry, which takes minutes" >&2
-  python3 "$here/mkregistry.py" "$reg" "$here/spec.json"
+  rm -rf "$reg"
+  python3 "$here/mkregistry.py" "$reg" "$spec"
+  cp "$spec" "$reg/spec.json"
 fi
 ports=$("$here/nginx.sh" start "$reg")
 host=localhost:${ports% *}
@@ -85,6 +93,8 @@ done
 cp -r "$run/roots/tree" "$run/roots/units"
 for unit in "$run"/roots/units/*; do touch "$unit/terragrunt.hcl"; done
 python3 "$here/mkmodules.py" "$run/repository.git" "$run/roots/modules"
+large_roots=${ROOTS:-200}
+python3 "$here/mkmonorepo.py" "$run/large" "$large_roots" "$reg/www" "$host"
 
 unset SSL_CERT_DIR
 export SSL_CERT_FILE=$reg/ca.pem CHECKPOINT_DISABLE=1 TF_CLI_CONFIG_FILE=$run/cli.tfrc TFREGISTRY_BASE_URL=https://$host
@@ -104,11 +114,33 @@ clean() {
   esac
 }
 
-# run COMMAND...: measures it from scratch, then perhaps again with what the tool has kept.
+# measure NAME COMMAND...
+measure() { python3 "$here/measure.py" "$run/results" "$1" "$tool" "${@:2}"; }
+
+# check_out SOURCE: enters a new copy of SOURCE that has the lock files of the current directory. The caches stay.
+check_out() {
+  local checkout
+  checkout=$(mktemp -d "$run/work.XXXXXX")
+  cp -r "$1/." "$checkout"
+  find . -type d -name '.?*' -prune -o -name '.*.lock.hcl' -exec cp --parents -t "$checkout" {} +
+  cd "$checkout"
+}
+
+# run COMMAND...: measures it with empty caches, then in each state of "$again".
 run() {
+  local state
   clean
-  python3 "$here/measure.py" "$run/results" "$job" "$tool" "$@"
-  [ -z "$again" ] || python3 "$here/measure.py" "$run/results" "$job, $again" "$tool" "$@"
+  measure "$job" "$@"
+
+  for state in $again; do
+    case $state in
+    same) KEEP_INSTALLED=1 measure "$job, nothing to do" "$@" ;;
+    fresh)
+      check_out "$run/roots"
+      measure "$job, fresh checkout, warm cache" "$@"
+      ;;
+    esac
+  done
 }
 
 # run_floor ROOT PLATFORM OPTION...: measures the floor for the archives of a root module. PLATFORM is a pattern.
@@ -151,6 +183,30 @@ install_tree() {
   esac
 }
 
+# Only the fresh checkout is measured. Before that, each tool writes its lock files and fills its cache.
+install_large() {
+  local roots=terraform/environments root
+  matches "$tool" 'terraform|tofu|provender*' || return 0
+  clean
+  check_out "$run/large"
+
+  case $tool in
+  provender*)
+    "$tool" lock --recursive --quiet
+    "$tool" -C $roots/root0 install --locked --quiet
+    check_out "$run/large"
+    measure "$job" "$tool" install --recursive --locked
+    ;;
+  *)
+    # All root modules have the same providers, and the tools have no cache for modules.
+    "$tool" -chdir=$roots/root0 init -input=false -backend=false >/dev/null
+    for root in "$roots"/root[1-9]*; do cp $roots/root0/.terraform.lock.hcl "$root"; done
+    check_out "$run/large"
+    measure "$job" sh -c "ls -d $roots/* | xargs -P 8 -I ROOT $tool -chdir=ROOT init -input=false -backend=false"
+    ;;
+  esac
+}
+
 install_modules() {
   case $tool in
   terraform | tofu) run "$tool" -chdir=modules get ;;
@@ -182,23 +238,41 @@ lock() {
   esac
 }
 
-# job NAME AGAIN FUNCTION ARGUMENT...: does a job with each tool. There is no second run if AGAIN, its name, is empty.
+# job NAME AGAIN FUNCTION ARGUMENT...: does a job with each tool. AGAIN lists further runs: `same` in the same directory,
+# `fresh` in a fresh checkout.
 job() {
   job=$1 again=$2
-  # shellcheck disable=SC2254
-  case $job in ${JOBS:-*}) for tool in "${tools[@]}"; do "${@:3}"; done ;; esac
+  matches "$job" "${JOBS:-}" || return 0
+  for tool in "${tools[@]}"; do "${@:3}"; done
 }
 
+# Prints the machine and the other tools, as comments for the results.
+describe_setup() {
+  local processor sha=without peers='' version
+  processor=$(LC_ALL=C lscpu | sed -n 's/^Model name: *//p' | head -n 1)
+  if grep -qwE 'sha_ni|sha2' /proc/cpuinfo; then sha=with; fi
+  echo "# Processor: $processor, $(nproc) cores, $sha SHA instructions; rounds: ${ROUNDS:-3}"
+
+  for tool in "${tools[@]}"; do
+    if matches "$tool" 'floor|provender*'; then continue; fi
+    version=$("$tool" --version 2>&1 | grep -oE '[0-9]+(\.[0-9]+)+' | head -n 1)
+    peers+="${peers:+, }$tool${version:+ $version}"
+  done
+  echo "# Compared with: ${peers:-no other tool}"
+}
+
+describe_setup >"$run/results"
 for _ in $(seq "${ROUNDS:-3}"); do
-  job "install, 3 providers" "cached" install usual
-  job "until init is done, 3 providers" "cached" init usual
+  job "install, 3 providers" "same fresh" install usual
+  job "until init is done, 3 providers" "same fresh" init usual
   job "install, 24 providers" "" install equal
   job "install, 24 behind a slow line" "" install equal-slow
   job "install, 1 GiB" "" install huge
   job "install, 1 GiB behind a slow line" "" install huge-slow
-  job "install, 20 root modules" "cached" install_tree
-  job "install, 60 calls of modules" "cached" install_modules
-  job "mirror, 4 platforms" "nothing new" mirror usual
+  job "install, 20 root modules" "same fresh" install_tree
+  job "install, 60 calls of modules" "same fresh" install_modules
+  job "install, $large_roots root modules, fresh checkout, warm cache" "" install_large
+  job "mirror, 4 platforms" "same" mirror usual
   job "mirror, 4 platforms, registry states h1" "" mirror usual-opentofu --digests
   job "mirror, 4 platforms behind a slow line" "" mirror usual-slow
   job "mirror --dry-run, 10,000 packages" "" mirror_many

@@ -1,10 +1,9 @@
 //! Shows what `provender` does in a few seconds, without the internet: `cargo run --example demo`.
 //! With `-- --keep`, its server stays up, so that you can open its page.
 //!
-//! A small registry with signed packages runs inside this program. The commands are real: for each
-//! of them, the program starts itself again and calls the library as the binary does. The
-//! environment contains only what is printed, so the user's home directory and proxy settings have
-//! no effect.
+//! Two small registries with signed packages run inside this program. The commands are real: for
+//! each of them, the program starts itself again and calls the library as the binary does. They get
+//! their own home directory and environment, so the user's settings have no effect.
 
 #![expect(clippy::print_stdout, reason = "this program is a conversation with its user")]
 #![expect(clippy::disallowed_methods, reason = "this program starts itself again")]
@@ -17,13 +16,13 @@ use std::error::Error;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 use std::time::{Duration, Instant};
-use std::{env, fs, thread};
+use std::{env, fs, io, thread};
 
 use provender::address::Platform;
 use provender::cli;
 use provender::settings::Environment;
 use support::serve::MirrorServer;
-use support::{ProviderSpec, TestRegistry};
+use support::{InteractiveProcess, OAuthServer, ProviderSpec, TestRegistry};
 
 /// Set when this program should act as `provender`.
 const AS_PROVENDER: &str = "PROVENDER_DEMO_COMMAND";
@@ -31,8 +30,18 @@ const AS_PROVENDER: &str = "PROVENDER_DEMO_COMMAND";
 /// The registry stands in for this one, so that addresses are as short as in real configurations.
 const HOST: &str = "registry.terraform.io";
 
+/// The name of the registry that requires a login.
+const PRIVATE_HOST: &str = "tf.example.com";
+
 /// The CLI configuration, below the home directory.
-const SETTINGS: &str = ".terraform.d/provender.tfrc";
+const SETTINGS: &str = if cfg!(windows) {
+    "AppData/Roaming/terraform.d/provender.tfrc"
+} else {
+    ".terraform.d/provender.tfrc"
+};
+
+/// The exit code of a failed verification.
+const VERIFICATION_FAILED: i32 = 10;
 
 /// What a user would write.
 const CONFIGURATION: &str = r#"terraform {
@@ -77,84 +86,133 @@ fn show() -> Outcome {
         [option] if option == "--keep" => true,
         _ => return Err("the only option is `--keep`".into()),
     };
-    let stage = Demo::create()?;
+
+    let demo = Demo::create()?;
     let registry = registry();
-    stage.write(&format!("home/{SETTINGS}"), &registry.host_block(HOST))?;
-    fs::copy(registry.ca_file(), stage.dir.join("ca.pem"))?;
-    stage.write("project/main.tf", CONFIGURATION)?;
+    demo.write(&format!("home/{SETTINGS}"), &registry.host_block(HOST))?;
+    fs::copy(registry.ca_file(), demo.dir.join("ca.pem"))?;
+    demo.write("project/main.tf", CONFIGURATION)?;
+    println!("The registries run inside this program. Files go to {}.", demo.dir.display());
 
-    print_line(&format!(
-        "A registry with signed packages runs inside this program, at {}.\nAll files are written to {}.",
-        registry.base_url(),
-        stage.dir.display()
-    ));
-    println!("  cd {}", stage.dir.display());
-    println!("  export HOME=$PWD/home              # says where `{HOST}` is");
-    println!("  export SSL_CERT_FILE=$PWD/ca.pem   # its certificate");
-    println!("  export PROVENDER_TOOL=terraform");
+    install_and_mirror(&demo)?;
+    log_in(&demo)?;
+    verify(&demo)?;
+    let mut server = caching_server(&demo, &registry)?;
 
-    connected_side(&stage, &registry)?;
-    let mut cache = caching_server(&stage, &registry)?;
     drop(registry);
-    air_gapped_side(&stage)?;
-    print_next_steps(&stage);
+    air_gapped_side(&demo)?;
+
+    println!("\nContinue with docs/first-steps.md.");
     if keep {
-        print_line(&format!("Open {} in a browser. Ctrl-C stops the server.", cache.url));
-        cache.wait();
+        println!("Open {} in a browser. Ctrl-C stops the server.", server.url);
+        server.wait();
     } else {
-        println!("  See the server     cargo run --example demo -- --keep");
+        println!("To see the server's page, run `cargo run --example demo -- --keep`.");
     }
     Ok(())
 }
 
-/// With access to the registry.
-fn connected_side(stage: &Demo, registry: &TestRegistry) -> Outcome {
-    print_line("What does the registry offer?");
-    stage.provender(".", "versions acme/net")?;
+fn install_and_mirror(demo: &Demo) -> Outcome {
+    print_heading("Install what the root module `project` requires, and lock it.");
+    demo.provender("-C project install", 0)?;
 
-    print_line("Install what the root module `project` requires, and lock it.");
-    stage.provender("project", "install")?;
-    stage.show_file("project/.terraform.lock.hcl")?;
-
-    print_line("Mirror the same providers for three platforms, at the locked versions.");
+    print_heading("Mirror the locked versions for three platforms, with their signatures.");
     let platforms = platforms().join(",");
-    let mirror = format!("mirror --root project --to mirror --platform {platforms}");
-    stage.provender(".", &mirror)?;
+    demo.provender(&format!("mirror --root project --to mirror --platform {platforms}"), 0)
+}
 
-    print_line("Run it again: everything is there, so nothing is downloaded.");
-    registry.clear_requests();
-    stage.provender(".", &mirror)?;
-    println!("  (packages requested from the registry: {})", package_requests(registry));
+/// Logs in to a private registry, and uses the token.
+fn log_in(demo: &Demo) -> Outcome {
+    let token = "demo-token";
+    let provider = ProviderSpec::new("corp/vault").version("1.0.0");
+    let registry = TestRegistry::builder().provider(provider).bearer_token(token).start();
+    let oauth = OAuthServer::new(token);
+    oauth.serve_at(&registry, &serde_json::json!({}));
 
-    print_line("Next to the packages, the mirror has their checksums and signatures:");
-    stage.show_tree("mirror");
-    Ok(())
+    let settings = fs::read_to_string(demo.dir.join("home").join(SETTINGS))?;
+    let host_block = private_host_block(&registry, &oauth);
+    demo.write(&format!("home/{SETTINGS}"), &format!("{settings}{host_block}"))?;
+
+    print_heading("Log in to a private registry by OAuth with PKCE. The demo acts as the browser.");
+    let arguments = format!("login {PRIVATE_HOST} --no-browser");
+    println!("$ provender {arguments}");
+    let login = InteractiveProcess::start(demo.command(&env::current_exe()?, &arguments));
+    support::oauth::browse(&login.wait_for_url());
+
+    let outcome = login.wait();
+    print!("{}{}", outcome.stderr, outcome.stdout);
+    if outcome.code != 0 {
+        return Err("the login failed".into());
+    }
+
+    demo.provender(&format!("versions {PRIVATE_HOST}/corp/vault"), 0)
+}
+
+/// The CLI configuration that maps [`PRIVATE_HOST`] to these servers.
+fn private_host_block(registry: &TestRegistry, oauth: &OAuthServer) -> String {
+    let login = oauth.login_service();
+    format!(
+        r#"host "{PRIVATE_HOST}" {{
+  services = {{
+    "providers.v1" = "{providers}"
+    "login.v1" = {{ client = {client}, authz = {authz}, token = "{token}", scopes = {scopes} }}
+  }}
+}}
+"#,
+        providers = registry.url(support::registry::paths::PROVIDERS),
+        client = login["client"],
+        authz = login["authz"],
+        token = registry.url(support::oauth::TOKEN_PATH),
+        scopes = login["scopes"],
+    )
+}
+
+/// Damages an installed provider, which `verify` must report.
+fn verify(demo: &Demo) -> Outcome {
+    print_heading("Verify the installed packages against the lock file.");
+    demo.provender("-C project verify", 0)?;
+
+    print_heading("The demo now changes one byte of `acme/net`. Verification must fail.");
+    let release = demo.dir.join(format!("project/.terraform/providers/{HOST}/acme/net/2.1.0"));
+    change_one_byte(&release.join(Platform::current().to_string()))?;
+    demo.provender("-C project verify", VERIFICATION_FAILED)
+}
+
+/// Changes the last byte of the plugin in the directory `package`.
+fn change_one_byte(package: &Path) -> Outcome {
+    let mut names = support::tree::names(package).into_iter();
+    let name = names.find(|name| name.starts_with("terraform-provider-"));
+    let plugin = package.join(name.ok_or("the package has no plugin")?);
+
+    let permissions = fs::metadata(&plugin)?.permissions();
+    let mut bytes = fs::read(&plugin)?;
+    *bytes.last_mut().ok_or("the plugin is empty")? ^= 1;
+
+    // Replace the file, because it may be a hard link to the cache.
+    fs::remove_file(&plugin)?;
+    fs::write(&plugin, bytes)?;
+    Ok(fs::set_permissions(&plugin, permissions)?)
 }
 
 /// A server that fills its own mirror: a miss, a hit and a denied version.
-fn caching_server(stage: &Demo, registry: &TestRegistry) -> Result<MirrorServer, Box<dyn Error>> {
-    print_line("A server can also fill its mirror itself. This one starts empty.");
-    stage.write("rules.hcl", "")?;
+fn caching_server(demo: &Demo, registry: &TestRegistry) -> Result<MirrorServer, Box<dyn Error>> {
+    print_heading("A server downloads and verifies a package when a client first asks for it.");
+    demo.write("rules.hcl", "")?;
     // A server ignores `provender.tfrc`, which usually points at itself.
-    stage.write("upstream.tfrc", &registry.host_block(HOST))?;
+    demo.write("upstream.tfrc", &registry.host_block(HOST))?;
     let arguments = "serve cache --pull-through --config rules.hcl";
-    println!("  $ TF_CLI_CONFIG_FILE=upstream.tfrc provender {arguments} &");
-    let mut command = stage.command(&env::current_exe()?, ".", arguments);
-    command.env("TF_CLI_CONFIG_FILE", stage.dir.join("upstream.tfrc"));
+    println!("$ TF_CLI_CONFIG_FILE=upstream.tfrc provender {arguments} &");
+    let mut command = demo.command(&env::current_exe()?, arguments);
+    command.env("TF_CLI_CONFIG_FILE", demo.dir.join("upstream.tfrc"));
     let server = MirrorServer::from_command(command);
     let package = package_path("net", "2.1.0");
 
-    print_line("A miss: the server downloads the package, verifies it and stores it.");
-    for path in [&package_path("dns", "1.0.0"), &package_path("net", "2.0.0"), &package] {
-        show_download(&server, registry, path, 200)?;
-    }
-
-    print_line("A hit: the next client gets it from the mirror.");
+    show_download(&server, registry, &package, 200)?;
     show_download(&server, registry, &package, 200)?;
 
-    print_line("Deny a version. The server needs no restart.");
-    println!("  $ echo '{DENIAL}' >> rules.hcl");
-    stage.write("rules.hcl", &format!("{DENIAL}\n"))?;
+    print_heading("Deny a version. The server needs no restart.");
+    println!("$ echo '{DENIAL}' >> rules.hcl");
+    demo.write("rules.hcl", &format!("{DENIAL}\n"))?;
     let deadline = Instant::now() + RELOAD_TIMEOUT;
     while server.send(&format!("HEAD /{package}"), &[]).status() == 200 && Instant::now() < deadline
     {
@@ -176,12 +234,12 @@ fn show_download(
     path: &str,
     expected: u16,
 ) -> Outcome {
-    println!("  $ curl -O {}{path}", server.url);
+    println!("$ curl -O {}{path}", server.url);
     registry.clear_requests();
     let response = server.get(path);
     let status =
         response.head.lines().next().and_then(|line| line.split_once(' ')).unwrap_or_default().1;
-    println!("  {status} (packages requested from the registry: {})", package_requests(registry));
+    println!("{status} (packages requested from the registry: {})", package_requests(registry));
     if response.status() == expected {
         return Ok(());
     }
@@ -193,38 +251,45 @@ fn package_requests(registry: &TestRegistry) -> usize {
 }
 
 /// Across the air gap, with only the mirror.
-fn air_gapped_side(stage: &Demo) -> Outcome {
-    stage.write("far/main.tf", CONFIGURATION)?;
+fn air_gapped_side(demo: &Demo) -> Outcome {
+    demo.write("offline/main.tf", CONFIGURATION)?;
     fs::copy(
-        stage.dir.join("project/.terraform.lock.hcl"),
-        stage.dir.join("far/.terraform.lock.hcl"),
+        demo.dir.join("project/.terraform.lock.hcl"),
+        demo.dir.join("offline/.terraform.lock.hcl"),
     )?;
-    print_line("The registry has stopped. Across the air gap, there is only the mirror.");
-    println!("  $ provender serve mirror &");
-    let server =
-        MirrorServer::from_command(stage.command(&env::current_exe()?, ".", "serve mirror"));
+    print_heading("The registry has stopped. Across the air gap, there is only the mirror.");
+    println!("$ provender serve mirror &");
+    let server = MirrorServer::from_command(demo.command(&env::current_exe()?, "serve mirror"));
     let path = "settings/provender.tfrc";
-    println!("  $ curl -fsS {}{path} -o ~/{SETTINGS}", server.url);
-    stage.write(&format!("home/{SETTINGS}"), &server.get(path).text())?;
-    let terraform = support::terraform::find();
-    match &terraform {
-        Some(_) => println!("  $ terraform -chdir=far init\n"),
-        None => println!("  (not run here:) $ terraform -chdir=far init"),
-    }
-    match terraform {
-        Some(program) => run(stage.command(&program, ".", "-chdir=far init -no-color")),
-        None => Ok(()),
-    }
+    println!("$ curl -fsS {}{path} -o ~/{SETTINGS}", server.url);
+    demo.write(&format!("home/{SETTINGS}"), &server.get(path).text())?;
+
+    terraform_init(demo)
 }
 
-fn print_next_steps(stage: &Demo) {
-    print_line("What next");
-    println!("  Look around in     {}", stage.dir.display());
-    println!("  Try it for real    provender versions hashicorp/random");
-    println!(
-        "                     provender mirror hashicorp/random --to mirror --platform linux_amd64"
-    );
-    println!("  Read more          docs/first-steps.md, provender --help");
+/// Runs the real `terraform`, if it is installed, and prints what it has installed.
+fn terraform_init(demo: &Demo) -> Outcome {
+    println!("$ terraform -chdir=offline init | grep Installed");
+    let mut command = demo.command(Path::new("terraform"), "-chdir=offline init -no-color");
+    // On Windows, `terraform` ignores `HOME`.
+    command.env("TF_CLI_CONFIG_FILE", demo.dir.join("home").join(SETTINGS));
+
+    let output = match command.output() {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => {
+            println!("(not run, because `terraform` is not installed)");
+            return Ok(());
+        }
+        output => output?,
+    };
+    if !output.status.success() {
+        return Err(String::from_utf8_lossy(&output.stderr).into_owned().into());
+    }
+
+    let stdout = String::from_utf8_lossy(&output.stdout);
+    for line in stdout.lines().filter(|line| line.contains("Installed")) {
+        println!("{line}");
+    }
+    Ok(())
 }
 
 /// Versions with real signatures, by a key that is made now.
@@ -275,56 +340,32 @@ impl Demo {
         Ok(fs::write(path, text)?)
     }
 
-    /// Prints a command of `provender` as a user would type it, and runs it in a directory.
-    fn provender(&self, dir: &str, arguments: &str) -> Outcome {
-        let program = env::current_exe()?;
-        if dir == "." {
-            println!("  $ provender {arguments}\n");
-        } else {
-            println!("  $ (cd {dir} && provender {arguments})\n");
+    /// Prints a command of `provender`, runs it, and fails unless it ends with `expected_code`.
+    fn provender(&self, arguments: &str, expected_code: i32) -> Outcome {
+        println!("$ provender {arguments}");
+        let status = self.command(&env::current_exe()?, arguments).status()?;
+
+        if status.code() == Some(expected_code) {
+            return Ok(());
         }
-        run(self.command(&program, dir, arguments))
+        Err(format!("the last command ended with {status}").into())
     }
 
     /// A command without the user's environment.
-    fn command(&self, program: &Path, dir: &str, arguments: &str) -> Command {
+    fn command(&self, program: &Path, arguments: &str) -> Command {
         let mut command = Command::new(program);
         command
             .args(arguments.split(' '))
-            .current_dir(self.dir.join(dir))
+            .current_dir(&self.dir)
             .env_clear()
             .envs(inherited_variables())
             .env(AS_PROVENDER, "1")
             .env("HOME", self.dir.join("home"))
-            // The tools do not read `~/.terraform.d` on Windows.
-            .env("TF_CLI_CONFIG_FILE", self.dir.join("home").join(SETTINGS))
             .env("SSL_CERT_FILE", self.dir.join("ca.pem"))
             .env("PROVENDER_TOOL", "terraform")
             .env("CHECKPOINT_DISABLE", "1");
         command
     }
-
-    fn show_file(&self, file: &str) -> Outcome {
-        println!("\n  {file}:\n");
-        for line in fs::read_to_string(self.dir.join(file))?.lines() {
-            println!("{}", format!("    {line}").trim_end());
-        }
-        Ok(())
-    }
-
-    fn show_tree(&self, dir: &str) {
-        for file in support::tree::names(&self.dir.join(dir)) {
-            println!("    {dir}/{file}");
-        }
-    }
-}
-
-fn run(mut command: Command) -> Outcome {
-    let status = command.status()?;
-    if status.success() {
-        return Ok(());
-    }
-    Err(format!("the last command ended with {status}").into())
 }
 
 /// The variables that programs need to start and to display output.
@@ -334,6 +375,6 @@ fn inherited_variables() -> impl Iterator<Item = (&'static str, std::ffi::OsStri
         .filter_map(|name| Some((name, env::var_os(name)?)))
 }
 
-fn print_line(text: &str) {
-    println!("\n{text}\n");
+fn print_heading(text: &str) {
+    println!("\n# {text}");
 }

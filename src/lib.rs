@@ -53,6 +53,7 @@
 //! - `interruption` kills the binary at random moments.
 //! - `hostile_input` mutates the input of parsers. `fuzz` runs the same targets with libFuzzer.
 //! - `real_terraform` installs the written files with the real tools.
+//! - `real_openssl` connects to OpenSSL with the TLS algorithms that `ring` lacks.
 //! - `layering` checks the table above. `generated` checks the man pages, the completions and `docs`.
 //!
 //! `benches` measures single functions, and compares whole commands with the real tool.

@@ -1,4 +1,4 @@
-# A tag `v1.2.3` builds the release for all platforms, attests the archives, and publishes them once all are there.
+# A tag `v1.2.3` runs the tests, builds and starts the binary on each platform, and then attests and publishes the archives.
 name: Release
 
 on:
@@ -9,13 +9,16 @@ permissions:
   contents: read
 
 jobs:
+  test:
+    uses: ./.github/workflows/ci.yml
+
   build:
     strategy:
       matrix:
         include:
           - { target: x86_64-unknown-linux-musl, runner: ubuntu-latest }
           - { target: aarch64-unknown-linux-musl, runner: ubuntu-24.04-arm }
-          - { target: x86_64-apple-darwin, runner: macos-latest }
+          - { target: x86_64-apple-darwin, runner: macos-15-intel }
           - { target: aarch64-apple-darwin, runner: macos-latest }
           - { target: x86_64-pc-windows-msvc, runner: windows-latest }
     runs-on: ${{ matrix.runner }}
@@ -32,7 +35,7 @@ jobs:
       - name: Compare the tag with the version in Cargo.toml
         run: grep -qx "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
       - if: endsWith(matrix.target, 'musl')
-        run: sudo apt-get install -y --no-install-recommends musl-tools
+        run: sudo apt-get update && sudo apt-get install -y --no-install-recommends musl-tools
       - run: rustup target add "$TARGET"
       - run: cargo build --locked --profile dist --target "$TARGET"
       - name: Pack the archive
@@ -40,6 +43,13 @@ jobs:
           binary=target/$TARGET/dist/provender
           [ ! -f "$binary.exe" ] || binary=$binary.exe
           .ci/package "$TARGET" "$binary" package
+      - name: Start the binary from the archive
+        run: |
+          version=${GITHUB_REF_NAME#v}
+          name=provender-$version-$TARGET
+          if [ -f "package/$name.zip" ]; then 7z x "package/$name.zip"; else tar -xzf "package/$name.tar.gz"; fi
+          "$name/provender" --version | grep -F "provender $version"
+          "$name/provender" cache info
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: ${{ matrix.target }}
@@ -47,7 +57,7 @@ jobs:
           if-no-files-found: error
 
   publish:
-    needs: build
+    needs: [test, build]
     runs-on: ubuntu-latest
     permissions:
       contents: write

@@ -2,7 +2,7 @@
 """Measures a command: `measure.py RESULTS JOB TOOL COMMAND...`.
 
 Appends JOB, TOOL, seconds, CPU seconds and peak memory in KiB to RESULTS, between tabs. If that took less than 0.1 s, 19
-more runs follow, each a line. Before each, what is installed in root modules is put aside.
+more runs follow, each a line. Before each, what is installed in root modules is put aside, unless KEEP_INSTALLED is set.
 """
 import os
 import pathlib
@@ -16,10 +16,11 @@ RUNS, SHORT = 20, 0.1
 def main():
     results, job, tool, *command = sys.argv[1:]
     for number in range(RUNS):
-        put_aside(number)
+        if not os.environ.get("KEEP_INSTALLED"):
+            put_aside(number)
         seconds, used = measure(command)
         figures = f"{seconds:.4f}\t{used.ru_utime + used.ru_stime:.4f}\t{used.ru_maxrss}"
-        print(f"{job:40} {tool:16} {figures}", file=sys.stderr)
+        print(f"{job:60} {tool:16} {figures}", file=sys.stderr)
         with open(results, "a", encoding="utf-8") as file:
             file.write(f"{job}\t{tool}\t{figures}\n")
         if number == 0 and seconds >= SHORT:

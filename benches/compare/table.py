@@ -6,10 +6,23 @@ import sys
 
 
 def main():
+    for line in read_setup(sys.argv[1]):
+        print(line)
+
     for job, medians in read_medians(sys.argv[1]).items():
         print(job)
         for tool, (seconds, cpu, kib) in medians.items():
             print(f"  {tool:16} {seconds:7.3f} s {cpu:7.3f} s CPU {kib / 1024:5.0f} MiB  {compared(tool, medians)}".rstrip())
+
+
+def read_setup(path):
+    """The comment lines, which describe the machine and the tools."""
+    with open(path, encoding="utf-8") as results:
+        return [line[1:].strip() for line in results if line.startswith("#")]
+
+
+def format_ratio(ratio):
+    return f"{ratio:.0f}" if ratio >= 10 else f"{ratio:.1f}"
 
 
 def read_medians(path):
@@ -17,6 +30,8 @@ def read_medians(path):
     jobs = collections.defaultdict(lambda: collections.defaultdict(list))
     with open(path, encoding="utf-8") as results:
         for line in results:
+            if line.startswith("#"):
+                continue
             job, tool, *figures = line.rstrip("\n").split("\t")
             jobs[job][tool].append([float(figure) for figure in figures])
     return {job: {tool: [statistics.median(values) for values in zip(*runs)] for tool, runs in tools.items()}

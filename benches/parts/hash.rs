@@ -9,7 +9,7 @@ use crate::payload::executable;
 const SIZE: usize = 16 << 20;
 const PIECE: usize = 256 << 10;
 
-/// As the program does it.
+/// What the program uses if the processor has SHA instructions.
 #[divan::bench]
 fn sha2(bencher: Bencher) {
     measure(bencher, |pieces| {
@@ -19,7 +19,7 @@ fn sha2(bencher: Bencher) {
     });
 }
 
-/// With the crypto library of rustls.
+/// What it uses otherwise.
 #[divan::bench]
 fn ring(bencher: Bencher) {
     measure(bencher, |pieces| {

@@ -15,7 +15,7 @@ use divan::counter::BytesCount;
 use flate2::bufread::DeflateDecoder;
 use provender::address::{PackageId, ProviderAddr};
 use provender::archive::inspect;
-use provender::hash::{PackageHash, Sha256Digest};
+use provender::hash::{PackageHash, Sha256Digest, Sha256Hasher};
 use provender::mirror::layout::provider_archive;
 use provender::mirror::verify::{VerifyMirrorRequest, verify_mirror};
 use provender::mirror::{CatalogId, Mirror};
@@ -23,7 +23,7 @@ use provender::provider::SignaturePolicy;
 use provender::registry::{ArchiveEntry, MirrorIndex, VersionDocument};
 use provender::report::SilentReporter;
 use provender::version::Version;
-use sha2::{Digest, Sha256};
+use sha2::Digest;
 use tempfile::TempDir;
 use zip::write::SimpleFileOptions;
 use zip::{ZipArchive, ZipWriter};
@@ -137,7 +137,7 @@ fn archive(seed: u64, size: usize) -> zip::result::ZipResult<Vec<u8>> {
 }
 
 fn digest(archive: &[u8]) -> Sha256Digest {
-    let mut hash = Sha256::new();
+    let mut hash = Sha256Hasher::new();
     archive.chunks(PIECE).for_each(|piece| hash.update(piece));
     Sha256Digest(hash.finalize().into())
 }
@@ -148,7 +148,7 @@ fn digest_of_content(archive: &[u8]) -> Sha256Digest {
     let start =
         usize::try_from(stored.data_start().expect("it is there")).expect("it is in memory");
     let mut content = DeflateDecoder::new(&archive[start..]);
-    let (mut hash, mut buffer) = (Sha256::new(), vec![0; PIECE]);
+    let (mut hash, mut buffer) = (Sha256Hasher::new(), vec![0; PIECE]);
     loop {
         match content.read(&mut buffer).expect("it is sound") {
             0 => return Sha256Digest(hash.finalize().into()),

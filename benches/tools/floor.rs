@@ -10,7 +10,8 @@ use std::path::PathBuf;
 use std::{env, thread};
 
 use parking_lot::Mutex;
-use sha2::{Digest, Sha256};
+use provender::hash::Sha256Hasher;
+use sha2::Digest;
 use zip::ZipArchive;
 
 const BUFFER_LEN: usize = 256 << 10;
@@ -49,7 +50,7 @@ fn run_largest_first(mut tasks: Vec<Task>) -> io::Result<()> {
 }
 
 fn hash(reader: impl Read) -> io::Result<()> {
-    let mut hasher = Sha256::new();
+    let mut hasher = Sha256Hasher::new();
     read_all(reader, |bytes| hasher.update(bytes))?;
     black_box(hasher.finalize());
     Ok(())

@@ -8,10 +8,10 @@ use std::sync::mpsc::{Receiver, SyncSender, channel, sync_channel};
 use std::thread::{self, JoinHandle};
 
 use flate2::Crc;
-use sha2::{Digest as _, Sha256};
+use sha2::Digest as _;
 
 use crate::fs::ReadBuffer;
-use crate::hash::Sha256Digest;
+use crate::hash::{Sha256Digest, Sha256Hasher};
 
 /// Below this size, a second thread is not worth starting.
 const BACKGROUND_THRESHOLD: u64 = 4 << 20;
@@ -27,7 +27,7 @@ pub(crate) enum ContentWriter<W> {
 /// A writer, and the checksums of what was written.
 pub(crate) struct ChecksumWriter<W> {
     writer: W,
-    hash: Sha256,
+    hash: Sha256Hasher,
     crc: Crc,
 }
 
@@ -42,7 +42,7 @@ pub(crate) struct BackgroundWriter<W> {
 impl<W: Write + Send + 'static> ContentWriter<W> {
     /// Starts a file of `size` bytes, which is read with buffers like `buffer`.
     pub(crate) fn start(writer: W, size: u64, buffer: &ReadBuffer) -> io::Result<Self> {
-        let file = ChecksumWriter { writer, hash: Sha256::new(), crc: Crc::new() };
+        let file = ChecksumWriter { writer, hash: Sha256Hasher::new(), crc: Crc::new() };
         if size < BACKGROUND_THRESHOLD {
             return Ok(Self::Inline(file));
         }
@@ -150,7 +150,7 @@ mod tests {
         for size in [0, BACKGROUND_THRESHOLD] {
             let file = tempfile::NamedTempFile::new().unwrap();
             let (digest, sum) = write(file.reopen().unwrap(), size, &bytes).unwrap();
-            assert_eq!(digest, Sha256Digest(Sha256::digest(&bytes).into()));
+            assert_eq!(digest, Sha256Digest(Sha256Hasher::digest(&bytes).into()));
             assert_eq!(sum, crc.sum());
             assert_eq!(std::fs::read(file.path()).unwrap(), bytes);
         }

@@ -16,11 +16,11 @@ use std::fmt::{Display, Write as _};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use sha2::{Digest as _, Sha256};
+use sha2::Digest as _;
 
 use crate::diagnostic::{Classification, Classify, ExitCode, UserDisplay};
 use crate::fs::{DiskError, ReadBuffer, SafePath, WalkLimits, open_file, real_path, walk};
-use crate::hash::{PackageHash, Sha256Digest};
+use crate::hash::{PackageHash, Sha256Digest, Sha256Hasher};
 
 use crate::archive::error::ArchiveError;
 use crate::archive::zip_extract::DiscardSink;
@@ -98,7 +98,7 @@ pub(crate) fn hash_lines<N: AsRef<[u8]>, C: Display>(lines: Vec<(N, C)>) -> Pack
 /// The digest that [`hash_lines`] encodes.
 pub(crate) fn digest_lines<N: AsRef<[u8]>, C: Display>(mut lines: Vec<(N, C)>) -> Sha256Digest {
     lines.sort_by(|(one, _), (other, _)| one.as_ref().cmp(other.as_ref()));
-    let mut hash = Sha256::new();
+    let mut hash = Sha256Hasher::new();
     let mut column = String::with_capacity(72);
     for (name, content) in &lines {
         column.clear();
@@ -141,7 +141,7 @@ fn list_files(root: &Path) -> Result<Vec<PathBuf>, DirectoryHashError> {
 }
 
 fn digest_file(path: &Path, buffer: &mut ReadBuffer) -> Result<Sha256Digest, DirectoryHashError> {
-    let mut hash = Sha256::new();
+    let mut hash = Sha256Hasher::new();
     read_file(path, buffer, |bytes| hash.update(bytes))?;
     Ok(Sha256Digest(hash.finalize().into()))
 }

@@ -45,7 +45,8 @@ pub(crate) use scan::{DeclaredProvider, StateLocation, has_unread_tests, is_conf
 pub(crate) use scan::{DeclaredValue, ModuleInterface, literal_call_sources};
 pub use state::{STATE_FILE, read_state_providers};
 pub(crate) use state::{read_workspace_providers, state_files};
-pub(crate) use terragrunt::{UnitEnvironment, UnitSource, UnknownPart};
+pub use terragrunt::UnitEnvironment;
+pub(crate) use terragrunt::{UnitSource, UnknownPart};
 pub(crate) use tool_choice::ChosenBy;
 pub use tool_choice::ToolChoice;
 pub(crate) use working_copy::unit_of_working_copy;

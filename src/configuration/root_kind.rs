@@ -31,7 +31,7 @@ impl RootModule {
     /// Makes it a unit if its directory has a `terragrunt.hcl`, unless that is a working copy, or a
     /// stack if it has component files.
     #[must_use]
-    pub(crate) fn with_detected_kind(mut self, environment: &UnitEnvironment) -> Self {
+    pub fn with_detected_kind(mut self, environment: &UnitEnvironment) -> Self {
         if unit_file(&self.dir).is_some() && !is_working_copy(&self.dir) {
             self.kind = RootKind::Unit(environment.clone());
         } else if is_stack(&self.dir) {

@@ -4,13 +4,13 @@ use std::fs::File;
 use std::io::{self, Write};
 use std::path::Path;
 
-use sha2::{Digest, Sha256};
+use sha2::Digest;
 
 use crate::fs::error::DiskError;
 use crate::fs::read::open_file;
 use crate::fs::read_buffer::ReadBuffer;
 use crate::fs::resolved_path::real_path;
-use crate::hash::Sha256Digest;
+use crate::hash::{Sha256Digest, Sha256Hasher};
 
 /// The maximum size of a package. A sparse file takes no disk space, but reading it could take
 /// days.
@@ -35,7 +35,7 @@ pub(crate) fn sha256_file(path: &Path) -> Result<Sha256Digest, DiskError> {
 
 /// The SHA-256 and size of the package at `path`, whose bytes are also written to `copy`.
 pub(super) fn hash_package(path: &Path, mut copy: impl Write) -> io::Result<(Sha256Digest, u64)> {
-    let mut hasher = Sha256::new();
+    let mut hasher = Sha256Hasher::new();
     let size =
         ReadBuffer::new(ReadBuffer::DEFAULT_SIZE).for_each_chunk(open_package(path)?, |chunk| {
             hasher.update(chunk);
@@ -46,7 +46,7 @@ pub(super) fn hash_package(path: &Path, mut copy: impl Write) -> io::Result<(Sha
 
 /// The SHA-256 of a path's text, for file names derived from the path.
 pub(crate) fn sha256_path_text(path: &Path) -> Sha256Digest {
-    Sha256Digest(Sha256::digest(path.as_os_str().as_encoded_bytes()).into())
+    Sha256Digest(Sha256Hasher::digest(path.as_os_str().as_encoded_bytes()).into())
 }
 
 #[cfg(test)]
@@ -59,7 +59,7 @@ mod tests {
         let path = dir.path().join("f");
         let bytes = vec![7; ReadBuffer::DEFAULT_SIZE + 1];
         std::fs::write(&path, &bytes).unwrap();
-        let expected = Sha256Digest(Sha256::digest(&bytes).into());
+        let expected = Sha256Digest(Sha256Hasher::digest(&bytes).into());
         assert_eq!(sha256_file(&path).unwrap(), expected);
         assert!(sha256_file(&dir.path().join("absent")).is_err());
         let sparse = File::create(dir.path().join("sparse")).unwrap();

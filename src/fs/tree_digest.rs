@@ -7,7 +7,7 @@ use std::fs;
 use std::io::{self, Write};
 use std::path::Path;
 
-use sha2::{Digest, Sha256};
+use sha2::Digest;
 use walkdir::DirEntry;
 
 use crate::fs::digest::MAX_PACKAGE_SIZE;
@@ -16,7 +16,7 @@ use crate::fs::read::open_file;
 use crate::fs::read_buffer::ReadBuffer;
 use crate::fs::system;
 use crate::fs::walk::{WalkLimits, metadata, walk};
-use crate::hash::Sha256Digest;
+use crate::hash::{Sha256Digest, Sha256Hasher};
 
 /// The digest and size of a directory tree.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -40,7 +40,7 @@ pub(crate) fn hash_tree(dir: &Path) -> Result<TreeDigest, DiskError> {
 pub(super) struct TreeHasher {
     /// The number of directories whose end has not been hashed yet, including the root.
     open_dirs: usize,
-    hasher: Sha256,
+    hasher: Sha256Hasher,
     bytes: u64,
     buffer: ReadBuffer,
 }
@@ -50,7 +50,7 @@ impl TreeHasher {
 
     pub(super) fn new() -> Self {
         let buffer = ReadBuffer::new(ReadBuffer::DEFAULT_SIZE);
-        Self { open_dirs: 1, hasher: Sha256::new(), bytes: 0, buffer }
+        Self { open_dirs: 1, hasher: Sha256Hasher::new(), bytes: 0, buffer }
     }
 
     /// Hashes the next entry. A regular file is also written to `copy`, so that it is read only
@@ -101,7 +101,7 @@ impl TreeHasher {
         let source = open_file(path).map_err(DiskError::wrap("open", path))?;
         let create = |to| system::create_like(&metadata, to).map_err(DiskError::wrap("create", to));
         let mut copy = copy.map(create).transpose()?;
-        let (mut content, mut action) = (Sha256::new(), "read");
+        let (mut content, mut action) = (Sha256Hasher::new(), "read");
         let read = self.buffer.for_each_chunk(source, |chunk| {
             content.update(chunk);
             let written = copy.as_mut().map_or(Ok(()), |copy| copy.write_all(chunk));

@@ -3,9 +3,10 @@
 use std::fmt::{self, Write};
 use std::str::FromStr;
 
-use sha2::{Digest, Sha256};
+use sha2::Digest;
 
 use crate::diagnostic::{Classification, Classify, ExitCode};
+use crate::hash::hasher::Sha256Hasher;
 
 /// A SHA-256 digest. `Display` prints lower-case hex digits; `FromStr` accepts 64 digits in either
 /// case.
@@ -15,7 +16,7 @@ pub struct Sha256Digest(pub [u8; 32]);
 impl Sha256Digest {
     /// Hashes `bytes`.
     pub fn compute(bytes: &[u8]) -> Self {
-        Self(Sha256::digest(bytes).into())
+        Self(Sha256Hasher::digest(bytes).into())
     }
 }
 

@@ -1,15 +1,18 @@
 //! Hashes as values: [`PackageHash`] for the `h1:` and `zh:` hashes of providers (facts/providers
-//! 4.1 to 4.3), [`ModuleHash`] for modules, [`Sha256Digest`], and commit ids.
+//! 4.1 to 4.3), [`ModuleHash`] for modules, [`Sha256Digest`], and commit ids. [`Sha256Hasher`]
+//! computes digests.
 //!
 //! This module does not read files. `archive` computes the hash of a provider in `h1.rs`, and that
 //! of a module in `module/hash.rs`; `fs` computes the digests of files.
 
 mod digest;
+mod hasher;
 mod module_hash;
 mod package_hash;
 mod package_identity;
 
 pub use digest::Sha256Digest;
+pub use hasher::Sha256Hasher;
 pub use module_hash::ModuleHash;
 pub use package_hash::{HashScheme, PackageHash};
 pub use package_identity::PackageIdentity;

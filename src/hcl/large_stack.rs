@@ -22,9 +22,18 @@ pub fn with_large_stack<T: Send>(work: impl FnOnce() -> T + Send) -> io::Result<
     if HAS_LARGE_STACK.get() {
         return Ok(work());
     }
+
+    let mut result = None;
+    run_on_new_thread(Box::new(|| result = Some(work())))?;
+    Ok(result.unwrap_or_else(|| unreachable!("the thread has run `work`")))
+}
+
+/// Not generic, so that the code that starts a thread is compiled once for all callers.
+fn run_on_new_thread(work: Box<dyn FnOnce() + Send + '_>) -> io::Result<()> {
     thread::scope(|scope| {
         let worker = spawn_with_large_stack(scope, work)?;
-        Ok(worker.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+        worker.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+        Ok(())
     })
 }
 

@@ -4,6 +4,8 @@ use std::panic::resume_unwind;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 
+use parking_lot::Mutex;
+
 use crate::fs::core_count;
 use crate::hcl::large_stack::{share_large_stack, spawn_with_large_stack};
 
@@ -13,30 +15,35 @@ const MIN_ITEMS_PER_THREAD: usize = 4;
 /// Runs `work` on all items, on large stacks, and returns the results in order. Uses fewer threads
 /// if the system cannot start more. Blocks.
 pub(crate) fn parallel_map<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync) -> Vec<R> {
+    let results: Vec<Mutex<Option<R>>> = items.iter().map(|_| Mutex::new(None)).collect();
+    for_each_index(items.len(), &|index| *results[index].lock() = Some(work(&items[index])));
+
+    results.into_iter().filter_map(Mutex::into_inner).collect()
+}
+
+/// Calls `work` once for each index below `count`. Not generic, so that it is compiled once.
+fn for_each_index(count: usize, work: &(dyn Fn(usize) + Sync)) {
     let next = AtomicUsize::new(0);
     let take_items = || {
-        let mut results = Vec::new();
         loop {
             let index = next.fetch_add(1, Ordering::Relaxed);
-            let Some(item) = items.get(index) else { return results };
-            results.push((index, work(item)));
+            if index >= count {
+                break;
+            }
+            work(index);
         }
     };
 
-    let threads = core_count().min(items.len() / MIN_ITEMS_PER_THREAD);
-    let mut results = thread::scope(|scope| {
+    let threads = core_count().min(count / MIN_ITEMS_PER_THREAD);
+    thread::scope(|scope| {
         let others: Vec<_> =
             (1..threads).flat_map(|_| spawn_with_large_stack(scope, take_items)).collect();
 
-        let mut results = share_large_stack(take_items);
+        share_large_stack(take_items);
         for other in others {
-            results.extend(other.join().unwrap_or_else(|panic| resume_unwind(panic)));
+            other.join().unwrap_or_else(|panic| resume_unwind(panic));
         }
-        results
     });
-
-    results.sort_by_key(|(index, _)| *index);
-    results.into_iter().map(|(_, result)| result).collect()
 }
 
 #[cfg(test)]

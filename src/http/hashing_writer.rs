@@ -5,13 +5,13 @@ use std::io::{self, BufWriter, Seek, Write};
 use std::path::PathBuf;
 
 use bytes::Bytes;
-use sha2::{Digest, Sha256};
+use sha2::Digest;
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio::sync::oneshot;
 use tokio::task::{JoinHandle, spawn_blocking};
 
 use crate::fs::{DiskError, ReadBuffer, TempFile};
-use crate::hash::Sha256Digest;
+use crate::hash::{Sha256Digest, Sha256Hasher};
 
 /// How many chunks may wait. The HTTP library returns up to about 400 KiB at once, so this limits
 /// the memory of a download.
@@ -119,7 +119,7 @@ fn stopped_error() -> io::Error {
 
 /// Hashes the existing contents of the file, then processes the commands.
 fn run_worker(mut file: File, mut queue: Receiver<Command>) -> io::Result<Sha256Digest> {
-    let mut hasher = Sha256::new();
+    let mut hasher = Sha256Hasher::new();
     hash_rest(&mut file, &mut hasher)?;
     let mut writer = BufWriter::with_capacity(WRITE_SIZE, file);
     let mut batch = Vec::with_capacity(QUEUE_LEN);
@@ -136,7 +136,7 @@ fn run_worker(mut file: File, mut queue: Receiver<Command>) -> io::Result<Sha256
                     let _ = sender.send(digest);
                 }
                 Command::Restart => {
-                    hasher = Sha256::new();
+                    hasher = Sha256Hasher::new();
                     writer.flush()?;
                     truncate(writer.get_mut())?;
                 }
@@ -147,7 +147,7 @@ fn run_worker(mut file: File, mut queue: Receiver<Command>) -> io::Result<Sha256
     Ok(Sha256Digest(hasher.finalize().into()))
 }
 
-fn hash_rest(file: &mut File, hasher: &mut Sha256) -> io::Result<()> {
+fn hash_rest(file: &mut File, hasher: &mut Sha256Hasher) -> io::Result<()> {
     if file.metadata()?.len() == 0 {
         return Ok(());
     }
@@ -165,7 +165,7 @@ mod tests {
     use crate::fs::RootedPath;
 
     fn sha256(bytes: &[u8]) -> Sha256Digest {
-        Sha256Digest(Sha256::digest(bytes).into())
+        Sha256Digest(Sha256Hasher::digest(bytes).into())
     }
 
     #[tokio::test]

@@ -231,3 +231,52 @@ impl ActiveKeyExchange for P521Exchange {
         NamedGroup::secp521r1
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::{ALGORITHMS, P521Group, PeerMisbehaved, SupportedKxGroup, ToEncodedPoint};
+
+    #[test]
+    fn malformed_keys_and_signatures_are_refused() {
+        let points = [
+            p256::AffinePoint::GENERATOR.to_encoded_point(false).as_bytes().to_vec(),
+            p384::AffinePoint::GENERATOR.to_encoded_point(false).as_bytes().to_vec(),
+            p521::AffinePoint::GENERATOR.to_encoded_point(false).as_bytes().to_vec(),
+        ];
+        // A modulus of 1024 bits and the exponent 3, in DER.
+        let rsa_key = [vec![0x30, 0x81, 135, 2, 0x81, 129, 0], vec![0xff; 128], vec![2, 1, 3]];
+        let other_keys = [rsa_key.concat(), vec![], vec![0], vec![4; 133]];
+
+        // The last two are the ECDSA signatures (0, 0) and (1, 1).
+        let signatures: [&[u8]; 5] = [
+            &[],
+            &[0; 128],
+            &[0xff; 200],
+            &[0x30, 6, 2, 1, 0, 2, 1, 0],
+            &[0x30, 6, 2, 1, 1, 2, 1, 1],
+        ];
+
+        for algorithm in ALGORITHMS.all {
+            for key in points.iter().chain(&other_keys) {
+                for signature in signatures {
+                    let result = algorithm.verify_signature(key, b"message", signature);
+                    assert!(result.is_err(), "{algorithm:?} {key:?} {signature:?}");
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn invalid_key_shares_are_refused() {
+        let valid = p521::AffinePoint::GENERATOR.to_encoded_point(false).as_bytes().to_vec();
+        let truncated = valid[..100].to_vec();
+        let infinity = vec![0];
+        let mut off_curve = valid;
+        off_curve[100] ^= 1;
+
+        for share in [vec![], truncated, infinity, off_curve] {
+            let error = P521Group.start().unwrap().complete(&share).err();
+            assert_eq!(error, Some(PeerMisbehaved::InvalidKeyShare.into()));
+        }
+    }
+}

@@ -14,6 +14,7 @@ mod published_hashes;
 mod unpacked;
 mod verified;
 
+pub(crate) use authenticate::authenticate_with_h1;
 pub use authenticate::{
     AuthenticationError, PackageExpectation, RegistryExpectation, ReportedEntry, authenticate,
 };

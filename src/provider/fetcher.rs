@@ -2,7 +2,7 @@
 //! through here.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
@@ -16,7 +16,8 @@ use crate::http::{
     SpecifiedBy,
 };
 use crate::package::{
-    CheckLevel, FetchedPackage, IntactArchive, PublishedHashes, VerifiedPackage, authenticate,
+    CheckLevel, FetchedPackage, IntactArchive, PackageExpectation, PublishedHashes,
+    VerifiedPackage, authenticate, authenticate_with_h1,
 };
 use crate::provider::cache_access::{lock_entry, tolerate_cache_error};
 use crate::provider::error::PackageError;
@@ -157,6 +158,20 @@ impl ProviderFetcher<'_> {
         let fetched = self.download(meta, file, slot, streaming_unpack).await?;
         // Flush to disk while the contents are verified.
         file.start_sync();
+
+        // A mirror may list only an `h1:`, which the streaming reader is already computing.
+        if matches!(meta.expectation(), PackageExpectation::Mirror(_)) {
+            let streamed = streaming_unpack.finish().await;
+            let h1_zip = match &streamed {
+                Some(streamed) => OnceLock::from(streamed.contents().h1_zip.clone()),
+                None => OnceLock::new(),
+            };
+
+            let package = authenticate_with_h1(fetched, meta.expectation(), h1_zip)?;
+            self.enforce_signature_policy(&package)?;
+            return Ok(package.with_streamed(streamed));
+        }
+
         let package = authenticate(fetched, meta.expectation())?;
         self.enforce_signature_policy(&package)?;
         Ok(package.with_streamed(streaming_unpack.finish().await))

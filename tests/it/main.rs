@@ -25,6 +25,9 @@ mod interruption;
 #[cfg(test)]
 mod layering;
 #[cfg(test)]
+#[cfg(target_os = "linux")]
+mod real_openssl;
+#[cfg(test)]
 mod real_terraform;
 #[cfg(test)]
 #[cfg(unix)]

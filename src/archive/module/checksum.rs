@@ -6,10 +6,11 @@ use std::path::Path;
 
 use md5::Md5;
 use sha1::Sha1;
-use sha2::{Digest, Sha256, Sha512};
+use sha2::{Digest, Sha512};
 
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs::{ReadBuffer, open_file};
+use crate::hash::Sha256Hasher;
 
 /// The expected MD5, SHA-1, SHA-256 or SHA-512 digest of a module archive.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -104,7 +105,7 @@ impl ModuleChecksum {
         match self.algorithm {
             Algorithm::Md5 => hex_digest::<Md5>(file),
             Algorithm::Sha1 => hex_digest::<Sha1>(file),
-            Algorithm::Sha256 => hex_digest::<Sha256>(file),
+            Algorithm::Sha256 => hex_digest::<Sha256Hasher>(file),
             Algorithm::Sha512 => hex_digest::<Sha512>(file),
         }
     }

@@ -1,15 +1,15 @@
 //! The digests of a file as it is, and as git stores a text file: with LF in place of CRLF.
 
-use sha2::{Digest as _, Sha256};
+use sha2::Digest as _;
 
-use crate::hash::Sha256Digest;
+use crate::hash::{Sha256Digest, Sha256Hasher};
 
 /// Computes both digests in one pass. A file with a NUL byte is not text.
 #[derive(Default)]
 pub(super) struct TextHasher {
-    exact: Sha256,
+    exact: Sha256Hasher,
     /// `None` as long as both digests are equal.
-    with_lf: Option<Sha256>,
+    with_lf: Option<Sha256Hasher>,
     /// Whether the last byte was a CR, which `with_lf` has not received yet.
     ends_with_cr: bool,
     is_binary: bool,

@@ -427,7 +427,7 @@ mod tests {
     #[test]
     fn symlinks_count_towards_the_module_size_limit() {
         let directory = tempfile::tempdir().unwrap();
-        std::fs::write(directory.path().join("a.txt"), "#\n".repeat(1_000_000)).unwrap();
+        std::fs::write(directory.path().join("a.txt"), "#".repeat(2_000_000)).unwrap();
         for number in 0..40 {
             let link = directory.path().join(format!("{number}.tf"));
             std::os::unix::fs::symlink("a.txt", link).unwrap();

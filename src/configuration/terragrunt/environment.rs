@@ -7,7 +7,7 @@ use crate::settings::{Environment, environment};
 
 /// The environment variables for reading units. The default allows none.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct UnitEnvironment {
+pub struct UnitEnvironment {
     /// The variables that `get_env` may read, with their values if they are set.
     allowed: BTreeMap<String, Option<String>>,
     /// The host of `tfr:///` sources, instead of the tool's registry.

@@ -20,7 +20,7 @@ mod source;
 mod tests;
 mod unit;
 
-pub(crate) use environment::UnitEnvironment;
+pub use environment::UnitEnvironment;
 pub(crate) use generate::IfExists;
 pub(crate) use source::UnitSource;
 pub(crate) use unit::{Unit, UnknownPart, unit_file};

@@ -11,11 +11,11 @@ use std::path::{Path, PathBuf};
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
+use sha2::Digest;
 
 use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use crate::fs::{DiskError, RootedPath, TempFile, open_file};
-use crate::hash::Sha256Digest;
+use crate::hash::{Sha256Digest, Sha256Hasher};
 use crate::mirror::Catalog;
 use crate::mirror::catalog::MAX_CATALOG_LEN;
 use crate::mirror::transfer::receipt::ReceiptLabel;
@@ -35,7 +35,7 @@ struct Manifest {
 /// Hashes the bytes that are read or written.
 struct Hashing<T> {
     inner: T,
-    hasher: Sha256,
+    hasher: Sha256Hasher,
 }
 
 /// Writes an export beside its target. Blocks.
@@ -221,7 +221,7 @@ impl Members {
 
 impl<T> Hashing<T> {
     fn new(inner: T) -> Self {
-        Self { inner, hasher: Sha256::new() }
+        Self { inner, hasher: Sha256Hasher::new() }
     }
 
     fn digest(&self) -> Sha256Digest {

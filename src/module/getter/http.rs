@@ -143,8 +143,9 @@ impl HttpGetter {
     ) -> Result<Sha256Digest, ModuleFetchError> {
         let (source, format) = SourceUrl::parse_archive(url, tool)?;
         let checksum = self.expected_checksum(&source).await?;
-        let file = self.download(&source.url, None, dest).await?;
-        self.unpack(file, format, checksum, dest).await
+        let (file, digest) = self.download(&source.url, None, dest).await?;
+        self.unpack(file, format, checksum, dest).await?;
+        Ok(digest)
     }
 
     /// Downloads the archive at `url` to a file next to `near`, and checks it.
@@ -156,10 +157,9 @@ impl HttpGetter {
     ) -> Result<(TempFile, Sha256Digest), ModuleFetchError> {
         let (source, _) = SourceUrl::parse_archive(url, tool)?;
         let checksum = self.expected_checksum(&source).await?;
-        let file = self.download(&source.url, None, near).await?;
+        let (file, digest) = self.download(&source.url, None, near).await?;
         run_blocking(move || {
             verify_checksum(file.path(), checksum.as_ref())?;
-            let digest = fs::sha256_file(file.path())?;
             Ok((file, digest))
         })
         .await
@@ -187,9 +187,10 @@ impl HttpGetter {
         dest: &RootedPath,
     ) -> Result<Sha256Digest, ModuleFetchError> {
         let bearer = archive.bearer.clone();
-        let file = self.download(&archive.url, bearer, dest).await?;
+        let (file, digest) = self.download(&archive.url, bearer, dest).await?;
         let format = detect_format(file.path())?;
-        self.unpack(file, format, None, dest).await
+        self.unpack(file, format, None, dest).await?;
+        Ok(digest)
     }
 
     /// Whether a server refused a request for lack of credentials that must not be sent.
@@ -197,17 +198,22 @@ impl HttpGetter {
         matches!(status, 401 | 403) && self.http.denies_credentials(url)
     }
 
+    /// Downloads an archive to a file next to `dest`, and returns it with its digest.
     async fn download(
         &self,
         url: &Url,
         bearer: Option<Secret>,
         dest: &RootedPath,
-    ) -> Result<TempFile, ModuleFetchError> {
+    ) -> Result<(TempFile, Sha256Digest), ModuleFetchError> {
         let file = TempFile::create_beside(dest)?;
         if let Some(bucket) = &self.bucket {
             bucket.download(file.file(), ARCHIVE_CAP).await?;
-            return Ok(file);
+
+            let path = file.path().to_owned();
+            let digest = run_blocking(move || fs::sha256_file(&path)).await?;
+            return Ok((file, digest));
         }
+
         let request = DownloadRequest {
             url: url.clone(),
             digest: None,
@@ -219,7 +225,7 @@ impl HttpGetter {
         };
         let downloaded = self.http.download(&request, &file, &NoProgress).await;
         match downloaded {
-            Ok(_) => Ok(file),
+            Ok(downloaded) => Ok((file, downloaded.digest)),
             Err(HttpError::UnexpectedStatus { status, .. })
                 if self.needs_forbidden_credentials(url, status) =>
             {
@@ -235,7 +241,7 @@ impl HttpGetter {
         format: ModuleFormat,
         checksum: Option<ModuleChecksum>,
         dest: &RootedPath,
-    ) -> Result<Sha256Digest, ModuleFetchError> {
+    ) -> Result<(), ModuleFetchError> {
         let (dest, limits) = (dest.to_owned(), self.limits);
         run_blocking(move || {
             let path = file.path().to_owned();
@@ -338,16 +344,15 @@ fn validate_redirect(
     }
 }
 
-/// Checks an archive, unpacks it into the empty directory `dest`, and returns the archive's digest.
-/// Blocks.
+/// Checks an archive, and unpacks it into the empty directory `dest`. Blocks.
 fn verify_and_unpack(
     archive: &ArchiveFile,
     dest: &RootedPath,
     limits: ModuleLimits,
-) -> Result<Sha256Digest, ModuleFetchError> {
+) -> Result<(), ModuleFetchError> {
     verify_checksum(&archive.path, archive.checksum.as_ref())?;
     unpack_module(&archive.path, archive.format, dest, limits)?;
-    Ok(fs::sha256_file(&archive.path)?)
+    Ok(())
 }
 
 pub(crate) fn verify_checksum(

@@ -261,7 +261,7 @@ fn no_location(addr: &ModuleAddr, version: &ModuleVersion, url: &RedactedUrl) ->
         "the response from `{url}` has no `X-Terraform-Get` header with the location of module `{addr}` {version}"
     );
     ExitCode::Remote.error(message).hint(
-        "if this server has a mirror, configure it to send `X-Terraform-Get: ./module.zip` with every file named `download`, as `client/nginx.conf` in the mirror does",
+        "if this server has a mirror, configure it to send `X-Terraform-Get: ./module.zip` with every file named `download`",
     )
 }
 

@@ -284,9 +284,9 @@ pub(super) fn digests(fixture: &Fixture) -> Vec<String> {
     tree
 }
 
-/// The same without the views, which do not name packages that are not proved.
+/// The digests of the mirror's archives and catalogs.
 pub(super) fn packages(fixture: &Fixture) -> Vec<String> {
     let mut digests = digests(fixture);
-    digests.retain(|line| line.contains(".zip ") || line.contains("/records/"));
+    digests.retain(|line| line.contains(".zip ") || line.starts_with("catalogs/providers/"));
     digests
 }

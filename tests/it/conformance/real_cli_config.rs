@@ -1,6 +1,6 @@
 //! CLI configuration files of public repositories: each is read, or refused for a reason that is known.
 //!
-//! They are not part of this repository: see `support::data_dir`.
+//! They are not part of this repository: see `vectors::data_dir`.
 
 use std::path::{Path, PathBuf};
 
@@ -8,7 +8,7 @@ use provender::address::Tool;
 use provender::hcl::v1;
 use provender::settings::{CliConfig, Environment, environment};
 
-use super::support::data_dir;
+use crate::support::vectors::data_dir;
 
 /// Files that the tools refuse as well, and why.
 const REFUSED: [(&str, &str); 5] = [
@@ -26,8 +26,9 @@ const REFUSED: [(&str, &str); 5] = [
 ];
 
 #[test]
+#[ignore = "needs files of public repositories in PROVENDER_DATA"]
 fn real_files_are_read_or_refused_with_a_reason() {
-    let Some(data) = data_dir() else { return };
+    let data = data_dir();
     let mut read = 0;
     for path in files(&data.join("cli")) {
         let name = path.file_name().unwrap().to_str().unwrap();
@@ -42,10 +43,11 @@ fn real_files_are_read_or_refused_with_a_reason() {
     assert!(read > 0, "no file was read");
 }
 
-/// The warnings are printed: `cargo test --test it conformance::real_cli -- --nocapture`.
+/// The warnings are printed: `cargo test --test it conformance::real_cli -- --ignored --nocapture`.
 #[test]
+#[ignore = "needs files of public repositories in PROVENDER_DATA"]
 fn real_files_give_warnings_and_never_stop_a_run() {
-    let Some(data) = data_dir() else { return };
+    let data = data_dir();
     let mut warned = 0;
     for path in files(&data.join("cli")) {
         let name = path.file_name().unwrap().to_str().unwrap();

@@ -1,6 +1,6 @@
 //! Keys and signed documents collected from public registries and releases, where they are at hand.
 //!
-//! They are not part of this repository: see `support::data_dir`. What `gpg` found out about each file is in its `index.json`.
+//! They are not part of this repository: see `vectors::data_dir`. What `gpg` found out about each file is in its `index.json`.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -9,7 +9,7 @@ use std::time::{Duration, SystemTime};
 use provender::signature::{InvalidKeyReason, SignatureError, Signer, SigningKey, verify_detached};
 use serde_json::Value;
 
-use super::support::data_dir;
+use crate::support::vectors::data_dir;
 
 /// When the data was collected.
 fn collected_at() -> SystemTime {
@@ -64,8 +64,9 @@ fn exception(file: &str) -> Option<&'static str> {
 }
 
 #[test]
+#[ignore = "needs files of public repositories in PROVENDER_DATA"]
 fn every_real_key_is_able_to_sign_as_gnupg_says() {
-    let Some(directory) = data_dir() else { return };
+    let directory = data_dir();
     let (mut judged, mut problems) = (0, Vec::new());
     for (file, facts) in index(&directory, "keys") {
         let key = read_key(&directory, &file);
@@ -94,8 +95,9 @@ fn every_real_key_is_able_to_sign_as_gnupg_says() {
 }
 
 #[test]
+#[ignore = "needs files of public repositories in PROVENDER_DATA"]
 fn block_that_holds_only_a_revocation_is_unreadable() {
-    let Some(directory) = data_dir() else { return };
+    let directory = data_dir();
     let files = index(&directory, "keys");
     for (file, _) in files.iter().filter(|(_, facts)| facts["keys"].as_array().unwrap().is_empty())
     {
@@ -110,8 +112,9 @@ fn block_that_holds_only_a_revocation_is_unreadable() {
 }
 
 #[test]
+#[ignore = "needs files of public repositories in PROVENDER_DATA"]
 fn real_documents_verify_as_gnupg_says() {
-    let Some(directory) = data_dir() else { return };
+    let directory = data_dir();
     let ring = publishers(&directory);
     let mut judged = 0;
     for (file, facts) in index(&directory, "shasums") {

@@ -1,17 +1,19 @@
 //! Lock files of public repositories: each is read, or refused with places and reasons.
 //!
-//! They are not part of this repository: see `support::data_dir`.
+//! They are not part of this repository: see `vectors::data_dir`.
 
 use std::path::{Path, PathBuf};
 
 use provender::address::Tool;
 use provender::lockfile::{Locks, parse_header_tool};
 
-use super::support::{Report, check_eq, data_dir};
+use super::support::{Report, check_eq};
+use crate::support::vectors::data_dir;
 
 #[test]
+#[ignore = "needs files of public repositories in PROVENDER_DATA"]
 fn real_lock_files_are_read_or_refused_with_a_reason() {
-    let Some(directory) = data_dir() else { return };
+    let directory = data_dir();
     let directory = directory.join("locks");
     let mut report = Report::new("real lock files");
     let mut paths: Vec<PathBuf> = std::fs::read_dir(&directory)

@@ -1,21 +1,23 @@
 //! Registry answers, SHA256SUMS documents and mirror documents of public repositories: each is read,
 //! or refused for a reason that is named here.
 //!
-//! They are not part of this repository: see `support::data_dir`.
+//! They are not part of this repository: see `vectors::data_dir`.
 
 use std::path::{Path, PathBuf};
 
 use provender::registry::{AvailableVersions, MirrorIndex, PackageResponse, VersionDocument};
 use provender::signature::Shasums;
 
-use super::support::{Report, data_dir};
+use super::support::Report;
+use crate::support::vectors::data_dir;
 
 /// Files that are refused: the end of the path, and a part of the reason.
 const REFUSED: &[(&str, &str)] = &[];
 
 #[test]
+#[ignore = "needs files of public repositories in PROVENDER_DATA"]
 fn real_registry_data_is_read_or_refused_for_a_named_reason() {
-    let Some(directory) = data_dir() else { return };
+    let directory = data_dir();
     let mut report = Report::new("real registry data");
     for part in
         ["registry/providers", "shasums/responses", "shasums/network-mirror", "shasums/sums"]

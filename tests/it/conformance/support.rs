@@ -1,7 +1,6 @@
 //! Reading vector files, and the report that each test ends with.
 
 use std::fmt::Debug;
-use std::path::PathBuf;
 
 use serde_json::Value;
 
@@ -77,19 +76,6 @@ pub(super) fn check_eq<T: PartialEq + Debug>(got: &T, expected: &T) -> Result<()
         return Ok(());
     }
     Err(format!("got {got:?}, expected {expected:?}"))
-}
-
-/// The directory of real files of public repositories, which are not part of this one:
-/// `PROVENDER_DATA`, by default `../shared/data` beside the package. Without it a test says so and
-/// passes.
-pub(super) fn data_dir() -> Option<PathBuf> {
-    let default = || PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../shared/data");
-    let directory = std::env::var_os("PROVENDER_DATA").map_or_else(default, PathBuf::from);
-    if directory.is_dir() {
-        return Some(directory);
-    }
-    crate::support::programs::report_skipped("real-world data in PROVENDER_DATA");
-    None
 }
 
 /// Reads a whole vector file.

@@ -154,7 +154,7 @@ fn wait_measuring_memory(running: &mut RunningProcess, began: Instant) -> u64 {
     while !running.has_exited() {
         memory = memory.max(running.peak_memory().unwrap_or_default());
         assert!(began.elapsed() < TIME, "the program takes too long");
-        thread::sleep(Duration::from_millis(3));
+        thread::sleep(Duration::from_millis(10));
     }
     memory
 }

@@ -83,7 +83,7 @@ fn killed_run_is_resumed_where_it_ended() {
             part.is_some_and(|part| part.metadata().is_ok_and(|found| found.len() > 1 << 20))
         };
         while !has_come() {
-            std::thread::yield_now();
+            crate::support::process::pause_polling();
         }
         running.kill();
         running.wait();
@@ -110,7 +110,7 @@ fn interrupted_run_is_resumed_where_it_ended() {
         .iter()
         .any(|part| part.metadata().is_ok_and(|it| it.len() > 1 << 20))
     {
-        std::thread::yield_now();
+        crate::support::process::pause_polling();
     }
     running.interrupt();
     running.wait().expect_code(130);

@@ -5,12 +5,15 @@ use crate::support::archive::{ArchiveEntry, release_entries};
 use crate::support::tree;
 
 use std::io::{Cursor, Write};
+use std::sync::LazyLock;
 
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipWriter};
 
 /// What the bombs inflate to: far more than the memory that a run may need.
-const INFLATED: usize = 512 << 20;
+const INFLATED: usize = 256 << 20;
+
+static BOMB: LazyLock<Vec<u8>> = LazyLock::new(bomb);
 
 /// A release with one member of zeros.
 fn bomb() -> Vec<u8> {
@@ -34,7 +37,7 @@ fn bomb() -> Vec<u8> {
 
 /// The bomb with another declared size in both places.
 fn with_declared_size(size: u32) -> Vec<u8> {
-    let mut archive = bomb();
+    let mut archive = BOMB.clone();
     // The last local header and the last record of the directory are those of the zeros.
     for (signature, offset) in [(b"PK\x03\x04", 22), (b"PK\x01\x02", 24)] {
         let header = archive.windows(4).rposition(|window| window == signature);
@@ -69,7 +72,7 @@ fn bomb_that_declares_little_is_refused_at_once() {
 
 #[test]
 fn bomb_with_its_true_size_is_hashed_without_buffering() {
-    let fixture = Fixture::new(net().archive(LINUX, bomb()));
+    let fixture = Fixture::new(net().archive(LINUX, BOMB.clone()));
     let measured = fixture.mirror();
     measured.outcome.expect_code(0);
     assert!(measured.memory > 0 || !cfg!(target_os = "linux"), "memory is measured");

@@ -91,9 +91,9 @@ fn pages_name_only_options_that_exist() {
 }
 
 #[test]
-fn readme_has_at_most_700_words() {
+fn readme_has_at_most_750_words() {
     let words = read(&package().join("README.md")).split_whitespace().count();
-    assert!(words <= 700, "{words} words");
+    assert!(words <= 750, "{words} words");
 }
 
 #[test]

@@ -24,6 +24,8 @@ searches! {
     versions addresses names
     lock_file project_file shasums registry_answers discovery_answer mirror_documents catalog receipt
     module_configuration state cli_configuration
+    terragrunt_unit
+    server_request upload
     native_syntax
     login_service login_answers credentials
     module_source module_answers module_lock module_archive

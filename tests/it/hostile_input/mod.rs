@@ -8,7 +8,6 @@
 //! A failure prints its seed; `PROVENDER_SEED=...` reproduces it. The package in `fuzz` runs the
 //! same targets under the coverage-guided libFuzzer.
 
-mod fuzz_package;
 mod fuzz_runs;
 mod mutation;
 mod targets;

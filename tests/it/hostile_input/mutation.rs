@@ -1,5 +1,6 @@
 //! Changes by chance, and the search for a panic.
 
+use std::collections::BTreeSet;
 use std::collections::hash_map::RandomState;
 use std::env;
 use std::hash::{BuildHasher, Hasher};
@@ -82,7 +83,8 @@ pub(super) fn fuzz(target: &Target) {
         None => 0,
     });
     let mut dice = StdRng::seed_from_u64(chance);
-    for seed in &seeds {
+    // The vectors repeat many texts.
+    for seed in seeds.iter().collect::<BTreeSet<_>>() {
         attempt(target, seed, chance);
     }
     let mut done = 0;

@@ -1,9 +1,8 @@
 //! Checks that the real `terraform` and `tofu` accept our results, and compares them with their
 //! own.
 //!
-//! A test is skipped with a message if `terraform` is not on `PATH`; with
-//! `PROVENDER_REQUIRE_TERRAFORM=1` it fails instead. The same holds for `tofu` and
-//! `PROVENDER_REQUIRE_TOFU=1`. Tests that install from our results use each tool of
+//! A test is skipped with a message if its tool is not on `PATH`; with `CI` set, it fails instead.
+//! Tests that install from our results use each tool of
 //! `support::terraform::all`.
 
 mod fixture;

@@ -1,23 +1,18 @@
 //! Lock files of public repositories, rewritten by both programs.
 //!
-//! They are not part of this repository. `PROVENDER_DATA` names the directory that has them in its `locks`, by default
-//! `../shared/data` beside the package; without it the test says so and passes.
+//! They are not part of this repository: see `vectors::data_dir`.
 
+use std::fs;
 use std::path::{Path, PathBuf};
-use std::{env, fs};
 
 use provender::address::Tool;
 use provender::lockfile::{Locks, parse_header_tool};
 
 use super::fixture::Fixture;
+use crate::support::vectors::data_dir;
 
 /// So many files are enough: each costs a run of `terraform`.
 const ENOUGH: usize = 20;
-
-fn data_dir() -> PathBuf {
-    env::var_os("PROVENDER_DATA")
-        .map_or_else(|| Path::new(env!("CARGO_MANIFEST_DIR")).join("../shared/data"), PathBuf::from)
-}
 
 /// The lock files of Terraform, evenly chosen from all.
 fn sample(directory: &Path) -> Vec<(PathBuf, String)> {
@@ -34,15 +29,12 @@ fn sample(directory: &Path) -> Vec<(PathBuf, String)> {
 }
 
 #[test]
+#[ignore = "needs files of public repositories in PROVENDER_DATA"]
 fn real_lock_files_are_rewritten_alike() {
     let Some(fixture) = Fixture::without_registry() else {
         return;
     };
     let directory = data_dir().join("locks");
-    if !directory.is_dir() {
-        crate::support::programs::report_skipped("real-world data in PROVENDER_DATA");
-        return;
-    }
     fixture.root("a", &[]);
     let mut accepted = 0;
     for (path, text) in sample(&directory) {

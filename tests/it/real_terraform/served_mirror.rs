@@ -3,9 +3,9 @@
 use std::fs;
 use std::net::TcpListener;
 
-use crate::support::nginx::{self, Nginx};
+use crate::support::nginx::Nginx;
 use crate::support::serve::{MirrorServer, RawResponse, TOKEN};
-use crate::support::{Reply, TestContext, TestRegistry, terraform};
+use crate::support::{Reply, TestContext, TestRegistry, programs, terraform};
 
 use super::fixture::{Fixture, HOST, configuration, provider};
 use super::modules::{call, file, publish, services};
@@ -63,7 +63,7 @@ fn tools_install_with_a_token_and_signed_urls() {
 
 #[test]
 fn nginx_serves_a_directory_with_the_printed_settings() {
-    let (Some(fixture), Some(program)) = (filled_mirror(), nginx::find()) else { return };
+    let (Some(fixture), Some(program)) = (filled_mirror(), programs::find("nginx")) else { return };
     for scheme in ["https", "http"] {
         let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
         let url = format!("{scheme}://127.0.0.1:{port}/tf");

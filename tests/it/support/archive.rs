@@ -2,10 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::io::{Cursor, Read, Write};
+use std::sync::{Arc, OnceLock};
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
+use flate2::Crc;
+use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
 use zip::write::SimpleFileOptions;
 use zip::{ZipArchive, ZipWriter};
@@ -15,6 +18,9 @@ use super::reply::hex;
 /// Padding repeats after this many bytes, because hashing is slow without optimisation. It exceeds
 /// the window of deflate, and is a prime so that misplaced ranges do not go unnoticed.
 const PADDING_PERIOD: usize = 400_009;
+
+/// Files of this many bytes or more are compressed once, for all platforms and tests.
+const MIN_SHARED_LEN: usize = 256 << 10;
 
 /// A file of a package.
 #[derive(Clone, Debug)]
@@ -31,11 +37,38 @@ pub struct ArchiveEntry {
 pub fn zip(entries: &[ArchiveEntry]) -> Bytes {
     let mut writer = ZipWriter::new(Cursor::new(Vec::new()));
     for entry in entries {
-        let options = SimpleFileOptions::default().unix_permissions(entry.mode);
-        writer.start_file(&entry.name, options).expect("names of members differ");
-        writer.write_all(&entry.content).expect("a vector takes any bytes");
+        if entry.content.len() < MIN_SHARED_LEN {
+            compress(&mut writer, entry);
+        } else {
+            let mut shared = ZipArchive::new(Cursor::new(shared_zip(entry))).expect("it is a zip");
+            let file = shared.by_index_raw(0).expect("it has one member");
+            writer.raw_copy_file(file).expect("names of members differ");
+        }
     }
     Bytes::from(writer.finish().expect("a vector takes any bytes").into_inner())
+}
+
+fn compress(writer: &mut ZipWriter<Cursor<Vec<u8>>>, entry: &ArchiveEntry) {
+    let options = SimpleFileOptions::default().unix_permissions(entry.mode);
+    writer.start_file(&entry.name, options).expect("names of members differ");
+    writer.write_all(&entry.content).expect("a vector takes any bytes");
+}
+
+/// A zip of only `entry`, which the process builds once.
+fn shared_zip(entry: &ArchiveEntry) -> Bytes {
+    static ZIPS: Mutex<BTreeMap<String, Arc<OnceLock<Bytes>>>> = Mutex::new(BTreeMap::new());
+
+    let mut crc = Crc::new();
+    crc.update(&entry.content);
+    let key = format!("{} {} {} {}", entry.name, entry.mode, entry.content.len(), crc.sum());
+    let slot = Arc::clone(ZIPS.lock().entry(key).or_default());
+
+    let archive = slot.get_or_init(|| {
+        let mut writer = ZipWriter::new(Cursor::new(Vec::new()));
+        compress(&mut writer, entry);
+        Bytes::from(writer.finish().expect("a vector takes any bytes").into_inner())
+    });
+    archive.clone()
 }
 
 /// The members of an ordinary release: an executable and a licence.

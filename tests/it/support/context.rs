@@ -158,6 +158,19 @@ impl TestContext {
         self.spawn(arguments).wait()
     }
 
+    /// Runs the binary so that file permissions apply to it, even as root. Returns `None` if that
+    /// needs `setpriv`, and it is not installed.
+    #[cfg(unix)]
+    pub fn run_unprivileged(&self, arguments: &[&str]) -> Option<Outcome> {
+        if !rustix::process::geteuid().is_root() {
+            return Some(self.run(arguments));
+        }
+
+        let binary = self.binary.to_str().expect("the path of the binary is UTF-8");
+        let options = ["--bounding-set=-dac_override,-dac_read_search", "--inh-caps=-all", binary];
+        Some(self.run_program(&programs::find("setpriv")?, options.iter().chain(arguments)))
+    }
+
     /// Starts the binary.
     pub fn spawn<S: AsRef<OsStr>>(&self, arguments: impl IntoIterator<Item = S>) -> RunningProcess {
         RunningProcess::start(self.command(arguments), self.filters.clone())

@@ -1,4 +1,5 @@
-//! Real object stores, if installed: MinIO for S3, and Microsoft's `azurite-blob` for Azure.
+//! Real object stores, if installed: MinIO for S3, Microsoft's `azurite-blob` for Azure, and
+//! `docker-registry` for OCI.
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
@@ -9,9 +10,11 @@ use std::time::SystemTime;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use ring::hmac;
+use serde_json::json;
 
 use super::context::TestContext;
 use super::programs;
+use super::tls::Authority;
 
 /// The access key id of the store for S3.
 pub const ACCESS_KEY: &str = "test";
@@ -22,7 +25,7 @@ pub const SECRET_KEY: &str = "test-secret";
 /// Lets everybody create a container in the emulator, whose key is public.
 const SIGNATURE: &str = "se=2099-01-01T00%3A00%3A00Z&sp=c&sv=2026-10-06&ss=b&srt=c&sig=cdFu4/Q7ioUTa46QRjLTU8lpvJS9Ci/6ExWR1%2B0Z/8s%3D";
 
-/// A running server with one bucket, `mirrors`. It ends on drop.
+/// A running server that ends on drop. S3 and Azure have one bucket, `mirrors`.
 pub struct ExternalStore {
     child: Child,
     /// Host and port.
@@ -41,7 +44,7 @@ impl ExternalStore {
             ("MINIO_BROWSER", "off"),
             ("MINIO_UPDATE", "off"),
         ]);
-        let store = Self::start(minio);
+        let store = Self::start(minio, "http://");
         store.put("", b"");
         cx.env("AWS_ENDPOINT_URL", format!("http://{}", store.address));
         for (name, value) in [
@@ -59,14 +62,37 @@ impl ExternalStore {
         let mut azurite = Command::new(programs::from_variable("PROVENDER_AZURITE")?);
         azurite.args(["--inMemoryPersistence", "--skipApiVersionCheck", "--disableTelemetry"]);
         azurite.args(["--blobHost", "127.0.0.1", "--blobPort", "0"]);
-        let store = Self::start(azurite);
+        let store = Self::start(azurite, "http://");
         store.send(&format!("/devstoreaccount1/mirrors?restype=container&{SIGNATURE}"), "", b"");
         cx.env("AZURE_STORAGE_USE_EMULATOR", "true");
         cx.env("AZURITE_BLOB_STORAGE_URL", format!("http://{}", store.address));
         Some(store)
     }
 
-    fn start(mut command: Command) -> Self {
+    /// Starts an OCI registry with a certificate that the context trusts.
+    pub fn oci(cx: &TestContext) -> Option<Self> {
+        let mut registry = Command::new(programs::find("docker-registry")?);
+
+        let (certificate, key) = Authority::shared().server_pem(&[]);
+        let tls = json!({
+            "certificate": cx.write("../registry.pem", certificate),
+            "key": cx.write("../registry.key", key),
+        });
+        let config = json!({
+            "version": "0.1",
+            "http": { "addr": "127.0.0.1:0", "tls": tls },
+            "storage": {
+                "filesystem": { "rootdirectory": cx.path("registry") },
+                "delete": { "enabled": true },
+            },
+        });
+
+        registry.arg("serve").arg(cx.write("../registry.yml", config.to_string())).env_clear();
+        Some(Self::start(registry, "listening on "))
+    }
+
+    /// Waits until the server prints its address after `marker`.
+    fn start(mut command: Command, marker: &str) -> Self {
         let (log, output) = io::pipe().expect("a pipe can be made");
         let errors = output.try_clone().expect("a pipe has room for another writer");
         let child = command
@@ -82,7 +108,7 @@ impl ExternalStore {
         let address = log
             .by_ref()
             .map_while(Result::ok)
-            .find_map(|line| Some(line.split_once("http://")?.1.trim().to_owned()));
+            .find_map(|line| Some(line.split_once(marker)?.1.split(',').next()?.trim().to_owned()));
         store.address = address.expect("the store prints its address");
         // It would block if nobody read its output.
         thread::spawn(move || log.for_each(drop));

@@ -1,31 +1,11 @@
 //! Runs a real nginx, if installed, with a configuration that `provender` generated.
 
+use std::fs;
 use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::{env, fs, thread};
 
 use super::tls::Authority;
-
-/// Set to `1` where the absence of nginx is a failure, as in CI.
-const REQUIRE: &str = "PROVENDER_REQUIRE_NGINX";
-
-/// The path of nginx, which is often not on a user's `PATH`. Reports a skipped test if it is not
-/// installed.
-pub fn find() -> Option<PathBuf> {
-    let found = super::programs::search_dirs()
-        .into_iter()
-        .map(|directory| directory.join("nginx"))
-        .find(|file| file.is_file());
-    if found.is_none() {
-        assert!(
-            env::var_os(REQUIRE).is_none_or(|value| value != "1"),
-            "{REQUIRE} is set, but there is no nginx"
-        );
-        super::programs::report_skipped("nginx");
-    }
-    found
-}
 
 /// A running nginx, which ends on drop.
 pub struct Nginx {
@@ -81,7 +61,7 @@ impl Nginx {
             if let Ok(Some(status)) = self.child.try_wait() {
                 panic!("nginx ended with {status}: {}", self.errors());
             }
-            thread::yield_now();
+            super::process::pause_polling();
         }
     }
 

@@ -31,6 +31,13 @@ impl Outcome {
         self
     }
 
+    /// Asserts that the command ran and failed: no usage error, signal or panic satisfies this.
+    #[track_caller]
+    pub fn assert_failed(&self) {
+        assert!(matches!(self.code, 1 | 4 | 10..=13), "unexpected exit code\n{self}");
+        assert!(!self.stderr.contains("this is a bug"), "{self}");
+    }
+
     /// Standard output as JSON.
     pub fn json(&self) -> serde_json::Value {
         serde_json::from_str(&self.stdout)
@@ -193,4 +200,9 @@ pub fn send_signal(child: &Child, signal: &str) {
     let script = format!("kill -s {signal} {}", child.id());
     let sent = Command::new("/bin/sh").args(["-c", &script]).status();
     assert!(sent.expect("the shell starts").success(), "the program had ended already");
+}
+
+/// Pauses between two checks of a condition, so that the awaited program gets the processor.
+pub fn pause_polling() {
+    thread::sleep(Duration::from_millis(20));
 }

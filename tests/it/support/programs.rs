@@ -1,4 +1,5 @@
-//! Other programs that tests need, and the note about tests that are skipped without them.
+//! Other programs that tests need, and what happens without them: a test is skipped with a note,
+//! or fails if `CI` is set.
 
 use std::collections::BTreeSet;
 use std::env;
@@ -10,6 +11,9 @@ use parking_lot::Mutex;
 
 /// Where Unix systems have their utilities and servers, whatever `PATH` says.
 const SYSTEM_DIRS: [&str; 4] = ["/usr/bin", "/bin", "/usr/sbin", "/usr/local/sbin"];
+
+/// Lists, separated by spaces, the programs and variables that a CI machine is known to lack.
+const MISSING_TOOLS: &str = "PROVENDER_MISSING_TOOLS";
 
 /// The directories of `PATH`, and then those of the system.
 pub fn search_dirs() -> Vec<PathBuf> {
@@ -26,7 +30,7 @@ pub fn find(name: &str) -> Option<PathBuf> {
         .map(|directory| directory.join(format!("{name}{}", env::consts::EXE_SUFFIX)))
         .find(|file| file.is_file());
     if found.is_none() {
-        report_skipped(&format!("`{name}` on PATH"));
+        report_missing(name, &format!("`{name}` on PATH"));
     }
     found
 }
@@ -35,9 +39,21 @@ pub fn find(name: &str) -> Option<PathBuf> {
 pub fn from_variable(variable: &str) -> Option<PathBuf> {
     let found = env::var_os(variable).map(PathBuf::from);
     if found.is_none() {
-        report_skipped(&format!("a program in {variable}"));
+        report_missing(variable, &format!("a program in {variable}"));
     }
     found
+}
+
+/// Fails the test in CI, and reports it as skipped elsewhere.
+fn report_missing(name: &str, requirement: &str) {
+    let is_ci = env::var_os("CI").is_some_and(|value| !value.is_empty());
+    let known = env::var(MISSING_TOOLS).unwrap_or_default();
+    assert!(
+        !is_ci || known.split_whitespace().any(|tool| tool == name),
+        "with CI set, this test needs {requirement}; to skip it, add `{name}` to {MISSING_TOOLS}"
+    );
+
+    report_skipped(requirement);
 }
 
 /// Reports that tests are skipped because they need `requirement`, once per requirement.

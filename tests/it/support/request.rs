@@ -69,7 +69,8 @@ pub(super) async fn read<S: AsyncRead + Unpin>(
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
     }
-    request.body = buffer.drain(..length).collect::<Vec<u8>>().into();
+    let rest = buffer.split_off(length);
+    request.body = std::mem::replace(buffer, rest).into();
     Ok(Some(request))
 }
 

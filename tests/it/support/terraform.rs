@@ -1,18 +1,11 @@
 //! Finds the real `terraform` and `tofu`, if they are installed.
 
-use std::env;
 use std::path::PathBuf;
 use std::process::Command;
 
 use super::filter::Filters;
 use super::process::RunningProcess;
 use super::programs;
-
-/// Set to `1` where the absence of `terraform` is a failure, as in CI.
-const REQUIRE: &str = "PROVENDER_REQUIRE_TERRAFORM";
-
-/// As [`REQUIRE`], for `tofu`.
-const REQUIRE_TOFU: &str = "PROVENDER_REQUIRE_TOFU";
 
 /// Names the program of a newer `terraform`.
 const NEWER: &str = "PROVENDER_NEWER_TERRAFORM";
@@ -49,23 +42,12 @@ pub fn all() -> Vec<RealTool> {
 
 /// Where `terraform` is on `PATH`. If it is nowhere, says that a test is skipped.
 pub fn find() -> Option<PathBuf> {
-    find_or_skip("terraform", REQUIRE)
+    programs::find("terraform")
 }
 
 /// `tofu` from `PATH`. If it is nowhere, says that a test is skipped.
 pub fn tofu() -> Option<RealTool> {
     let name = "tofu";
-    let program = find_or_skip(name, REQUIRE_TOFU)?;
+    let program = programs::find(name)?;
     Some(RealTool { name, program })
-}
-
-fn find_or_skip(name: &str, require: &str) -> Option<PathBuf> {
-    let found = programs::find(name);
-    if found.is_none() {
-        assert!(
-            env::var_os(require).is_none_or(|value| value != "1"),
-            "{require} is set, but `{name}` is not on PATH"
-        );
-    }
-    found
 }

@@ -129,3 +129,9 @@ fn padded_discovery_document(key: &str, note: &str) -> String {
 fn text(value: &Value) -> &str {
     value.as_str().expect("the vectors have text here")
 }
+
+/// The directory in `PROVENDER_DATA`, with files of public repositories. Their licences keep them
+/// out of this one, so tests that call this are `#[ignore]`d.
+pub fn data_dir() -> PathBuf {
+    std::env::var_os("PROVENDER_DATA").expect("PROVENDER_DATA names the data").into()
+}

@@ -91,7 +91,7 @@ impl ServeArgs {
         serve(session, request, stop, &|start| print_server_start(&printer, start)).await
     }
 
-    fn request(&self, session: &Session<'_>) -> ServeRequest {
+    pub(crate) fn request(&self, session: &Session<'_>) -> ServeRequest {
         let tls = self.tls_cert.as_ref().zip(self.tls_key.as_ref());
         let tls = tls.map(|(certificate, key)| TlsFiles {
             certificate: session.resolve_path(certificate),

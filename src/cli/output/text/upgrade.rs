@@ -3,7 +3,6 @@
 use std::path::Path;
 
 use jiff::Timestamp;
-use similar::TextDiff;
 
 use crate::cli::output::lines::{Lines, sanitize_line};
 use crate::cli::output::printer::Printer;
@@ -144,7 +143,53 @@ fn print_diff(printer: &Printer, file: &EditedFile, dir: &Path) {
     let path = sanitize_line(&file.path_from(dir));
     // `Lines` would escape these prefixes.
     printer.document(&format!("--- a/{path}\n+++ b/{path}\n"));
-    let diff = TextDiff::from_lines(file.old.as_str(), file.new.as_str());
-    let hunks = diff.unified_diff().context_radius(0).to_string();
-    printer.output(hunks.lines().map(|line| line.replace('\t', " ")).collect::<Lines>());
+
+    let hunks = hunk_lines(&file.old, &file.new);
+    printer.output(hunks.iter().map(|line| line.replace('\t', " ")).collect::<Lines>());
+}
+
+/// The hunks of a unified diff without context. An upgrade replaces text only within lines, so
+/// every line keeps its number.
+fn hunk_lines(old: &str, new: &str) -> Vec<String> {
+    let pairs = old.split_inclusive('\n').zip(new.split_inclusive('\n'));
+    let changed: Vec<_> = pairs.enumerate().filter(|(_, (old, new))| old != new).collect();
+
+    let mut lines = Vec::new();
+    for hunk in changed.chunk_by(|(previous, _), (next, _)| previous + 1 == *next) {
+        let first = hunk[0].0 + 1;
+        let range = match hunk.len() {
+            1 => first.to_string(),
+            count => format!("{first},{count}"),
+        };
+        lines.push(format!("@@ -{range} +{range} @@"));
+
+        let removed = hunk.iter().map(|(_, (old, _))| ('-', *old));
+        let added = hunk.iter().map(|(_, (_, new))| ('+', *new));
+        for (sign, line) in removed.chain(added) {
+            lines.push(format!("{sign}{}", line.trim_end_matches(['\r', '\n'])));
+            if !line.ends_with('\n') {
+                lines.push(r"\ No newline at end of file".to_owned());
+            }
+        }
+    }
+    lines
+}
+
+#[cfg(test)]
+mod tests {
+    use super::hunk_lines;
+
+    #[test]
+    fn adjacent_changes_share_a_hunk() {
+        assert_eq!(
+            hunk_lines("a\r\nb\r\nc\r\nd\r\n", "A\r\nB\r\nc\r\nD\r\n"),
+            ["@@ -1,2 +1,2 @@", "-a", "-b", "+A", "+B", "@@ -4 +4 @@", "-d", "+D"]
+        );
+    }
+
+    #[test]
+    fn missing_final_newline_is_marked() {
+        let marker = r"\ No newline at end of file";
+        assert_eq!(hunk_lines("a\nb", "a\nB"), ["@@ -2 +2 @@", "-b", marker, "+B", marker]);
+    }
 }

@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
-use sha2::{Digest, Sha256, Sha512};
+use sha2::{Digest, Sha512};
 
 use crate::configuration::eval::error::EvalError;
 use crate::configuration::eval::functions::arguments::Arguments;
 use crate::configuration::eval::functions::definition::Function;
 use crate::configuration::eval::functions::encodings::{decode_utf8, hex};
+use crate::hash::Sha256Hasher;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use md5::Md5;
@@ -19,12 +20,14 @@ pub(super) const FUNCTIONS: &[Function] = &[
     ("dirname", 1..=1, |it| Ok(dir_name(&it.string(0)?).into())),
     ("file", 1..=1, |it| decode_utf8(read_file(it)?)),
     ("filebase64", 1..=1, |it| Ok(STANDARD.encode(read_file(it)?).into())),
-    ("filebase64sha256", 1..=1, |it| Ok(STANDARD.encode(Sha256::digest(read_file(it)?)).into())),
+    ("filebase64sha256", 1..=1, |it| {
+        Ok(STANDARD.encode(Sha256Hasher::digest(read_file(it)?)).into())
+    }),
     ("filebase64sha512", 1..=1, |it| Ok(STANDARD.encode(Sha512::digest(read_file(it)?)).into())),
     ("fileexists", 1..=1, |it| Ok(it.files.exists(&path(it)?)?.into())),
     ("filemd5", 1..=1, |it| Ok(hex(&Md5::digest(read_file(it)?)))),
     ("filesha1", 1..=1, |it| Ok(hex(&Sha1::digest(read_file(it)?)))),
-    ("filesha256", 1..=1, |it| Ok(hex(&Sha256::digest(read_file(it)?)))),
+    ("filesha256", 1..=1, |it| Ok(hex(&Sha256Hasher::digest(read_file(it)?)))),
     ("filesha512", 1..=1, |it| Ok(hex(&Sha512::digest(read_file(it)?)))),
 ];
 

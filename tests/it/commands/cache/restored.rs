@@ -31,7 +31,10 @@ fn restore(path: &Path, of_files: u32, of_dirs: u32) {
     for entry in fs::read_dir(path).into_iter().flatten() {
         restore(&entry.unwrap().path(), of_files, of_dirs);
     }
-    _ = lchown(path, Some(4321), Some(4321));
+    if let Err(error) = lchown(path, Some(4321), Some(4321)) {
+        assert!(!rustix::process::geteuid().is_root(), "cannot change the owner: {error}");
+        crate::support::programs::report_skipped("root, to give files to another user");
+    }
     let mode = if path.is_dir() { of_dirs } else { of_files };
     fs::set_permissions(path, PermissionsExt::from_mode(mode)).unwrap();
 }

@@ -15,7 +15,23 @@ fn providers_lock_takes_the_options_of_terraform() {
     for platform in [LINUX, "darwin_arm64"] {
         assert!(lock.contains(&fixture.registry.h1("acme/net", "1.0.0", platform)), "{lock}");
     }
-    assert!(!fixture.cx.work_dir().join("a/.provender.lock.hcl").exists());
+}
+
+#[cfg(unix)]
+#[test]
+fn providers_lock_writes_no_module_lock() {
+    use crate::commands::install::modules;
+
+    let fixture = modules::scene();
+    let module_lock = fixture.cx.work_dir().join(".provender.lock.hcl");
+    fixture.cx.write("main.tf", modules::far());
+    fixture.install([]).expect_code(0);
+
+    fixture.run(["providers", "lock", &format!("-platform={LINUX}")]).expect_code(0);
+    assert!(!module_lock.exists());
+
+    fixture.run(["lock", "--platform", LINUX]).expect_code(0);
+    assert!(module_lock.exists());
 }
 
 #[test]

@@ -6,7 +6,7 @@ use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::symlink;
 
 use super::modules::{far, scene};
-use crate::commands::fixture::{Fixture, HOST, LINUX};
+use crate::commands::fixture::{Fixture, HOST, LINUX, module};
 use crate::commands::module_fixture::call;
 
 /// Runs all checks of a tree; all have to refuse it, and to say why.
@@ -148,4 +148,30 @@ fn a_provider_that_only_a_remote_state_may_require_is_checked() {
         fixture.cx.write(&format!(".terraform/providers/{HOST}/acme/net/1.0.0/{LINUX}/evil"), "");
     fixture.install(["--locked"]).expect_code(0);
     assert!(!planted.exists());
+}
+
+#[test]
+fn locked_install_agrees_with_lock_check_after_an_edit() {
+    let net = module([("acme/net", "")]);
+    let edits = [
+        (format!("# a comment\n{net}{}", far()), true),
+        (far(), true),
+        (module([("acme/net", "2.0.0")]) + &far(), false),
+        (module([("acme/dns", "")]) + &far(), false),
+        (far().replace("\"far\"", "\"renamed\""), false),
+        ("locals {}\n".to_owned(), false),
+    ];
+
+    let fixture = scene();
+    fixture.cx.write("main.tf", net + &far());
+    fixture.run(["lock", "--platform", LINUX]).expect_code(0);
+
+    for (text, is_current) in edits {
+        fixture.cx.write("main.tf", &text);
+        let check = fixture.run(["lock", "--check", "--platform", LINUX]);
+
+        for outcome in [check, fixture.install(["--locked"])] {
+            assert_eq!(outcome.code == 0, is_current, "{text}\n{outcome}");
+        }
+    }
 }

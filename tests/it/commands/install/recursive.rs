@@ -429,19 +429,17 @@ fn unreadable_directory_is_reported_and_the_rest_installed() {
     let fixture = two_roots();
     let closed = fixture.cx.work_dir().join("b/c");
     fs::set_permissions(&closed, fs::Permissions::from_mode(0o000)).unwrap();
-    let is_open = fs::read_dir(&closed).is_ok();
-    let outcome = recursive(&fixture, []);
+    let outcome = fixture.cx.run_unprivileged(&["install", "--recursive", "--platform", LINUX]);
     fs::set_permissions(&closed, fs::Permissions::from_mode(0o755)).unwrap();
-    if is_open {
-        return; // Nothing is closed to this user.
-    }
+    let Some(outcome) = outcome else { return };
     assert_snapshot!(outcome, @"
     code: 0
     --- stdout
     installed 1 provider into `a` in [TIME]
     --- stderr
     warning: skipping root modules: cannot read the directory `b/c`: Permission denied (os error 13)
-    installed `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
+    action     address                         versions  roots
+    installed  registry.example.test/acme/net  1.1.0     1
     ");
 }
 

@@ -115,7 +115,7 @@ fn a_web_server_without_the_header_for_modules_is_reported() {
     error: cannot install module `registry.example.test/acme/far/any`
       caused by: the response from `http://localhost:[PORT]/m/acme/far/any/2.0.0/download` has no `X-Terraform-Get` header with the location of module `registry.example.test/acme/far/any` 2.0.0
 
-    hint: if this server has a mirror, configure it to send `X-Terraform-Get: ./module.zip` with every file named `download`, as `client/nginx.conf` in the mirror does
+    hint: if this server has a mirror, configure it to send `X-Terraform-Get: ./module.zip` with every file named `download`
     ");
     install(&fixture, ["--tool", "tofu", &far(""), "--dir", "new"]).expect_code(0);
     let page = format!("module \"page\" {{\n  source = \"{}\"\n}}\n", fixture.server.url("/page"));

@@ -8,6 +8,7 @@ use super::buckets::is_read_like_a_directory;
 use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::commands::module_fixture::{call, file};
 use crate::support::archive::{release_entries, zip};
+use crate::support::external_store::ExternalStore;
 use crate::support::oci::{OciAuth, TestOciRegistry};
 use crate::support::server::Transport;
 use crate::support::{Fault, Outcome, ProviderSpec, Reply, TestServer};
@@ -87,6 +88,55 @@ fn opentofu_finds_the_packages_of_the_publisher() {
 fn registry_is_listed_verified_and_read_like_a_directory() {
     let (fixture, oci) = fixture(["1.0.0", "1.1.0+b1", "1.2.0-Beta1"]);
     is_read_like_a_directory(&fixture, &oci.url("m"));
+}
+
+#[test]
+fn docker_registry_is_listed_verified_and_read_like_a_directory() {
+    let net = net().version("1.0.0").version("1.1.0+b1").version("1.2.0-Beta1");
+    let fixture = Fixture::with_providers([net]);
+    let Some(registry) = ExternalStore::oci(&fixture.cx) else { return };
+
+    is_read_like_a_directory(&fixture, &format!("oci://{}/m", registry.address));
+}
+
+#[test]
+fn tofu_installs_the_allowed_version_from_docker_registry() {
+    let platform = provender::address::Platform::current().to_string();
+    let net = ProviderSpec::new("acme/net").platforms([&platform]);
+    let mut fixture =
+        Fixture::with_providers([net.version("1.0.0").payload_size(18 << 20).version("1.1.0")]);
+    let Some(registry) = ExternalStore::oci(&fixture.cx) else { return };
+    let Some(tofu) = crate::support::terraform::tofu() else { return };
+
+    let url = format!("oci://{}/m", registry.address);
+    mirror(&fixture, &url, &["--platform", &platform]).expect_code(0);
+    fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@1.1.0\" {{}}\n"));
+    mirror(&fixture, &url, &["--platform", &platform]).expect_code(0);
+
+    let template = format!("{}/m/${{hostname}}/${{namespace}}/${{type}}", registry.address);
+    fixture.cx.config(&format!(
+        "provider_installation {{\n  oci_mirror {{\n    repository_template = \"{template}\"\n  }}\n}}\n"
+    ));
+    fixture.root([("acme/net", ">= 1.0")]);
+    fixture.cx.run_program(&tofu.program, ["init", "-no-color"]).expect_code(0);
+
+    let lock = fixture.lock_file().unwrap();
+    assert!(lock.contains(&fixture.registry.h1("acme/net", "1.0.0", &platform)), "{lock}");
+}
+
+#[test]
+fn module_is_installed_from_docker_registry() {
+    let fixture = super::modules::scene();
+    super::modules::publish(&fixture, "acme/small/any", &["1.0.0"], &[file("main.tf", "# small")]);
+    let Some(registry) = ExternalStore::oci(&fixture.cx) else { return };
+
+    let url = format!("oci://{}/m", registry.address);
+    let address = format!("{HOST}/acme/small/any");
+    fixture.run(["mirror", &address, "--to", &url]).expect_code(0);
+
+    fixture.cx.write("main.tf", call("small", &format!("{url}/modules/{address}")));
+    fixture.run(["install", "--no-cache", "--tool", "tofu", "--modules-only"]).expect_code(0);
+    assert_eq!(fixture.cx.read(".terraform/modules/small/main.tf"), "# small");
 }
 
 #[test]

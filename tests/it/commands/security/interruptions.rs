@@ -225,7 +225,7 @@ fn interrupted_prompt_for_a_token_turns_the_echo_on_again() {
     let mut child = command.stderr(std::process::Stdio::null()).spawn().unwrap();
     while has_echo() {
         assert_eq!(child.try_wait().unwrap(), None);
-        std::thread::yield_now();
+        crate::support::process::pause_polling();
     }
     crate::support::process::send_signal(&child, "TERM");
     assert_eq!(child.wait().unwrap().code(), Some(130));

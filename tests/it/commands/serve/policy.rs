@@ -19,6 +19,7 @@ fn await_status(server: &MirrorServer, path: &str, status: u16) {
     let start = Instant::now();
     while server.get(path).status() != status {
         assert!(start.elapsed().as_secs() < 60, "{path} never had status {status}");
+        crate::support::process::pause_polling();
     }
 }
 

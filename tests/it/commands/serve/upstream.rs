@@ -53,6 +53,7 @@ fn repeat_until(condition: impl Fn() -> bool) {
     let deadline = Instant::now() + Duration::from_secs(120);
     while !condition() {
         assert!(Instant::now() < deadline, "the response does not change");
+        crate::support::process::pause_polling();
     }
 }
 

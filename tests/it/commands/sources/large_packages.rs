@@ -124,6 +124,28 @@ fn provider_comes_from_a_network_mirror() {
 }
 
 #[test]
+fn provider_must_match_the_only_h1_of_a_network_mirror() {
+    let mut fixture = provider_fixture();
+    mirror_provider(&fixture, "mirror");
+    let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
+    use_only(&mut fixture, "network_mirror", &format!("url = \"{}\"", server.url("/")));
+
+    let archive = format!("terraform-provider-net_1.0.0_{LINUX}.zip");
+    let list_only = |h1: &str| {
+        let entry = serde_json::json!({ "url": archive, "hashes": [h1] });
+        let document = serde_json::json!({ "archives": { LINUX: entry } });
+        fixture.cx.write(&format!("mirror/{NET}/1.0.0.json"), document.to_string());
+    };
+
+    list_only("h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=");
+    let outcome = fixture.install_in("root", ["--no-cache"]).expect_code(10);
+    assert!(outcome.stderr.contains("the mirror lists"), "{outcome}");
+
+    list_only(&fixture.registry.h1("acme/net", "1.0.0", LINUX));
+    install_provider(&fixture, ["--no-cache"], Origin::Elsewhere);
+}
+
+#[test]
 fn provider_passes_through_an_oci_registry() {
     let mut fixture = provider_fixture();
     let oci = TestOciRegistry::start(OciAuth::None);

@@ -323,11 +323,8 @@ fn a_pipe_in_place_of_the_lock_file_is_not_waited_for() {
     let fixture = installed();
     let path = fixture.cx.work_dir().join(".terraform.lock.hcl");
     fs::remove_file(&path).unwrap();
-    let made = std::process::Command::new("mkfifo").arg(&path).status();
-    if !made.is_ok_and(|status| status.success()) {
-        crate::support::programs::report_skipped("`mkfifo`");
-        return;
-    }
+    let Some(mkfifo) = crate::support::programs::find("mkfifo") else { return };
+    fixture.cx.run_program(&mkfifo, [&path]).expect_code(0);
     for arguments in [&[][..], &["--registry"]] {
         let outcome = verify(&fixture, arguments).expect_code(1);
         assert!(outcome.stderr.contains("a pipe or device"), "{outcome}");

@@ -227,13 +227,13 @@ fn damaged_catalog_hides_no_other_problem_and_is_not_changed() {
     assert_eq!(fixture.cx.read(&path), "{ mine");
 }
 
-/// Takes all rights to a file or directory away; `false` for a user who can read everything.
+/// Runs `mirror verify --json` after removing all permissions of `path`.
 #[cfg(unix)]
-fn remove_permissions(path: &std::path::Path) -> bool {
+fn verify_without_access(fixture: &Fixture, path: &std::path::Path) -> Option<Outcome> {
     use std::os::unix::fs::PermissionsExt;
     fs::set_permissions(path, fs::Permissions::from_mode(0o0)).unwrap();
-    fs::read_dir(path).is_err_and(|error| error.kind() == std::io::ErrorKind::PermissionDenied)
-        || fs::read(path).is_err_and(|error| error.kind() == std::io::ErrorKind::PermissionDenied)
+
+    fixture.cx.run_unprivileged(&["mirror", "verify", "--mirror", "mirror", "--json"])
 }
 
 #[cfg(unix)]
@@ -244,8 +244,8 @@ fn directory_that_cannot_be_read_hides_no_other_problem() {
     let dir = fixture.mirrored("other");
     fs::create_dir(&dir).unwrap();
     write(&fixture, &archive("1.1.0", LINUX), "damaged");
-    if remove_permissions(&dir) {
-        let outcome = verify(&fixture, &["--json"]).expect_code(10);
+    if let Some(outcome) = verify_without_access(&fixture, &dir) {
+        let outcome = outcome.expect_code(10);
         assert_eq!(problems(&outcome), ["mismatch 1.1.0 linux_amd64"]);
     }
     fs::set_permissions(&dir, fs::Permissions::from_mode(0o755)).unwrap();
@@ -256,8 +256,8 @@ fn directory_that_cannot_be_read_hides_no_other_problem() {
 fn archive_that_cannot_be_read_is_not_verified() {
     let fixture = mirrored();
     let path = file(&fixture, &archive("1.0.0", LINUX));
-    if remove_permissions(&path) {
-        let outcome = verify(&fixture, &["--json"]).expect_code(1);
+    if let Some(outcome) = verify_without_access(&fixture, &path) {
+        let outcome = outcome.expect_code(1);
         let document = outcome.result();
         assert_eq!(document["summary"]["verified"], 3, "{outcome}");
     }
@@ -430,6 +430,7 @@ fn fix_rejects_a_republished_release() {
     fixture.registry = registry;
     write(&fixture, &archive("1.0.0", LINUX), "damaged");
     let damaged = packages(&fixture);
+    assert!(damaged.iter().any(|line| line.contains("net.json ")), "{damaged:?}");
     let outcome = verify(&fixture, &["--fix", "--no-cache"]).expect_code(10);
     assert!(outcome.stderr.contains("--replace"), "{outcome}");
     assert_eq!(packages(&fixture), damaged);

@@ -1,10 +1,12 @@
 //! The list, which a new parser of hostile input joins.
 
-use super::{configurations, documents, http, logins, modules, packages, syntax, texts};
+use super::{
+    configurations, documents, http, logins, modules, packages, server, syntax, terragrunt, texts,
+};
 
 /// One thing to feed.
 pub(crate) struct Target {
-    /// Its name, also of its file in `fuzz/fuzz_targets`.
+    /// The argument of `fuzz/run`.
     pub(crate) name: &'static str,
     /// Inputs to begin from.
     pub(crate) seeds: fn() -> Vec<Vec<u8>>,
@@ -27,6 +29,8 @@ pub(crate) const TARGETS: &[Target] = targets! {
     texts: versions addresses names;
     documents: lock_file project_file shasums registry_answers discovery_answer mirror_documents catalog receipt;
     configurations: module_configuration state cli_configuration;
+    terragrunt: terragrunt_unit;
+    server: server_request upload;
     syntax: native_syntax;
     logins: login_service login_answers credentials;
     modules: module_source module_answers module_lock module_archive;

@@ -13,7 +13,9 @@ mod list;
 mod logins;
 mod modules;
 mod packages;
+mod server;
 mod syntax;
+mod terragrunt;
 mod texts;
 
 pub(crate) use list::{TARGETS, Target};

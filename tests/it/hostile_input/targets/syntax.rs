@@ -1,6 +1,7 @@
 //! The reader of native syntax, beside the crate `hcl-edit`.
 
 use hcl_edit::Span;
+use hcl_edit::expr::Expression;
 use hcl_edit::structure::{BlockLabel, Body as TheirBody};
 use provender::hcl::structure::Body;
 use provender::hcl::{parse_expression, parse_template, scan, with_large_stack};
@@ -14,12 +15,22 @@ pub(super) mod seeds {
         let expressions = texts_of(&["native-syntax.json"]);
         let arguments = expressions.iter().map(|it| [b"a = ", &**it, b"\n"].concat());
         let files = texts_of(&["config-scan.json"]).into_iter();
-        files.chain(arguments).collect()
+        let heredoc = b"a = <<-A\r\n  b = ${c}\r\n  A\r\nd {\r\n}\r\n".to_vec();
+        files.chain(arguments).chain(operator_pairs()).chain([heredoc]).collect()
+    }
+
+    fn operator_pairs() -> impl Iterator<Item = Vec<u8>> {
+        const OPERATORS: [&str; 14] =
+            ["||", "&&", "==", "!=", "<", "<=", ">", ">=", "+", "-", "*", "/", "%", "? e :"];
+
+        OPERATORS.into_iter().flat_map(|first| {
+            OPERATORS.map(|second| format!("a = b {first} c {second} d\n").into_bytes())
+        })
     }
 }
 
-/// What `hcl-edit` accepts has the same arguments and blocks in the same places, but for its departures from the tools:
-/// where a heredoc ends, and where a line may end.
+/// What `hcl-edit` accepts has the same arguments, expressions and blocks at the same offsets, except
+/// where it departs from the tools: where a heredoc ends, and where a line may end.
 pub(super) fn native_syntax(input: &[u8]) {
     let Ok(text) = std::str::from_utf8(input) else {
         return;
@@ -33,21 +44,71 @@ pub(super) fn native_syntax(input: &[u8]) {
 
 fn compare(text: &str) {
     let ours = scan(text);
-    if text.contains("<<") || text.contains('\r') {
+    if text.replace("\r\n", "").contains('\r') {
         return;
     }
     let Ok(theirs) = hcl_edit::parser::parse_body(text) else {
         return;
     };
     match ours {
-        Ok(ours) => assert_eq!(outline(&ours), their_outline(&theirs)),
+        Ok(ours) => {
+            assert_eq!(outline(&ours), their_outline(&theirs));
+            compare_expressions(&ours, &theirs);
+        }
+        // `hcl-edit` ends a heredoc at any line that starts with its delimiter.
+        Err(_) if text.contains("<<") => {}
         Err(error) => assert!(
-            text[error.offset..].starts_with('\n')
+            text[error.offset..].starts_with(['\r', '\n'])
                 || is_behind_line_end(&theirs, text, error.offset),
             "{error} at {}",
             error.offset
         ),
     }
+}
+
+/// Our syntax tree keeps no parentheses, so it must not change if they show how `hcl-edit` groups
+/// the operands.
+fn compare_expressions(ours: &Body<'_>, theirs: &TheirBody) {
+    for (our, their) in ours.attributes.iter().zip(theirs.attributes()) {
+        if let Ok(expression) = parse_expression(our.expression)
+            && let Some(grouped) = parenthesize(&their.value)
+        {
+            assert_eq!(parse_expression(&grouped).ok(), Some(expression), "{grouped}");
+        }
+    }
+
+    for (our, their) in ours.blocks.iter().zip(theirs.blocks()) {
+        compare_expressions(&our.body, &their.body);
+    }
+}
+
+/// The expression with parentheses around each operation; `None` if it has other parts than names,
+/// operators and lists.
+#[expect(clippy::wildcard_enum_match_arm, reason = "the other kinds are not compared")]
+fn parenthesize(expression: &Expression) -> Option<String> {
+    Some(match expression {
+        Expression::Variable(name) => name.as_str().to_owned(),
+        Expression::Parenthesis(group) => parenthesize(group.inner())?,
+        Expression::Array(items) => {
+            let items: Option<Vec<_>> = items.iter().map(parenthesize).collect();
+            format!("[{}]", items?.join(", "))
+        }
+        Expression::UnaryOp(unary) => {
+            format!("({}{})", unary.operator.as_str(), parenthesize(&unary.expr)?)
+        }
+        Expression::BinaryOp(binary) => {
+            let left = parenthesize(&binary.lhs_expr)?;
+            let right = parenthesize(&binary.rhs_expr)?;
+            format!("({left} {} {right})", binary.operator.as_str())
+        }
+        Expression::Conditional(choice) => {
+            let condition = parenthesize(&choice.cond_expr)?;
+            let then = parenthesize(&choice.true_expr)?;
+            let otherwise = parenthesize(&choice.false_expr)?;
+            format!("({condition} ? {then} : {otherwise})")
+        }
+        _ => return None,
+    })
 }
 
 /// Whether the place is in the value of an argument, behind the end of a line.

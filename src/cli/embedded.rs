@@ -1,0 +1,37 @@
+//! Runs `serve` inside another program, so that a fuzzer sees its coverage.
+
+use std::future::pending;
+
+use url::Url;
+
+use crate::cli::definition::{Cli, Command};
+use crate::cli::output::Format;
+use crate::cli::run::plain_printer;
+use crate::cli::session::Session;
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::server::serve;
+use crate::settings::Environment;
+
+/// Runs the command line `args` of `serve` until the future is dropped, and passes the server's URL
+/// to `on_start`. Sets neither a logger nor a panic hook.
+///
+/// # Errors
+///
+/// Fails if `args` is another command line, or if the server cannot start.
+pub async fn serve_embedded(
+    args: &[&str],
+    environment: &Environment,
+    on_start: &dyn Fn(&Url),
+) -> Result<(), Diagnostic> {
+    let cli: Cli = clap::Parser::try_parse_from(args)
+        .map_err(|error| Diagnostic::from_error(ExitCode::Usage, &error))?;
+    let Command::Serve(command) = &cli.command else {
+        return Err(ExitCode::Usage.error("the command is not `serve`"));
+    };
+
+    let printer = plain_printer(Format::Text);
+    let session = Session::new(&cli.global, &cli.command.options(), environment, printer)?;
+    let request = command.request(&session);
+
+    Box::pin(serve(&session, request, pending(), &|start| on_start(start.url.as_url()))).await
+}

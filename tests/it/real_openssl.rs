@@ -1,0 +1,164 @@
+//! Tests each algorithm that we add to those of `ring` against `s_server` of OpenSSL 3.
+
+use std::fs;
+use std::io::{BufRead, BufReader};
+use std::path::PathBuf;
+use std::process::{Child, Command, Stdio};
+
+use provender::http::{Client, ClientOptions, GetRequest};
+use tempfile::TempDir;
+
+use crate::support::programs;
+
+/// The options with which `openssl req` signs by RSA-PSS.
+const PSS_OPTIONS: &str = "-sigopt rsa_padding_mode:pss -sigopt rsa_pss_saltlen:digest";
+
+/// An authority, and a certificate that it has issued for 127.0.0.1.
+struct Fixture {
+    program: PathBuf,
+    dir: TempDir,
+}
+
+impl Fixture {
+    /// `key` is the value of `-newkey` for both keys, and `signature` has the options for signing.
+    fn new(key: &str, signature: &str) -> Option<Self> {
+        let program = programs::find("openssl")?;
+        let fixture = Self { program, dir: tempfile::tempdir().unwrap() };
+
+        let request = format!("req -x509 -config /dev/null -noenc -newkey {key} {signature}");
+        for options in [
+            "-subj /CN=authority -addext basicConstraints=CA:TRUE -keyout ca.key -out ca.pem",
+            "-subj /CN=server -addext subjectAltName=IP:127.0.0.1 -CA ca.pem -CAkey ca.key \
+             -keyout server.key -out server.der -outform DER",
+        ] {
+            let output = fixture.openssl(&format!("{request} {options}")).output().unwrap();
+            assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        }
+
+        let response = "HTTP/1.0 200 OK\r\nContent-Length: 2\r\n\r\nok";
+        fs::write(fixture.dir.path().join("response"), response).unwrap();
+        Some(fixture)
+    }
+
+    fn ecdsa(curve: &str, hash: &str) -> Option<Self> {
+        Self::new(&format!("ec -pkeyopt ec_paramgen_curve:{curve}"), &format!("-{hash}"))
+    }
+
+    fn openssl(&self, arguments: &str) -> Command {
+        let mut command = Command::new(&self.program);
+        command.current_dir(&self.dir).env("OPENSSL_CONF", "/dev/null");
+        command.args(arguments.split_whitespace()).stdin(Stdio::null());
+        command
+    }
+
+    /// Starts a server with these options, and requests a file from it.
+    async fn get(&self, options: &str) -> Result<(), String> {
+        let mut command = self.openssl(&format!(
+            "s_server -accept 127.0.0.1:0 -HTTP -cert server.der -certform DER -key server.key \
+             -cipher ECDHE:@SECLEVEL=0 {options}"
+        ));
+        command.stdout(Stdio::piped()).stderr(Stdio::null());
+        let mut server = Server(command.spawn().unwrap());
+        let url = format!("https://{}/response", server.address()).parse().unwrap();
+
+        let ca_files = vec![self.dir.path().join("ca.pem")];
+        let client = Client::new(ClientOptions { ca_files, ..ClientOptions::default() }).unwrap();
+        let request = GetRequest::new(url, 10);
+        let response = client.get(&request).await.map_err(|error| format!("{error:?}"))?;
+
+        assert_eq!(response.body, b"ok");
+        Ok(())
+    }
+
+    async fn assert_accepted(&self, options: &str) {
+        assert_eq!(self.get(options).await, Ok(()), "{options}");
+    }
+
+    async fn assert_bad_signature(&self) {
+        let error = self.get("").await.unwrap_err();
+        assert!(error.contains("BadSignature"), "{error}");
+    }
+
+    /// Changes one bit of the signature, which is the last field of the certificate.
+    fn corrupt_signature(&self) {
+        let path = self.dir.path().join("server.der");
+        let mut certificate = fs::read(&path).unwrap();
+        *certificate.last_mut().unwrap() ^= 1;
+        fs::write(path, certificate).unwrap();
+    }
+}
+
+/// A running `s_server`, which ends with this value.
+struct Server(Child);
+
+impl Server {
+    /// Waits until the server listens, and returns `HOST:PORT`.
+    fn address(&mut self) -> String {
+        BufReader::new(self.0.stdout.as_mut().unwrap())
+            .lines()
+            .find_map(|line| line.unwrap().strip_prefix("ACCEPT ").map(str::to_owned))
+            .expect("the server starts")
+    }
+}
+
+impl Drop for Server {
+    fn drop(&mut self) {
+        // Both fail only if the server has already exited.
+        let _killed = self.0.kill();
+        let _ended = self.0.wait();
+    }
+}
+
+#[tokio::test]
+async fn ecdsa_accepts_only_valid_signatures() {
+    for (curve, hash) in [
+        ("P-256", "SHA512"),
+        ("P-384", "SHA512"),
+        ("P-521", "SHA256"),
+        ("P-521", "SHA384"),
+        ("P-521", "SHA512"),
+    ] {
+        let Some(fixture) = Fixture::ecdsa(curve, hash) else { return };
+        fixture.assert_accepted(&format!("-tls1_2 -sigalgs ECDSA+{hash}")).await;
+
+        fixture.corrupt_signature();
+        fixture.assert_bad_signature().await;
+    }
+}
+
+#[tokio::test]
+async fn rsa_accepts_only_valid_signatures() {
+    for (bits, scheme, hash) in [
+        (1024, "RSA", "SHA256"),
+        (1024, "RSA", "SHA384"),
+        (1024, "RSA", "SHA512"),
+        (1024, "RSA-PSS", "SHA256"),
+        (1024, "RSA-PSS", "SHA384"),
+        // This hash and its salt do not fit in 1024 bits.
+        (1536, "RSA-PSS", "SHA512"),
+        // The adapter passes these on to `ring`.
+        (2048, "RSA", "SHA256"),
+        (2048, "RSA-PSS", "SHA256"),
+    ] {
+        let padding = if scheme == "RSA-PSS" { PSS_OPTIONS } else { "" };
+        let signature = format!("-{hash} {padding}");
+        let Some(fixture) = Fixture::new(&format!("rsa:{bits}"), &signature) else { return };
+        fixture.assert_accepted(&format!("-tls1_2 -sigalgs {scheme}+{hash}")).await;
+
+        fixture.corrupt_signature();
+        fixture.assert_bad_signature().await;
+    }
+}
+
+#[tokio::test]
+async fn rsa_key_below_1024_bits_is_refused() {
+    let Some(fixture) = Fixture::new("rsa:1016", "-SHA256") else { return };
+    fixture.assert_bad_signature().await;
+}
+
+#[tokio::test]
+async fn p521_key_exchange_works_with_both_tls_versions() {
+    let Some(fixture) = Fixture::ecdsa("P-521", "SHA512") else { return };
+    fixture.assert_accepted("-tls1_2 -groups P-521").await;
+    fixture.assert_accepted("-tls1_3 -groups P-521").await;
+}
