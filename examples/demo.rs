@@ -43,7 +43,7 @@ const SETTINGS: &str = if cfg!(windows) {
 /// The exit code of a failed verification.
 const VERIFICATION_FAILED: i32 = 10;
 
-/// What a user would write.
+/// The `main.tf` of the demo's root module.
 const CONFIGURATION: &str = r#"terraform {
   required_providers {
     net = {
@@ -57,7 +57,7 @@ const CONFIGURATION: &str = r#"terraform {
 }
 "#;
 
-/// What an operator would add to the rules of a server.
+/// The rule that the demo adds to the server's configuration.
 const DENIAL: &str = r#"deny "acme/net@2.1.0" { reason = "drops routes on upgrade" }"#;
 
 /// Longer than a server takes to notice new rules.
@@ -69,6 +69,7 @@ fn main() -> ExitCode {
         let arguments = std::iter::once("provender".into()).chain(arguments);
         return cli::run(arguments, &Environment::from_process());
     }
+
     match show() {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
@@ -200,6 +201,7 @@ fn caching_server(demo: &Demo, registry: &TestRegistry) -> Result<MirrorServer, 
     demo.write("rules.hcl", "")?;
     // A server ignores `provender.tfrc`, which usually points at itself.
     demo.write("upstream.tfrc", &registry.host_block(HOST))?;
+
     let arguments = "serve cache --pull-through --config rules.hcl";
     println!("$ TF_CLI_CONFIG_FILE=upstream.tfrc provender {arguments} &");
     let mut command = demo.command(&env::current_exe()?, arguments);
@@ -213,16 +215,18 @@ fn caching_server(demo: &Demo, registry: &TestRegistry) -> Result<MirrorServer, 
     print_heading("Deny a version. The server needs no restart.");
     println!("$ echo '{DENIAL}' >> rules.hcl");
     demo.write("rules.hcl", &format!("{DENIAL}\n"))?;
+
     let deadline = Instant::now() + RELOAD_TIMEOUT;
     while server.send(&format!("HEAD /{package}"), &[]).status() == 200 && Instant::now() < deadline
     {
         thread::sleep(Duration::from_millis(50));
     }
+
     show_download(&server, registry, &package, 410)?;
     Ok(server)
 }
 
-/// Where a server has a provider of `acme` for this machine.
+/// The path on a server of the package of `acme/NAME` for this platform.
 fn package_path(name: &str, version: &str) -> String {
     format!("{HOST}/acme/{name}/terraform-provider-{name}_{version}_{}.zip", Platform::current())
 }
@@ -237,9 +241,11 @@ fn show_download(
     println!("$ curl -O {}{path}", server.url);
     registry.clear_requests();
     let response = server.get(path);
-    let status =
-        response.head.lines().next().and_then(|line| line.split_once(' ')).unwrap_or_default().1;
+
+    let status_line = response.head.lines().next().unwrap_or_default();
+    let (_version, status) = status_line.split_once(' ').unwrap_or_default();
     println!("{status} (packages requested from the registry: {})", package_requests(registry));
+
     if response.status() == expected {
         return Ok(());
     }
@@ -257,9 +263,11 @@ fn air_gapped_side(demo: &Demo) -> Outcome {
         demo.dir.join("project/.terraform.lock.hcl"),
         demo.dir.join("offline/.terraform.lock.hcl"),
     )?;
+
     print_heading("The registry has stopped. Across the air gap, there is only the mirror.");
     println!("$ provender serve mirror &");
     let server = MirrorServer::from_command(demo.command(&env::current_exe()?, "serve mirror"));
+
     let path = "settings/provender.tfrc";
     println!("$ curl -fsS {}{path} -o ~/{SETTINGS}", server.url);
     demo.write(&format!("home/{SETTINGS}"), &server.get(path).text())?;
@@ -292,13 +300,14 @@ fn terraform_init(demo: &Demo) -> Outcome {
     Ok(())
 }
 
-/// Versions with real signatures, by a key that is made now.
+/// Starts the public registry. Its releases are signed with a freshly generated key.
 fn registry() -> TestRegistry {
     let platforms = platforms();
     let [first, second, third] = &platforms;
     let provider = |address| {
         ProviderSpec::new(address).platforms([first, second, third]).payload_size(300_000)
     };
+
     TestRegistry::new([
         provider("acme/net")
             .version("1.4.2")

@@ -39,7 +39,7 @@ fn write_seeds() {
     }
 }
 
-fuzz_target!(init: write_seeds(), |input: &[u8]| (TARGET.feed)(input));
+fuzz_target!(init: write_seeds(), |input: &[u8]| (TARGET.run)(input));
 
 #[cfg(not(feature = "link"))]
 fn main() {

@@ -42,6 +42,15 @@
 //! Comments name the source of a rule. "promise 3" is in `SECURITY.md`. "facts/providers 6.4" is in
 //! `docs/facts`, and its test cases are in `tests/vectors`.
 //!
+//! # Terms in comments
+//!
+//! - *The tools* are `terraform` and `tofu`. *The tool* is the one that a run acts for.
+//! - A *call* is a `module` block. Its *own package* is `.terraform/modules/KEY`.
+//! - A *unit* is a root module that Terragrunt runs.
+//! - A *shim* is this program under the name `terraform` or `tofu`.
+//! - A *catalog* holds everything that a mirror knows about one provider or module source.
+//! - "Blocks." marks a function that blocks its thread. See `fs::run_blocking` for async callers.
+//!
 //! # Tests
 //!
 //! Rules for values are tested next to the code. The other tests are one binary, `tests/it`:

@@ -41,9 +41,11 @@ fn measure(bencher: Bencher, run: impl Fn(&Path, &Path) + Sync) {
     let directory = TempDir::new().expect("a temporary directory can be made");
     let archive = directory.path().join("package.zip");
     let unpacked = directory.path().join("unpacked");
+
     write(&archive).expect("the archive can be written");
     fs::create_dir(&unpacked).expect("a directory can be made");
     unpack(&archive, &RootedPath::new(&unpacked), "net").expect("it is a package");
+
     bencher.counter(BytesCount::new(SIZE)).bench(|| run(&archive, &unpacked));
 }
 

@@ -18,6 +18,7 @@ fn versions() -> Vec<Version> {
 fn select(bencher: Bencher, constraints: &str) {
     let available = versions();
     let constraints: VersionConstraints = constraints.parse().expect("they are");
+
     bencher.bench(|| constraints.select(divan::black_box(&available)).is_some());
 }
 
@@ -25,6 +26,7 @@ fn select(bencher: Bencher, constraints: &str) {
 fn all_allowed(bencher: Bencher) {
     let available = versions();
     let constraints: VersionConstraints = ">= 0.1, != 2.0.0".parse().expect("they are");
+
     bencher.bench(|| {
         let available = divan::black_box(&available);
         constraints.allowed(available, Prereleases::Included).len()

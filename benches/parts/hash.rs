@@ -9,7 +9,7 @@ use crate::payload::executable;
 const SIZE: usize = 16 << 20;
 const PIECE: usize = 256 << 10;
 
-/// What the program uses if the processor has SHA instructions.
+/// The hasher that `provender` uses if the processor has SHA instructions.
 #[divan::bench]
 fn sha2(bencher: Bencher) {
     measure(bencher, |pieces| {
@@ -19,7 +19,7 @@ fn sha2(bencher: Bencher) {
     });
 }
 
-/// What it uses otherwise.
+/// The hasher that `provender` uses on other processors.
 #[divan::bench]
 fn ring(bencher: Bencher) {
     measure(bencher, |pieces| {
@@ -33,5 +33,6 @@ fn ring(bencher: Bencher) {
 fn measure(bencher: Bencher, hash: impl Fn(std::slice::Chunks<'_, u8>) -> [u8; 32] + Sync) {
     let bytes = executable(1, SIZE);
     assert_eq!(hash(bytes.chunks(PIECE)), <[u8; 32]>::from(Sha256::digest(&bytes)));
+
     bencher.counter(BytesCount::new(SIZE)).bench(|| hash(divan::black_box(&bytes).chunks(PIECE)));
 }

@@ -24,6 +24,7 @@ fn addr(n: u64) -> ProviderAddr {
 fn lock(n: u64) -> ProviderLock {
     let digest = |platform| Sha256Digest(Sha256::digest(format!("{n} {platform}")).into());
     let zh = (0..PLATFORMS).map(|platform| PackageHash::zh(digest(platform)));
+
     ProviderLock {
         version: Version::new(n, 1, 2),
         constraints: ">= 0.1.0, < 500.0.0".parse().expect("they are"),

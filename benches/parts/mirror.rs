@@ -35,12 +35,14 @@ fn parse_registry_response(bencher: Bencher) {
         json!({"os": os, "arch": arch})
     };
     let platforms: Vec<_> = PLATFORMS.iter().map(platform).collect();
+
     let version = |version: Version| json!({"version": version.to_string(), "protocols": ["5.0"], "platforms": platforms});
     let listed: Vec<_> = versions().map(version).collect();
     let body = json!({ "versions": listed }).to_string();
+
     bencher.counter(ItemsCount::new(PACKAGES)).bench(|| {
-        let answer = AvailableVersions::parse(divan::black_box(body.as_bytes()));
-        answer.expect("it is one").versions.len()
+        let response = AvailableVersions::parse(divan::black_box(body.as_bytes()));
+        response.expect("it is one").versions.len()
     });
 }
 
@@ -70,12 +72,13 @@ fn document(version: &Version) -> VersionDocument {
             .archives
             .insert(platform.parse().expect("it is one"), ArchiveEntry::new(url, hashes));
     }
+
     document
 }
 
 #[divan::bench]
 fn parse_version_documents(bencher: Bencher) {
-    let texts: Vec<String> = versions().map(|v| document(&v).render()).collect();
+    let texts: Vec<String> = versions().map(|version| document(&version).render()).collect();
     bencher.counter(ItemsCount::new(PACKAGES)).bench(|| {
         let parsed = divan::black_box(&texts)
             .iter()
@@ -86,7 +89,7 @@ fn parse_version_documents(bencher: Bencher) {
 
 #[divan::bench]
 fn render_version_documents(bencher: Bencher) {
-    let documents: Vec<VersionDocument> = versions().map(|v| document(&v)).collect();
+    let documents: Vec<VersionDocument> = versions().map(|version| document(&version)).collect();
     bencher.counter(ItemsCount::new(PACKAGES)).bench(|| {
         let rendered = divan::black_box(&documents).iter().map(VersionDocument::render);
         rendered.map(|text| text.len()).sum::<usize>()

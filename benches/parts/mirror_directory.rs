@@ -23,13 +23,18 @@ async fn fill(dir: &TempDir) -> Result<(Mirror, Snapshot), Box<dyn Error>> {
     let addr = ProviderAddr::parse_canonical("registry.example.test/acme/net")?;
     let mut catalog = Catalog::new(CatalogId::Provider(addr.clone()));
     fs::create_dir_all(dir.path().join(catalog.id.package_dir()))?;
+
     let sha256 = Sha256Digest::compute(ARCHIVE);
     for version in versions() {
         let mut release = ProviderRelease::new(version.clone());
         for platform in PLATFORMS {
-            let (addr, version) = (addr.clone(), version.clone());
-            let id = PackageId { addr, version, platform: platform.parse()? };
+            let id = PackageId {
+                addr: addr.clone(),
+                version: version.clone(),
+                platform: platform.parse()?,
+            };
             fs::write(dir.path().join(provider_archive(&id)), ARCHIVE)?;
+
             let package = ProviderPackage {
                 filename: id.archive_name(),
                 sha256,
@@ -42,6 +47,7 @@ async fn fill(dir: &TempDir) -> Result<(Mirror, Snapshot), Box<dyn Error>> {
         }
         catalog.insert(Entry::new(Contents::Provider(release)));
     }
+
     let mirror = Mirror::in_directory(dir.path());
     let mut snapshot = mirror.read(&catalog.id).await?;
     let replace = |stored: &mut Catalog| {
@@ -49,6 +55,7 @@ async fn fill(dir: &TempDir) -> Result<(Mirror, Snapshot), Box<dyn Error>> {
         Ok(())
     };
     mirror.update(&mut snapshot, replace).await?;
+
     Ok((mirror, snapshot))
 }
 
@@ -56,6 +63,7 @@ fn measure(bencher: Bencher, work: impl AsyncFn(&Mirror, &Snapshot)) {
     let dir = TempDir::new().expect("a temporary directory can be made");
     let runtime = Runtime::new().expect("a runtime can be started");
     let (mirror, snapshot) = runtime.block_on(fill(&dir)).expect("a mirror can be written");
+
     let run = move || runtime.block_on(work(&mirror, &snapshot));
     bencher.counter(ItemsCount::new(PACKAGES)).bench_local(run);
 }

@@ -3,7 +3,7 @@
 //! Go executables consist of machine code, tables of growing offsets, and names. Random bytes or
 //! zeros would not be representative for inflating.
 
-/// Every page is of one kind.
+/// The size of a page in bytes. Each page has one kind of content: code, offsets or names.
 const PAGE: usize = 4096;
 
 /// A pseudorandom generator (`SplitMix64`), the same in every run.
@@ -40,69 +40,69 @@ impl SplitMix64 {
 
 /// Generates `size` bytes, which differ for each seed.
 pub(crate) fn executable(seed: u64, size: usize) -> Vec<u8> {
-    let mut numbers = SplitMix64::from(seed);
-    let instructions = words(&mut numbers, 1_200, 2..8, SplitMix64::byte);
-    let names = words(&mut numbers, 900, 3..14, |numbers| {
-        b"etaoinsrhldcumfpgwybvkEPTSC._"[numbers.skewed(29)]
-    });
+    let mut rng = SplitMix64::from(seed);
+    let instructions = words(&mut rng, 1_200, 2..8, SplitMix64::byte);
+    let names = words(&mut rng, 900, 3..14, |rng| b"etaoinsrhldcumfpgwybvkEPTSC._"[rng.skewed(29)]);
+
     let mut bytes = Vec::with_capacity(size + 2 * PAGE);
     while bytes.len() < size {
-        match numbers.below(10) {
-            0..8 => code(&mut bytes, &mut numbers, &instructions),
-            8 => offsets(&mut bytes, &mut numbers),
-            _ => text(&mut bytes, &mut numbers, &names),
+        match rng.below(10) {
+            0..8 => code(&mut bytes, &mut rng, &instructions),
+            8 => offsets(&mut bytes, &mut rng),
+            _ => text(&mut bytes, &mut rng, &names),
         }
     }
+
     bytes.truncate(size);
     bytes
 }
 
 fn words(
-    numbers: &mut SplitMix64,
+    rng: &mut SplitMix64,
     count: usize,
     lengths: std::ops::Range<usize>,
     letter: impl Fn(&mut SplitMix64) -> u8,
 ) -> Vec<Vec<u8>> {
     let mut word = || {
-        let length = lengths.start + numbers.below(lengths.len());
-        (0..length).map(|_| letter(numbers)).collect()
+        let length = lengths.start + rng.below(lengths.len());
+        (0..length).map(|_| letter(rng)).collect()
     };
     (0..count).map(|_| word()).collect()
 }
 
 /// Machine instructions, some with a jump offset, and with repetitions as in compiled code.
-fn code(bytes: &mut Vec<u8>, numbers: &mut SplitMix64, instructions: &[Vec<u8>]) {
+fn code(bytes: &mut Vec<u8>, rng: &mut SplitMix64, instructions: &[Vec<u8>]) {
     let end = bytes.len() + PAGE;
     while bytes.len() < end {
-        match numbers.below(10) {
-            0..2 => repeat(bytes, numbers),
-            2 => bytes.extend_from_slice(&[numbers.byte(), numbers.byte(), 0xff, 0xff]),
-            _ => bytes.extend_from_slice(&instructions[numbers.skewed(instructions.len())]),
+        match rng.below(10) {
+            0..2 => repeat(bytes, rng),
+            2 => bytes.extend_from_slice(&[rng.byte(), rng.byte(), 0xff, 0xff]),
+            _ => bytes.extend_from_slice(&instructions[rng.skewed(instructions.len())]),
         }
     }
 }
 
 /// Repeats some recent bytes.
-fn repeat(bytes: &mut Vec<u8>, numbers: &mut SplitMix64) {
-    let back = numbers.skewed(8 * PAGE) + 1;
+fn repeat(bytes: &mut Vec<u8>, rng: &mut SplitMix64) {
+    let back = rng.skewed(8 * PAGE) + 1;
     let start = bytes.len().saturating_sub(back);
-    let end = bytes.len().min(start + 8 + numbers.below(32));
+    let end = bytes.len().min(start + 8 + rng.below(32));
     bytes.extend_from_within(start..end);
 }
 
 /// A table of growing offsets.
-fn offsets(bytes: &mut Vec<u8>, numbers: &mut SplitMix64) {
-    let mut offset = u32::from(numbers.byte()) << 16;
+fn offsets(bytes: &mut Vec<u8>, rng: &mut SplitMix64) {
+    let mut offset = u32::from(rng.byte()) << 16;
     for _ in 0..PAGE / 8 {
-        offset += 16 << numbers.skewed(3);
+        offset += 16 << rng.skewed(3);
         bytes.extend_from_slice(&offset.to_le_bytes());
         bytes.extend_from_slice(&[0xc0, 0, 0, 0]);
     }
 }
 
-fn text(bytes: &mut Vec<u8>, numbers: &mut SplitMix64, names: &[Vec<u8>]) {
+fn text(bytes: &mut Vec<u8>, rng: &mut SplitMix64, names: &[Vec<u8>]) {
     let end = bytes.len() + PAGE;
     while bytes.len() < end {
-        bytes.extend_from_slice(&names[numbers.skewed(names.len())]);
+        bytes.extend_from_slice(&names[rng.skewed(names.len())]);
     }
 }

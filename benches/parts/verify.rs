@@ -35,7 +35,7 @@ const SIZES: [usize; 8] =
     [96 * MIB, 32 * MIB, 32 * MIB, 32 * MIB, 32 * MIB, 32 * MIB, 32 * MIB, 32 * MIB];
 const PIECE: usize = 64 << 10;
 
-/// The digests of all archives, and of what they contain; bytes are those of the content.
+/// The baseline: hashes all archives and their contents in memory. Throughput counts unpacked bytes.
 #[divan::bench(sample_count = 10)]
 fn contents_in_memory(bencher: Bencher) {
     let archives = Archives::make();
@@ -44,12 +44,13 @@ fn contents_in_memory(bencher: Bencher) {
     });
 }
 
-/// The digests of all archives, and of what they contain; bytes are those of the content.
+/// Verifies a mirror of the same archives. Throughput counts unpacked bytes.
 #[divan::bench(sample_count = 10)]
 fn contents_of_mirror(bencher: Bencher) {
     let archives = Archives::make();
     let bytes: usize = SIZES.iter().sum();
     let mirror = archives.mirror();
+
     let request = VerifyMirrorRequest {
         mirror: Mirror::in_directory(mirror.path()),
         trust: Arc::default(),
@@ -57,6 +58,7 @@ fn contents_of_mirror(bencher: Bencher) {
         jobs: processors(),
     };
     let runtime = tokio::runtime::Runtime::new().expect("a runtime can be had");
+
     bencher.counter(BytesCount::new(bytes)).bench_local(|| {
         let verification = runtime.block_on(verify_mirror(&request, &SilentReporter));
         let (verification, _) = verification.expect("it is a mirror");
@@ -77,6 +79,7 @@ impl Archives {
         let make = |(seed, size): (u64, usize)| {
             thread::spawn(move || archive(seed, size).expect("a vector takes any bytes"))
         };
+
         let makers: Vec<_> = (1..).zip(SIZES).map(make).collect();
         let joined = makers.into_iter().map(JoinHandle::join);
         Self(joined.collect::<Result<_, _>>().expect("none panics"))
@@ -84,25 +87,27 @@ impl Archives {
 
     fn on_all_processors<T>(&self, work: impl Fn(&[u8]) -> T + Sync) {
         let next = AtomicUsize::new(0);
-        let work_off = || {
+        let worker = || {
             while let Some(archive) = self.0.get(next.fetch_add(1, Ordering::Relaxed)) {
                 divan::black_box(work(archive));
             }
         };
+
         thread::scope(|scope| {
             for _ in 0..processors() {
-                scope.spawn(work_off);
+                scope.spawn(worker);
             }
         });
     }
 
-    /// What `terraform providers mirror` would leave, with both hashes.
+    /// Writes the archives as `terraform providers mirror` would, with `h1:` and `zh:` hashes.
     fn mirror(&self) -> TempDir {
         let directory = TempDir::new().expect("a temporary directory can be made");
         let addr =
             ProviderAddr::parse_canonical("registry.example.test/acme/net").expect("it is one");
         let dir = directory.path().join(CatalogId::Provider(addr.clone()).package_dir());
         fs::create_dir_all(&dir).expect("a directory can be made");
+
         let mut index = MirrorIndex::default();
         for (minor, archive) in (0..).zip(&self.0) {
             let id = PackageId {
@@ -112,6 +117,7 @@ impl Archives {
             };
             let path = directory.path().join(provider_archive(&id));
             fs::write(&path, archive).expect("it can be written");
+
             let contents = inspect(&path, "net").expect("it is a package");
             let hashes = [contents.h1_zip, PackageHash::zh(Sha256Digest::compute(archive))];
             let mut document = VersionDocument::default();
@@ -121,6 +127,7 @@ impl Archives {
             fs::write(&path, document.render()).expect("it can be written");
             index.versions.insert(id.version);
         }
+
         fs::write(dir.join("index.json"), index.render()).expect("it can be written");
         directory
     }
@@ -148,7 +155,9 @@ fn digest_of_content(archive: &[u8]) -> Sha256Digest {
     let start =
         usize::try_from(stored.data_start().expect("it is there")).expect("it is in memory");
     let mut content = DeflateDecoder::new(&archive[start..]);
-    let (mut hash, mut buffer) = (Sha256Hasher::new(), vec![0; PIECE]);
+
+    let mut hash = Sha256Hasher::new();
+    let mut buffer = vec![0; PIECE];
     loop {
         match content.read(&mut buffer).expect("it is sound") {
             0 => return Sha256Digest(hash.finalize().into()),

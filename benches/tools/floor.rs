@@ -21,20 +21,24 @@ type Task = (u64, Box<dyn FnOnce() -> io::Result<()> + Send>);
 
 fn main() -> io::Result<()> {
     let (options, archives): (Vec<_>, Vec<_>) =
-        env::args().skip(1).partition(|it| it == "--digests");
+        env::args().skip(1).partition(|argument| argument == "--digests");
+
     let mut tasks: Vec<Task> = Vec::new();
     for path in archives.into_iter().map(PathBuf::from) {
         let file = File::open(&path)?;
         tasks.push((file.metadata()?.len(), Box::new(move || hash(file))));
+
         if options.is_empty() {
             let archive =
                 ZipArchive::new(BufReader::with_capacity(BUFFER_LEN, File::open(&path)?))?;
-            let size = archive.decompressed_size().and_then(|it| it.try_into().ok()).unwrap_or(0);
+            let size =
+                archive.decompressed_size().and_then(|size| size.try_into().ok()).unwrap_or(0);
             tasks.push((size, Box::new(move || inflate(archive))));
             // SHA-256 takes the same time for any bytes, so it need not wait for the real ones.
             tasks.push((size, Box::new(move || hash(io::repeat(0).take(size)))));
         }
     }
+
     run_largest_first(tasks)
 }
 
@@ -42,10 +46,11 @@ fn run_largest_first(mut tasks: Vec<Task>) -> io::Result<()> {
     tasks.sort_by_key(|(size, _)| Reverse(*size));
     let queue = Mutex::new(tasks.into_iter());
     let work = || std::iter::from_fn(|| queue.lock().next()).try_for_each(|(_, task)| task());
+
     let cores = thread::available_parallelism()?.get();
     thread::scope(|scope| {
         let workers: Vec<_> = (0..cores).map(|_| scope.spawn(work)).collect();
-        workers.into_iter().try_for_each(|it| it.join().expect("no task panics"))
+        workers.into_iter().try_for_each(|worker| worker.join().expect("no task panics"))
     })
 }
 

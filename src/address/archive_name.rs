@@ -38,21 +38,23 @@ const PRERELEASES: [&str; 8] =
 impl PackageId {
     /// Whether a file name has the type, version and platform of this package, in any usual
     /// spelling.
-    pub fn matches_filename(&self, filename: &str) -> bool {
+    pub(crate) fn matches_filename(&self, filename: &str) -> bool {
         matches_package(self, filename)
     }
 
     /// Whether a file name has the standard form, but names another package.
-    pub fn is_filename_of_other_package(&self, filename: &str) -> bool {
+    pub(crate) fn is_filename_of_other_package(&self, filename: &str) -> bool {
         is_canonical(filename) && !self.matches_filename(filename)
     }
 }
 
 /// Whether a name has the form `terraform-provider-TYPE_[v]VERSION_PLATFORM.zip`.
 fn is_canonical(filename: &str) -> bool {
-    let rest = filename.strip_prefix("terraform-provider-").and_then(|it| it.strip_suffix(".zip"));
+    let rest =
+        filename.strip_prefix("terraform-provider-").and_then(|rest| rest.strip_suffix(".zip"));
     let parts: Vec<&str> = rest.unwrap_or_default().splitn(3, '_').collect();
     let [_, version, _] = parts[..] else { return false };
+
     version.strip_prefix('v').unwrap_or(version).parse::<Version>().is_ok()
 }
 
@@ -60,14 +62,19 @@ fn matches_package(id: &PackageId, filename: &str) -> bool {
     // `sha256sum` writes `*` before the names of binary files.
     let name = filename.rsplit(['/', '\\', '*']).next().unwrap_or_default().to_lowercase();
     // No file system has longer names.
-    let Some(name) = name.strip_suffix(".zip").filter(|_| name.len() <= 255) else {
+    if name.len() > 255 {
+        return false;
+    }
+    let Some(name) = name.strip_suffix(".zip") else {
         return false;
     };
+
     if parse_standard_name(name).is_some_and(|(ty, version)| {
         ty != id.addr.ty() || version != id.version.to_string().to_lowercase()
     }) {
         return false;
     }
+
     let platforms = platform_spellings(&id.platform);
     let has_version_and_platform = |rest: &str| {
         let mut splits = platforms.iter().flat_map(|platform| split_around(rest, platform));
@@ -76,6 +83,7 @@ fn matches_package(id: &PackageId, filename: &str) -> bool {
             _ => matches_version(before, &id.version) && is_valid_suffix(after),
         })
     };
+
     split_around(name, id.addr.ty()).into_iter().any(|(prefix, rest)| {
         is_valid_prefix(prefix, id.addr.namespace()) && has_version_and_platform(rest)
     })
@@ -86,8 +94,13 @@ fn matches_package(id: &PackageId, filename: &str) -> bool {
 fn parse_standard_name(name: &str) -> Option<(&str, String)> {
     let parts: Vec<&str> = name.strip_prefix("terraform-provider-")?.split('_').collect();
     let [ty, version, _, _, ..] = parts[..] else { return None };
+
     let version = version.strip_prefix('v').unwrap_or(version);
-    let version: Version = version.parse().ok().filter(|_| version.contains('.'))?;
+    if !version.contains('.') {
+        return None;
+    }
+
+    let version: Version = version.parse().ok()?;
     Some((ty, version.to_string()))
 }
 
@@ -97,9 +110,11 @@ fn words(text: &str) -> impl Iterator<Item = &str> {
 
 /// The texts before and after each occurrence of the whole words of `part`.
 fn split_around<'t>(text: &'t str, part: &str) -> Vec<(&'t str, &'t str)> {
-    let [padded, part] = [text, part].map(|it| format!("_{}_", it.replace(SEPARATORS, "_")));
+    let padded = format!("_{}_", text.replace(SEPARATORS, "_"));
+    let part = format!("_{}_", part.replace(SEPARATORS, "_"));
     let starts = padded.match_indices('_').map(|(start, _)| start);
     let starts = starts.filter(|start| padded[*start..].starts_with(&part));
+
     let trimmed = |text: &'t str| text.trim_matches(SEPARATORS);
     starts
         .map(|start| (trimmed(&text[..start]), trimmed(&text[start + part.len() - 2..])))
@@ -121,6 +136,7 @@ fn matches_version(text: &str, version: &Version) -> bool {
         Ok(parsed) => parsed.to_string() == version,
         Err(_) => words(text).eq(words(&version)),
     };
+
     let text = text.strip_prefix('v').unwrap_or(text);
     let shortened =
         text.rsplit_once(SEPARATORS).filter(|(_, last)| VERSION_SUFFIXES.contains(last));
@@ -132,6 +148,7 @@ fn is_valid_suffix(suffix: &str) -> bool {
     let is_digit = |c: char| c.is_ascii_digit();
     let is_prerelease = |word: &str| PRERELEASES.contains(&word.trim_end_matches(is_digit));
     let is_version = suffix.matches('.').count() >= 2 && suffix.contains(is_digit);
+
     words(suffix).next() != Some("64") && !is_version && !words(suffix).any(is_prerelease)
 }
 
@@ -141,6 +158,7 @@ fn platform_spellings(platform: &Platform) -> Vec<String> {
     if platform.os() == "darwin" {
         architectures.extend(["all", "universal"]);
     }
+
     let mut spellings = Vec::new();
     for os in name_with_aliases(platform.os()) {
         for arch in &architectures {
@@ -149,6 +167,7 @@ fn platform_spellings(platform: &Platform) -> Vec<String> {
             spellings.extend(vendors.map(|vendor| format!("{arch}_{vendor}{os}")));
         }
     }
+
     spellings
 }
 
@@ -172,6 +191,7 @@ mod tests {
             version: parts[1].parse().unwrap(),
             platform: parts[2].parse().unwrap(),
         };
+
         assert!(matches_package(&id, &id.archive_name()), "{package}");
         matches_package(&id, filename)
     }
@@ -196,6 +216,7 @@ mod tests {
         ] {
             assert!(matches_name("net 1.2.0 linux_amd64", name), "{name}");
         }
+
         for (package, name) in [
             ("net 1.2.0-rc.1 linux_amd64", "net-1.2.0-RC.1-linux-amd64.zip"),
             ("net 1.2.0-Beta1+b2 darwin_arm64", "net_1.2.0-Beta1+b2_macOS_aarch64.zip"),
@@ -242,6 +263,7 @@ mod tests {
             let name = format!("terraform-provider-{rest}");
             assert!(!matches_name("net 1.2.0 linux_amd64", &name), "{name}");
         }
+
         for (package, name) in [
             ("net 1.2.0 linux_amd64", "extra-net_1.2.0_linux_amd64.zip"),
             ("net 2.1.0-0 linux_amd64", "terraform-provider-net-2_1.0.0_linux_amd64.zip"),

@@ -8,12 +8,12 @@ use globset::{GlobBuilder, GlobMatcher};
 /// A glob for directories. `examples` matches a name at any depth, `modules/*` a path from the
 /// pattern's base directory. `modules/**` also matches `modules` itself.
 #[derive(Debug, Clone)]
-pub struct DirPattern {
-    /// As given.
+pub(crate) struct DirPattern {
+    /// The pattern as the user wrote it.
     text: String,
     /// Takes linear time, since the pattern and the path may be an attacker's.
     pattern: GlobMatcher,
-    /// The directory itself, if the pattern selects all of its contents.
+    /// Matches the directory itself, if the pattern ends with `/**`.
     dir_matcher: Option<GlobMatcher>,
     /// The path from the pattern's base directory to the directory that is searched.
     search_dir: PathBuf,
@@ -21,16 +21,18 @@ pub struct DirPattern {
 
 impl DirPattern {
     /// Ignores a leading `./` and a trailing `/`. The error is a reason for use after a colon.
-    pub fn parse(text: &str) -> Result<Self, String> {
+    pub(crate) fn parse(text: &str) -> Result<Self, String> {
         let path = text.trim_start_matches("./").trim_end_matches('/');
         if path.is_empty() {
             return Err("it names no directory".to_owned());
         }
+
         let path = if path.contains('/') { path.to_owned() } else { format!("**/{path}") };
         let pattern = |text| {
             let glob = GlobBuilder::new(text).literal_separator(true).build();
-            glob.map(|it| it.compile_matcher()).map_err(|error| error.kind().to_string())
+            glob.map(|glob| glob.compile_matcher()).map_err(|error| error.kind().to_string())
         };
+
         Ok(Self {
             text: text.to_owned(),
             pattern: pattern(&path)?,
@@ -42,13 +44,17 @@ impl DirPattern {
     /// The same pattern for a search in `search_dir`, a path from the pattern's base directory.
     /// `None` if it matches that directory, because the user chose the directory explicitly.
     #[must_use]
-    pub fn for_search_in(self, search_dir: &Path) -> Option<Self> {
+    pub(crate) fn for_search_in(self, search_dir: &Path) -> Option<Self> {
         let is_excluded = search_dir.ancestors().any(|dir| self.matches(dir));
-        (!is_excluded).then(|| Self { search_dir: search_dir.to_owned(), ..self })
+        if is_excluded {
+            return None;
+        }
+
+        Some(Self { search_dir: search_dir.to_owned(), ..self })
     }
 
     /// Whether this pattern matches a directory, given relative to the one that is searched.
-    pub fn matches(&self, relative: &Path) -> bool {
+    pub(crate) fn matches(&self, relative: &Path) -> bool {
         let path = self.search_dir.join(relative);
         let is_match = |pattern: &GlobMatcher| pattern.is_match(&path);
         is_match(&self.pattern) || self.dir_matcher.as_ref().is_some_and(is_match)
@@ -85,17 +91,21 @@ mod tests {
             let pattern = DirPattern::parse(pattern).unwrap();
             assert_eq!(pattern.matches(Path::new(path)), matches, "{pattern:?} {path}");
         }
+
         for invalid in ["a[", "", "./", "/"] {
             assert!(DirPattern::parse(invalid).is_err(), "{invalid}");
         }
     }
 
     #[test]
-    fn a_search_may_begin_below_the_top_of_the_pattern() {
+    fn pattern_applies_to_a_search_in_a_subdirectory() {
         let pattern = |text| DirPattern::parse(text).unwrap();
         let matches = |text, search_dir: &str, path: &str| {
-            pattern(text).for_search_in(Path::new(search_dir)).map(|it| it.matches(Path::new(path)))
+            pattern(text)
+                .for_search_in(Path::new(search_dir))
+                .map(|pattern| pattern.matches(Path::new(path)))
         };
+
         assert_eq!(matches("infra/old", "infra", "old"), Some(true));
         assert_eq!(matches("old/*", "infra", "old/a"), Some(false));
         assert_eq!(matches("old", "infra", "a/old"), Some(true));

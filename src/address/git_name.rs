@@ -2,7 +2,7 @@
 
 /// Whether a part of the path may be `.git`.
 pub(crate) fn contains_git_dir(path: &str) -> bool {
-    // The second is the short name of `.git` on Windows.
+    // `git~1` is the short name of `.git` on Windows.
     path.split(['/', '\\']).any(|part| matches!(&*normalize_file_name(part), ".git" | "git~1"))
 }
 

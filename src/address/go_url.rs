@@ -26,13 +26,15 @@ pub(crate) fn scheme(text: &str) -> Option<String> {
     if text.bytes().any(|byte| byte < b' ' || byte == 0x7f) {
         return None;
     }
+
     let (text, fragment) = text.split_once('#').unwrap_or((text, ""));
     let (scheme, rest) = text.split_once(':')?;
     let is_scheme = scheme.starts_with(|c: char| c.is_ascii_alphabetic())
         && scheme.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '+' | '-' | '.'));
     let rest = rest.split_once('?').map_or(rest, |(before, _)| before);
-    (is_scheme && has_valid_escapes(fragment) && is_well_formed(rest))
-        .then(|| scheme.to_ascii_lowercase())
+
+    let is_url = is_scheme && has_valid_escapes(fragment) && is_well_formed(rest);
+    is_url.then(|| scheme.to_ascii_lowercase())
 }
 
 /// Whether the text after the scheme is opaque, or a path whose authority, if any, is valid.
@@ -40,12 +42,15 @@ fn is_well_formed(rest: &str) -> bool {
     if !rest.starts_with('/') {
         return true;
     }
+
     let Some(after_slashes) = rest.strip_prefix("//") else {
         return has_valid_escapes(rest);
     };
+
     let (authority, path) =
         after_slashes.find('/').map_or((after_slashes, ""), |at| after_slashes.split_at(at));
     let (user, host) = authority.rsplit_once('@').unwrap_or(("", authority));
+
     has_valid_escapes(path) && has_valid_escapes(user) && is_host(host)
 }
 
@@ -58,6 +63,7 @@ fn is_host(host: &str) -> bool {
     } else {
         host.rsplit_once(':').map_or("", |(_, port)| port)
     };
+
     let forbidden = [' ', '#', '/', '?', '@', '\\', '^', '`', '{', '|', '}'];
     port.bytes().all(|byte| byte.is_ascii_digit()) && !host.contains(forbidden)
 }
@@ -108,11 +114,14 @@ pub(crate) fn query_pairs(query: &str) -> Option<Vec<(String, String)>> {
         let bytes = unescape(&text.replace('+', " "))?;
         String::from_utf8(bytes).ok()
     };
+
     let pairs = query.split('&').filter(|pair| !pair.is_empty());
     pairs
         .map(|pair| {
             let (key, value) = pair.split_once('=').unwrap_or((pair, ""));
-            (!key.contains(';') && !value.contains(';')).then_some(())?;
+            if key.contains(';') || value.contains(';') {
+                return None;
+            }
             Some((decode(key)?, decode(value)?))
         })
         .collect()
@@ -130,7 +139,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn schemes_are_those_of_the_tools() {
+    fn scheme_follows_the_rules_of_go() {
         for (text, expected) in [
             ("https://example.com/a", Some("https")),
             ("HTTP://example.com", Some("http")),

@@ -27,6 +27,17 @@ const HTTPS_PORT: u16 = 443;
 ///
 /// Equality, order and hash use the comparison form. `Display` prints the display form, which
 /// parses back to the same name.
+///
+/// # Examples
+///
+/// ```
+/// use provender::address::Hostname;
+///
+/// let host: Hostname = "Bücher.Example:443".parse()?;
+/// assert_eq!(host.for_display(), "bücher.example");
+/// assert_eq!(host.for_comparison(), "xn--bcher-kva.example");
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Debug, Clone)]
 pub struct Hostname {
     comparison: String,
@@ -48,12 +59,12 @@ impl Hostname {
     }
 
     /// The port, unless it is 443 or not given.
-    pub fn port(&self) -> Option<u16> {
+    pub(crate) fn port(&self) -> Option<u16> {
         self.port
     }
 
     /// The URL of the document at `path` on this host.
-    pub fn url(&self, path: &str) -> Url {
+    pub(crate) fn url(&self, path: &str) -> Url {
         let mut url = Url::clone(&self.base_url);
         url.set_path(path);
         url
@@ -67,6 +78,7 @@ impl Hostname {
             Some(Some(number)) => format!(":{number}"),
             Some(None) => format!(":{}", port.unwrap_or_default()),
         };
+
         idn::to_unicode_lenient(name) + &port_text
     }
 }
@@ -80,21 +92,24 @@ impl FromStr for Hostname {
             None => None,
             Some(digits) => Some(parse_port(digits).ok_or_else(|| port_error(text, name))?),
         };
+
         check_labels(text, name)?;
         if let Some(label) = name.split('.').find(|label| label.starts_with("xn--")) {
             return Err(HostnameError::Punycode { text: text.to_owned(), label: label.to_owned() });
         }
+
         let mapped =
             Idn::map(name).ok_or_else(|| HostnameError::InvalidCharacters(text.to_owned()))?;
         check_labels(text, &mapped.unicode)?;
+
         let port = port.filter(|number| *number != HTTPS_PORT);
         let suffix = port.map_or_else(String::new, |number| format!(":{number}"));
         let comparison = mapped.ascii + &suffix;
-        let base_url = Url::parse(&format!("https://{comparison}/"));
+        let base_url = Url::parse(&format!("https://{comparison}/"))
+            .map_err(|_| HostnameError::InvalidIpAddress(text.to_owned()))?;
+
         Ok(Self {
-            base_url: Arc::new(
-                base_url.map_err(|_| HostnameError::InvalidIpAddress(text.to_owned()))?,
-            ),
+            base_url: Arc::new(base_url),
             comparison,
             display: mapped.unicode + &suffix,
             port,
@@ -102,7 +117,7 @@ impl FromStr for Hostname {
     }
 }
 
-/// Splits at the first colon. IPv6 literals cannot be expressed (facts 1.3).
+/// Splits at the first colon. IPv6 literals cannot be expressed (facts/providers 1.3).
 fn split_port(text: &str) -> (&str, Option<&str>) {
     match text.split_once(':') {
         Some((name, port)) => (name, Some(port)),
@@ -111,7 +126,7 @@ fn split_port(text: &str) -> (&str, Option<&str>) {
 }
 
 /// Reads a decimal integer, which may have leading zeros. The tools also accept negative ports and
-/// fail later (facts 1.3).
+/// fail later (facts/providers 1.3).
 fn parse_port(digits: &str) -> Option<u16> {
     digits.parse().ok()
 }
@@ -123,11 +138,13 @@ fn port_error(text: &str, name: &str) -> HostnameError {
     HostnameError::InvalidPort(text.to_owned())
 }
 
-/// Refuses an empty name and empty labels. One trailing dot is allowed and kept (facts 1.3).
+/// Refuses an empty name and empty labels. One trailing dot is allowed and kept
+/// (facts/providers 1.3).
 fn check_labels(text: &str, name: &str) -> Result<(), HostnameError> {
     if name.is_empty() {
         return Err(HostnameError::Empty(text.to_owned()));
     }
+
     let without_trailing_dot = name.strip_suffix('.').unwrap_or(name);
     if without_trailing_dot.split('.').any(str::is_empty) {
         return Err(HostnameError::EmptyLabel(text.to_owned()));
@@ -218,6 +235,7 @@ fn url_hint(text: &str) -> Option<String> {
     let authority = rest.split(['/', '?', '#']).next()?;
     let host = authority.rsplit('@').next()?;
     host.parse::<Hostname>().ok()?;
+
     Some(format!("give only the host name: `{host}`"))
 }
 
@@ -252,6 +270,7 @@ mod tests {
         {
             assert!(text.parse::<Hostname>().is_err(), "{text}");
         }
+
         let host: Hostname = "Испытание.com:8443".parse().unwrap();
         assert_eq!(host.url("/a?b").as_str(), "https://xn--80akhbyknj4f.com:8443/a%3Fb");
     }

@@ -40,6 +40,7 @@ impl Idn {
         let mapper = Uts46::new();
         let ascii =
             mapper.to_ascii(text.as_bytes(), denied, Hyphens::Check, DnsLength::Ignore).ok()?;
+
         let (unicode, result) = mapper.to_unicode(ascii.as_bytes(), denied, Hyphens::Check);
         result.ok()?;
         Some(Self { unicode: unicode.into_owned(), ascii: ascii.into_owned() })
@@ -68,6 +69,7 @@ mod tests {
         for text in ["a／b", "a：80", "a\u{2100}b", "a＠b", "a_b", "a b", "a\0b"] {
             assert_eq!(Idn::map(text), None, "{text:?}");
         }
+
         // These are accepted and map to dots, which is why the callers check the result.
         assert_eq!(Idn::map("a。b").map(|name| name.unicode), Some("a.b".to_owned()));
     }

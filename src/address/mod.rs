@@ -22,7 +22,6 @@ mod package_id;
 mod per_tool;
 mod platform;
 mod provider;
-mod service_path;
 mod tool;
 
 pub(crate) use dir_pattern::DirPattern;
@@ -50,5 +49,4 @@ pub(crate) use provider::ProviderPatternError;
 pub use provider::{
     ProviderAddr, ProviderAddrError, ProviderPattern, ProviderRequest, ProviderSource,
 };
-pub(crate) use service_path::ServicePath;
 pub use tool::Tool;

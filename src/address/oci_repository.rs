@@ -18,7 +18,7 @@ const MAX_TAG_LEN: usize = 128;
 
 /// A repository in an OCI registry: `REGISTRY[:PORT]/NAME`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct OciRepository {
+pub(crate) struct OciRepository {
     registry: String,
     name: String,
 }
@@ -56,20 +56,21 @@ impl Classify for OciNameError {
 
 impl OciRepository {
     /// `HOST` or `HOST:PORT`.
-    pub fn registry(&self) -> &str {
+    pub(crate) fn registry(&self) -> &str {
         &self.registry
     }
 
     /// The path of the repository in its registry.
-    pub fn name(&self) -> &str {
+    pub(crate) fn name(&self) -> &str {
         &self.name
     }
 
     /// Another repository of the same registry.
-    pub fn with_name(&self, name: &str) -> Result<Self, OciNameError> {
+    pub(crate) fn with_name(&self, name: &str) -> Result<Self, OciNameError> {
         if name.len() > MAX_NAME_LEN || !name.split('/').all(is_component) {
             return Err(OciNameError::InvalidName(redact_url(name)));
         }
+
         Ok(Self { registry: self.registry.clone(), name: name.to_owned() })
     }
 }
@@ -80,6 +81,7 @@ impl FromStr for OciRepository {
     fn from_str(text: &str) -> Result<Self, OciNameError> {
         let error = || OciNameError::NotARepository(redact_url(text));
         let (registry, name) = text.split_once('/').ok_or_else(error)?;
+
         let url = Url::parse(&format!("https://{registry}/")).ok();
         let is_host = |url: &Url| {
             let host = url.host_str().unwrap_or_default();
@@ -88,6 +90,7 @@ impl FromStr for OciRepository {
             format!("{host}{port}") == authority
         };
         url.filter(is_host).ok_or_else(error)?;
+
         Self { registry: registry.to_owned(), name: String::new() }.with_name(name)
     }
 }
@@ -103,6 +106,7 @@ fn is_component(text: &str) -> bool {
     let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit();
     let is_separator =
         |text: &str| ["", ".", "_", "__"].contains(&text) || text.bytes().all(|byte| byte == b'-');
+
     text.starts_with(is_allowed)
         && text.ends_with(is_allowed)
         && text.split(is_allowed).all(is_separator)
@@ -113,6 +117,7 @@ pub(crate) fn version_to_tag(version: &str) -> Result<String, OciNameError> {
     let tag = version.replace('+', "_");
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
     let is_tag = !tag.is_empty() && tag.len() <= MAX_TAG_LEN && tag.chars().all(is_allowed);
+
     if is_tag && !tag.starts_with(['.', '-']) {
         Ok(tag)
     } else {
@@ -135,14 +140,17 @@ const PLACEHOLDERS: [&str; 3] = ["hostname", "namespace", "type"];
 
 impl RepositoryTemplate {
     /// Parses a template. It must contain all three placeholders, unless `is_partial` is set.
-    pub fn parse(text: &str, is_partial: bool) -> Result<Self, OciNameError> {
+    pub(crate) fn parse(text: &str, is_partial: bool) -> Result<Self, OciNameError> {
         let error = || OciNameError::InvalidTemplate(redact_url(text));
+
         let mut count = [0; PLACEHOLDERS.len()];
         for part in text.split("${").skip(1) {
             let (name, _) = part.split_once('}').ok_or_else(error)?;
-            let at = PLACEHOLDERS.iter().position(|it| *it == name.trim()).ok_or_else(error)?;
+            let at =
+                PLACEHOLDERS.iter().position(|known| *known == name.trim()).ok_or_else(error)?;
             count[at] += 1;
         }
+
         let is_complete = is_partial || !count.contains(&0);
         let is_allowed = |c: char| c.is_ascii_alphanumeric() || "._-/:${} ".contains(c);
         if is_complete && text.chars().all(is_allowed) {
@@ -154,26 +162,30 @@ impl RepositoryTemplate {
 
     /// Whether a `/` or `.` separates all placeholders, so that no two providers share a
     /// repository. A hyphen is not enough, since names can contain one.
-    pub fn is_unambiguous(&self) -> bool {
-        let mut parts = self.0.split("${").skip(1).filter_map(|it| it.split_once('}')).peekable();
+    pub(crate) fn is_unambiguous(&self) -> bool {
+        let mut parts =
+            self.0.split("${").skip(1).filter_map(|part| part.split_once('}')).peekable();
         let mut is_separated = true;
         while let Some((_, between)) = parts.next() {
             is_separated &= parts.peek().is_none() || between.contains(['/', '.']);
         }
+
         is_separated
     }
 
     /// Fills in the placeholders. Fails if the result is not a valid repository.
-    pub fn repository(&self, addr: &ProviderAddr) -> Result<OciRepository, OciNameError> {
+    pub(crate) fn repository(&self, addr: &ProviderAddr) -> Result<OciRepository, OciNameError> {
         let values = [addr.hostname().for_comparison(), addr.namespace(), addr.ty()];
+
         let mut parts = self.0.split("${");
         let mut name = parts.next().unwrap_or_default().to_owned();
         for part in parts {
             let (part, rest) = part.split_once('}').unwrap_or_default();
-            let value = PLACEHOLDERS.iter().zip(values).find(|(it, _)| **it == part.trim());
+            let value = PLACEHOLDERS.iter().zip(values).find(|(known, _)| **known == part.trim());
             name += value.map_or("", |(_, value)| value);
             name += rest;
         }
+
         name.parse()
     }
 }
@@ -226,12 +238,15 @@ mod tests {
         let addr = ProviderAddr::parse_canonical("h.example/acme/net").unwrap();
         let text = "r.example/m/${hostname}/${ namespace }-${type}";
         let template = RepositoryTemplate::parse(text, false).unwrap();
+
         let repository = template.repository(&addr).unwrap();
         assert_eq!(repository.to_string(), "r.example/m/h.example/acme-net");
+
         for text in ["r.example/m/${type}", "r.example/${name}", "r.example/${type", "r/%{if x}"] {
             assert!(RepositoryTemplate::parse(text, false).is_err(), "{text}");
         }
         assert!(RepositoryTemplate::parse("r.example/m/${type}", true).is_ok());
+
         for (text, is_unambiguous) in [
             ("r.example/${hostname}/${namespace}/a-${type}", true),
             ("r.example/${namespace}/${type}.${hostname}", true),

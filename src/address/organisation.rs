@@ -43,21 +43,27 @@ pub(crate) struct Organisation {
 impl Organisation {
     /// The owner of the repository at `url`; `None` on the local disk.
     pub(crate) fn from_repository(url: &Url) -> Option<Self> {
-        let host = url.host_str().filter(|_| url.scheme() != "file")?.to_ascii_lowercase();
+        if url.scheme() == "file" {
+            return None;
+        }
+        let host = url.host_str()?.to_ascii_lowercase();
+
         let directories = organisation_segments(url);
-        let start = directories.iter().rposition(|it| PROTOCOL_PREFIXES.contains(&it.as_str()));
+        let start = directories.iter().rposition(|name| PROTOCOL_PREFIXES.contains(&name.as_str()));
         let start = start.map(|at| at + 1).filter(|start| *start < directories.len());
         let path = directories[start.unwrap_or_default()..].join("/");
+
         let (host, path) = match host.strip_suffix(".visualstudio.com") {
             Some("vs-ssh") => ("dev.azure.com", path),
             Some(name) => ("dev.azure.com", name.to_owned()),
             None => (host.strip_prefix("ssh.").unwrap_or(&host), path),
         };
+
         let scheme = if url.scheme().contains("ssh") { "ssh" } else { url.scheme() };
         Some(Self { host: host.to_owned(), path, scheme: scheme.to_owned(), port: url.port() })
     }
 
-    /// The owner of a repository or registry module. The paths of other sources do not show one.
+    /// The owner of a repository or registry module. Other sources have no owner in their path.
     pub(crate) fn from_source(source: &ModuleSource) -> Option<Self> {
         let url = match source {
             ModuleSource::Registry(module) => {
@@ -80,6 +86,7 @@ impl Organisation {
                 (own_scheme == other_scheme || other_scheme == "https") && self.port == other.port
             }
         };
+
         is_same_server && self.host == other.host && self.path == other.path
     }
 
@@ -95,7 +102,9 @@ fn organisation_segments(url: &Url) -> Vec<String> {
     let segments = url.path().split('/').filter(|segment| !segment.is_empty());
     let mut segments: Vec<String> = segments.map(str::to_lowercase).collect();
     segments.pop();
-    let is_prefix = |it: &str| PROTOCOL_PREFIXES.contains(&it) || SHARED_PREFIXES.contains(&it);
+
+    let is_prefix =
+        |name: &str| PROTOCOL_PREFIXES.contains(&name) || SHARED_PREFIXES.contains(&name);
     let prefixes = segments.iter().take_while(|segment| is_prefix(segment)).count();
     segments.truncate(prefixes + 1);
     segments

@@ -9,15 +9,19 @@ use crate::version::Version;
 /// A provider package: address, version and platform.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct PackageId {
+    /// The source address, which names the origin registry even for a mirrored package.
     pub addr: ProviderAddr,
+    /// The exact release, including any build metadata.
     pub version: Version,
+    /// The system that the plugin was compiled for.
     pub platform: Platform,
 }
 
 impl PackageId {
     /// `terraform-provider-TYPE_VERSION_OS_ARCH.zip`.
     pub fn archive_name(&self) -> String {
-        let (ty, version) = (self.addr.ty(), &self.version);
+        let ty = self.addr.ty();
+        let version = &self.version;
         format!("terraform-provider-{ty}_{version}_{}.zip", self.platform)
     }
 }
@@ -28,8 +32,12 @@ pub(crate) fn parse_packed_name(name: &str, ty: &str) -> Option<(Version, Platfo
     let name = name.to_lowercase();
     let rest = name.strip_prefix("terraform-provider-")?.strip_prefix(ty)?;
     let rest = rest.strip_prefix('_')?.strip_suffix(".zip")?;
+
     let mut parts = rest.split('_');
-    let (version, os, arch) = (parts.next()?, parts.next()?, parts.next()?);
+    let version = parts.next()?;
+    let os = parts.next()?;
+    let arch = parts.next()?;
+
     Some((version.parse().ok()?, format!("{os}_{arch}").parse().ok()?))
 }
 
@@ -44,7 +52,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn name_of_an_archive_is_read_as_the_tools_read_it() {
+    fn packed_name_ignores_case_and_extra_parts() {
         let read = |name: &str| {
             parse_packed_name(name, "kube")
                 .map(|(version, platform)| format!("{version} {platform}"))

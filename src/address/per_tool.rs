@@ -12,7 +12,7 @@ pub struct PerTool<T> {
 impl<T> PerTool<T> {
     /// Parses an address for both tools. Fails only if both refuse it: only Terraform allows `_` in
     /// the namespaces of providers.
-    pub fn parse<E>(parse: impl Fn(Tool) -> Result<T, E>) -> Result<Self, E> {
+    pub(crate) fn parse<E>(parse: impl Fn(Tool) -> Result<T, E>) -> Result<Self, E> {
         match (parse(Tool::Terraform), parse(Tool::Tofu)) {
             (Err(error), Err(_)) => Err(error),
             (terraform, tofu) => Ok(Self { terraform: terraform.ok(), tofu: tofu.ok() }),
@@ -28,7 +28,7 @@ impl<T> PerTool<T> {
     }
 
     /// Whether `is_match` holds for the address of either tool.
-    pub fn any(&self, is_match: impl Fn(&T) -> bool) -> bool {
+    pub(crate) fn any(&self, is_match: impl Fn(&T) -> bool) -> bool {
         self.terraform.iter().chain(&self.tofu).any(is_match)
     }
 }
@@ -41,13 +41,16 @@ mod tests {
     #[test]
     fn addresses_without_a_host_mean_the_registry_of_each_tool() {
         let read = |text: &str| PerTool::parse(|tool| ProviderAddr::parse(text, tool)).unwrap();
-        let (short, full) = (read("acme/net"), read("example.com/acme/net"));
+        let short = read("acme/net");
+        let full = read("example.com/acme/net");
+
         for tool in Tool::ALL {
             let host =
                 |addr: &PerTool<ProviderAddr>| addr.get(tool).unwrap().hostname().to_string();
             assert_eq!(host(&short), tool.default_host());
             assert_eq!(host(&full), "example.com");
         }
+
         let terraform_only = read("acme_corp/net");
         assert!(terraform_only.get(Tool::Terraform).is_some());
         assert!(terraform_only.get(Tool::Tofu).is_none());

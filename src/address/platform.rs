@@ -52,7 +52,7 @@ impl Platform {
 
     /// Parses an argument. Refuses `macos_arm64`, since packages for macOS are published as
     /// `darwin`.
-    pub fn parse_argument(text: &str) -> Result<Self, PlatformError> {
+    pub(crate) fn parse_argument(text: &str) -> Result<Self, PlatformError> {
         let platform: Self = text.parse()?;
         let is_known = go_os(platform.os()) == platform.os();
         if is_known { Ok(platform) } else { Err(PlatformError(text.to_owned())) }
@@ -93,9 +93,10 @@ impl FromStr for Platform {
 
     fn from_str(text: &str) -> Result<Self, PlatformError> {
         // Version lists and mirrors repeat the same platforms thousands of times.
-        if let Some((_, known)) = COMMON.iter().find(|(it, _)| *it == text) {
+        if let Some((_, known)) = COMMON.iter().find(|(name, _)| *name == text) {
             return Ok(known.clone());
         }
+
         match text.split_once('_') {
             Some((os, arch)) if is_valid_part(os) && is_valid_part(arch) => Ok(Self::new(os, arch)),
             _ => Err(PlatformError(text.to_owned())),
@@ -114,14 +115,17 @@ impl fmt::Display for Platform {
     }
 }
 
+/// A text that is not of the form `OS_ARCH`.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("`{0}` is not a platform; expected OS_ARCH, e.g. `linux_amd64`")]
-pub struct PlatformError(pub String);
+pub struct PlatformError(pub(crate) String);
 
 impl Classify for PlatformError {
     fn classify(&self) -> Classification {
         let guess = self.0.trim().to_ascii_lowercase().replace(['/', '-'], "_");
-        let guess = guess.parse().map(|it: Platform| Platform::new(go_os(it.os()), it.arch()));
+        let guess = guess
+            .parse()
+            .map(|platform: Platform| Platform::new(go_os(platform.os()), platform.arch()));
         let example = guess.unwrap_or_else(|_| Platform::current());
         ExitCode::Usage.hint(format!("try `{example}`"))
     }

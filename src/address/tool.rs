@@ -8,16 +8,19 @@ use crate::diagnostic::{Classification, Classify, ExitCode};
 /// Terraform or OpenTofu. Comments call the two "the tools".
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub enum Tool {
+    /// `terraform`, whose default registry is `registry.terraform.io`.
     #[default]
     Terraform,
+    /// `tofu`, whose default registry is `registry.opentofu.org`.
     Tofu,
 }
 
 impl Tool {
+    /// Both tools, Terraform first.
     pub const ALL: [Self; 2] = [Self::Terraform, Self::Tofu];
 
     #[must_use]
-    pub fn other(self) -> Self {
+    pub(crate) fn other(self) -> Self {
         match self {
             Self::Terraform => Self::Tofu,
             Self::Tofu => Self::Terraform,
@@ -25,7 +28,7 @@ impl Tool {
     }
 
     /// The registry host of addresses without a host.
-    pub fn default_host(self) -> &'static str {
+    pub(crate) fn default_host(self) -> &'static str {
         match self {
             Self::Terraform => "registry.terraform.io",
             Self::Tofu => "registry.opentofu.org",
@@ -58,9 +61,10 @@ impl FromStr for Tool {
     }
 }
 
+/// A text that names neither Terraform nor OpenTofu.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("`{0}` is neither `terraform` nor `tofu`")]
-pub struct ToolError(pub String);
+pub struct ToolError(pub(crate) String);
 
 impl Classify for ToolError {
     fn classify(&self) -> Classification {

@@ -69,11 +69,14 @@ impl ArchiveBytes {
     /// Waits for the end of the file, and compares it with the tail that was fetched first.
     pub(crate) fn check_tail(&self) -> io::Result<()> {
         let Some((tail, download)) = &self.streaming else { return Ok(()) };
-        let (mut got, mut count) = (vec![0; tail.len()], 0);
+
+        let mut got = vec![0; tail.len()];
+        let mut count = 0;
         while count < got.len() {
             let offset = self.size - (got.len() - count) as u64;
             count += self.read_when_available(&mut got[count..], offset, download)?;
         }
+
         if got == *tail {
             Ok(())
         } else {
@@ -89,7 +92,7 @@ impl ArchiveBytes {
         download: &DownloadState,
     ) -> io::Result<usize> {
         while !download.0.is_cancelled.load(Ordering::Acquire) {
-            // The last bytes may arrive between the two.
+            // Load the flag before reading, because the last bytes may arrive in between.
             let is_complete = download.0.is_complete.load(Ordering::Acquire);
             let count = read_at(&self.file, buffer, offset)?;
             if count > 0 || buffer.is_empty() {
@@ -98,8 +101,10 @@ impl ArchiveBytes {
             if is_complete {
                 return Err(io::Error::other("the file is shorter than announced"));
             }
+
             sleep(POLL_INTERVAL);
         }
+
         Err(io::Error::other("the download has ended"))
     }
 
@@ -110,10 +115,12 @@ impl ArchiveBytes {
         let Some((tail, download)) = &self.streaming else {
             return read_at(&self.file, buffer, offset);
         };
+
         let start = self.size - tail.len() as u64;
         let Some(skipped) = offset.checked_sub(start) else {
             return self.read_when_available(buffer, offset, download);
         };
+
         let rest = usize::try_from(skipped).ok().and_then(|skipped| tail.get(skipped..));
         rest.unwrap_or_default().read(buffer)
     }

@@ -35,7 +35,7 @@ pub(crate) struct BackgroundWriter<W> {
     /// `None` once everything is sent.
     full_buffers: Option<SyncSender<(ReadBuffer, usize)>>,
     empty_buffers: Receiver<ReadBuffer>,
-    /// `None` after it has failed.
+    /// `None` once the thread has been joined.
     thread: Option<JoinHandle<io::Result<ChecksumWriter<W>>>>,
 }
 
@@ -46,6 +46,7 @@ impl<W: Write + Send + 'static> ContentWriter<W> {
         if size < BACKGROUND_THRESHOLD {
             return Ok(Self::Inline(file));
         }
+
         BackgroundWriter::start(file, buffer.len()).map(Self::Background)
     }
 
@@ -63,6 +64,7 @@ impl<W: Write + Send + 'static> ContentWriter<W> {
             Self::Inline(file) => file,
             Self::Background(mut worker) => worker.finish()?,
         };
+
         file.writer.flush()?;
         Ok((Sha256Digest(file.hash.finalize().into()), file.crc.sum()))
     }
@@ -81,31 +83,36 @@ impl<W: Write + Send + 'static> BackgroundWriter<W> {
         let (full_buffers, full_receiver) = sync_channel::<(ReadBuffer, usize)>(QUEUE_LEN);
         let (empty_sender, empty_buffers) = channel();
         for _ in 0..QUEUE_LEN {
-            // The receiver is in this function.
+            // Sending cannot fail, because this function still owns the receiver.
             let _ = empty_sender.send(ReadBuffer::new(buffer_size));
         }
+
         let thread = thread::Builder::new().name("write".to_owned()).spawn(move || {
             for (buffer, count) in full_receiver {
                 file.append(&buffer[..count])?;
-                // This fails after an error in the archive, and does not matter then.
+                // Sending fails only after an error in the archive, when no buffer is needed.
                 let _ = empty_sender.send(buffer);
             }
             Ok(file)
         })?;
+
         Ok(Self { full_buffers: Some(full_buffers), empty_buffers, thread: Some(thread) })
     }
 
     fn append(&mut self, buffer: &mut ReadBuffer, count: usize) -> io::Result<()> {
+        // Swap the caller's buffer for an empty one, so that no bytes are copied.
         if let (Ok(next), Some(full)) = (self.empty_buffers.recv(), &self.full_buffers)
             && full.send((mem::replace(buffer, next), count)).is_ok()
         {
             return Ok(());
         }
+
         // The thread ends early only if it fails.
         self.finish().map(drop)
     }
 
     fn finish(&mut self) -> io::Result<ChecksumWriter<W>> {
+        // Dropping the sender ends the thread's loop.
         self.full_buffers = None;
         let thread = self.thread.take();
         let thread = thread.ok_or_else(|| io::Error::other("an earlier write has failed"))?;
@@ -135,6 +142,7 @@ mod tests {
     ) -> io::Result<(Sha256Digest, u32)> {
         let mut buffer = ReadBuffer::new(4096);
         let mut sink = ContentWriter::start(writer, size, &buffer)?;
+
         for part in bytes.chunks(4000) {
             buffer[..part.len()].copy_from_slice(part);
             sink.append(&mut buffer, part.len())?;
@@ -147,9 +155,11 @@ mod tests {
         let bytes: Vec<u8> = (0..=250).cycle().take(100_000).collect();
         let mut crc = Crc::new();
         crc.update(&bytes);
+
         for size in [0, BACKGROUND_THRESHOLD] {
             let file = tempfile::NamedTempFile::new().unwrap();
             let (digest, sum) = write(file.reopen().unwrap(), size, &bytes).unwrap();
+
             assert_eq!(digest, Sha256Digest(Sha256Hasher::digest(&bytes).into()));
             assert_eq!(sum, crc.sum());
             assert_eq!(std::fs::read(file.path()).unwrap(), bytes);

@@ -1,7 +1,7 @@
 //! The `h1:` hash of a package (facts/providers 4.3 to 4.7), for archives and for directories.
 //!
 //! The two differ if an archive has directory entries, `./`, double slashes or duplicate names
-//! (facts 4.6). Lock files hold the directory's hash, mirror indexes the archive's.
+//! (facts/providers 4.6). Lock files hold the directory's hash, mirror indexes the archive's.
 //!
 //! Threats and mitigations (for archives see `zip_reader`):
 //! - a file name with a line feed, which would forge lines of the hashed text: refused;
@@ -58,20 +58,31 @@ impl Classify for DirectoryHashError {
     }
 }
 
-/// Computes the `h1:` hash of an archive (facts 4.5).
+/// Computes the `h1:` hash of an archive (facts/providers 4.5).
 ///
 /// Every entry of the central directory counts under its raw name. A duplicate name is listed
 /// twice, both times with the content of the last entry.
+///
+/// # Errors
+///
+/// Fails if the file cannot be read, is not a valid zip archive, exceeds a limit, or has an entry
+/// that cannot be extracted.
 pub fn hash_zip(path: &Path) -> Result<PackageHash, ArchiveError> {
     let archive = ZipReader::open(path)?;
     let digests = archive.extract(&mut DiscardSink)?;
     Ok(hash_entries(archive.entries(), &digests))
 }
 
-/// Computes the `h1:` hash of a directory (facts 4.4).
+/// Computes the `h1:` hash of a directory (facts/providers 4.4).
+///
+/// # Errors
+///
+/// Fails if the tree cannot be read or is too large, or has a special file or a name that cannot be
+/// hashed.
 pub fn hash_directory(path: &Path) -> Result<PackageHash, DirectoryHashError> {
     let read_error = |source| DirectoryHashError::Read { path: path.to_owned(), source };
     let root = real_path(path).map_err(read_error)?;
+
     let mut buffer = ReadBuffer::new(ReadBuffer::DEFAULT_SIZE);
     let mut lines = Vec::new();
     for file in list_files(&root)? {
@@ -79,6 +90,7 @@ pub fn hash_directory(path: &Path) -> Result<PackageHash, DirectoryHashError> {
             .ok_or_else(|| DirectoryHashError::InvalidName { path: file.clone() })?;
         lines.push((name, digest_file(&file, &mut buffer)?));
     }
+
     Ok(hash_lines(lines))
 }
 
@@ -89,8 +101,9 @@ pub(crate) fn hash_entries(entries: &[ZipEntry], digests: &[Sha256Digest]) -> Pa
     hash_lines(names.filter_map(|name| Some((name, *last.get(name)?))).collect())
 }
 
-/// The hash over one line per file, sorted by the bytes of the name (facts 4.3). A line is the
-/// content's digest or description, two spaces, and the name. Names must not contain line feeds.
+/// The hash over one line per file, sorted by the bytes of the name (facts/providers 4.3). A line
+/// is the content's digest or description, two spaces, and the name. Names must not contain line
+/// feeds.
 pub(crate) fn hash_lines<N: AsRef<[u8]>, C: Display>(lines: Vec<(N, C)>) -> PackageHash {
     PackageHash::h1(digest_lines(lines))
 }
@@ -98,6 +111,7 @@ pub(crate) fn hash_lines<N: AsRef<[u8]>, C: Display>(lines: Vec<(N, C)>) -> Pack
 /// The digest that [`hash_lines`] encodes.
 pub(crate) fn digest_lines<N: AsRef<[u8]>, C: Display>(mut lines: Vec<(N, C)>) -> Sha256Digest {
     lines.sort_by(|(one, _), (other, _)| one.as_ref().cmp(other.as_ref()));
+
     let mut hash = Sha256Hasher::new();
     let mut column = String::with_capacity(72);
     for (name, content) in &lines {
@@ -107,6 +121,7 @@ pub(crate) fn digest_lines<N: AsRef<[u8]>, C: Display>(mut lines: Vec<(N, C)>) -
         hash.update(name.as_ref());
         hash.update(b"\n");
     }
+
     Sha256Digest(hash.finalize().into())
 }
 
@@ -114,8 +129,10 @@ pub(crate) fn digest_lines<N: AsRef<[u8]>, C: Display>(mut lines: Vec<(N, C)>) -
 /// are checked before any content is read.
 fn list_files(root: &Path) -> Result<Vec<PathBuf>, DirectoryHashError> {
     let too_large = || DirectoryHashError::TooLarge { path: root.to_owned() };
-    let (mut files, mut bytes) = (Vec::new(), 0_u64);
     let entries = usize::try_from(MAX_ENTRIES).unwrap_or(usize::MAX);
+
+    let mut files = Vec::new();
+    let mut bytes = 0_u64;
     for entry in walk(root, WalkLimits { depth: SafePath::MAX_DEPTH, entries }) {
         let entry = match entry {
             Ok(entry) if entry.file_type().is_dir() => continue,
@@ -125,18 +142,22 @@ fn list_files(root: &Path) -> Result<Vec<PathBuf>, DirectoryHashError> {
                 return Err(DirectoryHashError::Read { path, source });
             }
         };
+
         if entry.file_type().is_symlink() {
             let path = entry.path().parent().unwrap_or(root).to_owned();
             real_path(entry.path()).map_err(|source| DirectoryHashError::Read { path, source })?;
         }
+
         // Follows links, because the content of their targets is read, too.
         bytes =
             bytes.saturating_add(fs::metadata(entry.path()).map_or(0, |metadata| metadata.len()));
         if bytes > MAX_UNPACKED_SIZE {
             return Err(too_large());
         }
+
         files.push(entry.into_path());
     }
+
     Ok(files)
 }
 
@@ -157,14 +178,13 @@ pub(crate) fn read_file(
     if !fs::metadata(path).map_err(read_error)?.is_file() {
         return Err(DirectoryHashError::NotRegularFile { path: path.to_owned() });
     }
+
     let consume = |chunk: &[u8]| {
         consume(chunk);
         Ok(())
     };
-    buffer
-        .for_each_chunk(open_file(path).map_err(read_error)?, consume)
-        .map(drop)
-        .map_err(read_error)
+    let file = open_file(path).map_err(read_error)?;
+    buffer.for_each_chunk(file, consume).map(drop).map_err(read_error)
 }
 
 /// The name of a file relative to a directory, with `/` as separator: any bytes on Unix, UTF-8
@@ -177,5 +197,6 @@ pub(crate) fn relative_name(root: &Path, file: &Path) -> Option<Vec<u8>> {
         }
         name.extend_from_slice(crate::fs::name_to_bytes(component.as_os_str())?);
     }
+
     (!name.contains(&b'\n')).then_some(name)
 }

@@ -59,6 +59,7 @@ impl<'a> PackageLayout<'a> {
         if archive.entries().is_empty() {
             return Err(ArchiveError::Empty);
         }
+
         let mut items =
             archive.entries().iter().map(LayoutItem::new).collect::<Result<Vec<_>, _>>()?;
         let files = mark_replaced(&mut items);
@@ -66,14 +67,15 @@ impl<'a> PackageLayout<'a> {
         if let Some(path) = files.intersection(&directories).min() {
             return Err(ArchiveError::Collision { path: display_name(path) });
         }
+
         let has_similar_names = has_similar_names(files.iter().chain(&directories).copied());
         let executable = mark_plugin(&mut items, ty)
             .ok_or_else(|| ArchiveError::NoExecutable { ty: ty.to_owned() })?;
         Ok(Self { items, executable, has_similar_names })
     }
 
-    /// The `h1:` hash of the unpacked directory (facts 4.4), computed from the digests of the
-    /// contents.
+    /// The `h1:` hash of the unpacked directory (facts/providers 4.4), computed from the digests of
+    /// the contents.
     pub(crate) fn h1(&self, digests: &[Sha256Digest]) -> PackageHash {
         let files = self.items.iter().zip(digests).filter(|(item, _)| item.is_file());
         hash_lines(files.map(|(item, digest)| (item.path.as_bytes(), *digest)).collect())
@@ -96,6 +98,7 @@ impl<'a> LayoutItem<'a> {
         } else {
             ItemKind::Executable
         };
+
         Ok(Self { path: &entry.path, kind })
     }
 
@@ -116,7 +119,7 @@ fn mark_replaced<'a>(items: &mut [LayoutItem<'a>]) -> HashSet<&'a [u8]> {
     files
 }
 
-/// The paths of all directories, also of those without an entry.
+/// The paths of all directories, including parents that have no entry of their own.
 fn collect_directories<'a>(
     items: &[LayoutItem<'a>],
     files: usize,
@@ -129,10 +132,12 @@ fn collect_directories<'a>(
         while !directory.is_empty() && directories.insert(directory) {
             directory = split_parent(directory).0;
         }
+
         if (files + directories.len()) as u64 > MAX_ENTRIES {
             return Err(ArchiveError::TooManyEntries { limit: MAX_ENTRIES });
         }
     }
+
     Ok(directories)
 }
 
@@ -153,14 +158,15 @@ fn fold_name(name: &[u8]) -> String {
     name.nfd().flat_map(char::to_uppercase).flat_map(char::to_lowercase).nfc().collect()
 }
 
-/// Finds the plugin, which is the first file in byte order with a matching name (facts 3.13), and
-/// makes it executable.
+/// Finds the plugin, which is the first file in byte order with a matching name
+/// (facts/providers 3.13), and makes it executable.
 fn mark_plugin(items: &mut [LayoutItem<'_>], ty: &str) -> Option<String> {
     let name = |item: &LayoutItem<'_>| String::from_utf8_lossy(item.path.as_bytes()).into_owned();
     let is_plugin = |item: &&mut LayoutItem<'_>| {
         let is_in_root = !item.path.as_bytes().contains(&b'/');
         item.is_file() && is_in_root && is_plugin_name(&name(item), ty)
     };
+
     let plugin = items.iter_mut().filter(is_plugin).min_by_key(|item| item.path)?;
     plugin.kind = ItemKind::Executable;
     Some(name(plugin))

@@ -20,6 +20,7 @@ mod tests {
         ] {
             assert!(is_plugin_name(name, "net"), "{name}");
         }
+
         for name in [
             "terraform-provider-network",
             "terraform-provider-ne",

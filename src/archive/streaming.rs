@@ -25,12 +25,12 @@ use crate::fs::{RootedPath, TempDir};
 /// An archive that is still downloading to `path`, and whose tail is already in memory.
 #[derive(Debug)]
 pub(crate) struct StreamingArchive {
-    pub path: PathBuf,
+    pub(crate) path: PathBuf,
     /// The size of the complete archive.
-    pub total_size: u64,
-    /// Its last bytes, which must include the central directory.
-    pub tail: Bytes,
-    pub download: DownloadState,
+    pub(crate) total_size: u64,
+    /// The last bytes of the archive, which must include the central directory.
+    pub(crate) tail: Bytes,
+    pub(crate) download: DownloadState,
 }
 
 impl StreamingArchive {
@@ -47,10 +47,12 @@ impl StreamingArchive {
         let bytes = ArchiveBytes::from_download(file, total_size, tail, download);
         let archive = ZipReader::open_streaming(&path, bytes)?;
         archive.check_central_directory()?;
+
         let contents = match &dir {
             Some(dir) => unpack_archive(&archive, dir.path(), ty)?,
             None => inspect_archive(&archive, ty)?,
         };
+
         archive.finish_streaming()?;
         Ok(StreamedContents { contents, files: Mutex::new(dir) })
     }
@@ -58,7 +60,7 @@ impl StreamingArchive {
 
 /// The contents of an archive that was read as it arrived.
 #[derive(Debug)]
-pub struct StreamedContents {
+pub(crate) struct StreamedContents {
     contents: PackageContents,
     /// The unpacked files, until `move_to` takes them.
     files: Mutex<Option<TempDir>>,
@@ -77,19 +79,21 @@ impl StreamedContents {
     ) -> Result<Option<&PackageContents>, ArchiveError> {
         let files = self.files.lock().take();
         let Some(files) = files else { return Ok(None) };
+
         let dest = dest.checked().map_err(write_error)?;
         let write_error = |source| ArchiveError::Write { path: dest.to_owned(), source };
         fs::create_dir_all(dest).map_err(write_error)?;
-        for (index, entry) in
-            fs::read_dir(files.path().unchecked()).map_err(write_error)?.enumerate()
-        {
+
+        let entries = fs::read_dir(files.path().unchecked()).map_err(write_error)?;
+        for (index, entry) in entries.enumerate() {
             let entry = entry.map_err(write_error)?;
             match fs::rename(entry.path(), dest.join(entry.file_name())) {
-                // Perhaps on another disk.
+                // The destination may be on another file system.
                 Err(_) if index == 0 => return Ok(None),
                 renamed => renamed.map_err(write_error)?,
             }
         }
+
         Ok(Some(&self.contents))
     }
 }

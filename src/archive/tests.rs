@@ -35,6 +35,7 @@ struct RawEntry {
 fn entry(name: impl AsRef<[u8]>, content: &[u8]) -> RawEntry {
     let mut crc = Crc::new();
     crc.update(content);
+
     RawEntry {
         name: name.as_ref().to_vec(),
         local_name: name.as_ref().to_vec(),
@@ -58,6 +59,7 @@ impl RawEntry {
         let mut encoder =
             flate2::write::DeflateEncoder::new(Vec::new(), flate2::Compression::best());
         std::io::Write::write_all(&mut encoder, &self.content).unwrap();
+
         self.content = encoder.finish().unwrap();
         self.method = 8;
         self
@@ -85,7 +87,8 @@ impl RawEntry {
 
 /// Builds an archive of some entries; `count` overrides the number in the end record.
 fn build_zip(entries: &[RawEntry], count: Option<u16>) -> Vec<u8> {
-    let (mut bytes, mut directory) = (Vec::new(), Vec::new());
+    let mut bytes = Vec::new();
+    let mut directory = Vec::new();
     for entry in entries {
         let offset = entry.shared_offset.unwrap_or(u32::try_from(bytes.len()).unwrap());
         if entry.shared_offset.is_none() {
@@ -95,6 +98,7 @@ fn build_zip(entries: &[RawEntry], count: Option<u16>) -> Vec<u8> {
             bytes.extend(&entry.local_name);
             bytes.extend(&entry.content);
         }
+
         directory.extend(b"PK\x01\x02\x14\x03");
         directory.extend(entry.common_header(&entry.name));
         directory.extend(u16::try_from(entry.extra.len()).unwrap().to_le_bytes());
@@ -104,9 +108,11 @@ fn build_zip(entries: &[RawEntry], count: Option<u16>) -> Vec<u8> {
         directory.extend(&entry.name);
         directory.extend(&entry.extra);
     }
+
     let count = count.unwrap_or_else(|| u16::try_from(entries.len()).unwrap());
-    let (start, length) =
-        (u32::try_from(bytes.len()).unwrap(), u32::try_from(directory.len()).unwrap());
+    let start = u32::try_from(bytes.len()).unwrap();
+    let length = u32::try_from(directory.len()).unwrap();
+
     bytes.extend(directory);
     bytes.extend(b"PK\x05\x06\0\0\0\0");
     bytes.extend([count.to_le_bytes(), count.to_le_bytes()].concat());
@@ -142,16 +148,19 @@ impl TestArchive {
     /// Checks that the archive gives the same contents, or none, if it is read while it arrives.
     fn unpack(&self) -> Result<PackageContents, ArchiveError> {
         let unpacked = unpack(&self.path(), &RootedPath::new(self.target()), "net");
+
         let bytes = fs::read(self.path()).unwrap();
         let (streamed, files) = read_streaming(&bytes, &bytes, bytes.len() / 2);
         let streamed = streamed.ok();
         assert_eq!(streamed.as_ref().map(StreamedContents::contents), unpacked.as_ref().ok());
+
         if let Some(streamed) = streamed {
             let target = files.path().join("target");
             streamed.move_to(&RootedPath::new(&target)).unwrap().unwrap();
             assert_eq!(hash_directory(&target).unwrap(), streamed.contents().h1_directory);
             assert_eq!(streamed.move_to(&RootedPath::new(&target)).unwrap(), None, "only once");
         }
+
         unpacked
     }
 
@@ -160,6 +169,7 @@ impl TestArchive {
     fn expect_rejection(&self) -> ArchiveError {
         let error = self.unpack().unwrap_err();
         let inspected = inspect(&self.path(), "net").unwrap_err();
+
         assert_eq!(error.to_string(), inspected.to_string());
         assert_eq!(error.exit_code(), ExitCode::Verification, "{error}");
         assert!(
@@ -170,24 +180,25 @@ impl TestArchive {
     }
 }
 
-/// Reads a growing file that becomes `bytes`, after the last bytes of `announced`.
+/// Reads a file while it grows to `bytes`. The total size and the tail come from `announced`.
 fn read_streaming(
     bytes: &[u8],
     announced: &[u8],
-    end: usize,
+    tail_len: usize,
 ) -> (Result<StreamedContents, ArchiveError>, TempDir) {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("package.zip");
     let mut file = fs::File::create(&path).unwrap();
-    let (total, end) = (announced.len() as u64, announced[announced.len() - end..].to_vec().into());
+
     let archive = StreamingArchive {
         path: path.clone(),
-        total_size: total,
-        tail: end,
+        total_size: announced.len() as u64,
+        tail: announced[announced.len() - tail_len..].to_vec().into(),
         download: DownloadState::default(),
     };
     let staged = crate::fs::TempDir::create_beside(&RootedPath::new(&path)).unwrap();
     let download = archive.download.clone();
+
     let read = std::thread::scope(|scope| {
         let reader = scope.spawn(move || archive.read("net", Some(staged)));
         for part in bytes.chunks(bytes.len() / 3 + 1) {
@@ -197,6 +208,7 @@ fn read_streaming(
         download.mark_complete();
         reader.join().unwrap()
     });
+
     (read, directory)
 }
 
@@ -205,6 +217,7 @@ fn streaming_rejects_a_mismatched_tail_or_truncated_file() {
     let package = build_zip(&[plugin(), entry("a", &[b'a'; 900])], None);
     let other = build_zip(&[plugin(), entry("b", &[b'b'; 900])], None);
     let read = |bytes, announced| read_streaming(bytes, announced, 200).0;
+
     read(&package, &package).unwrap();
     for result in [read(&package, &other), read(&package[..500], &package)] {
         result.unwrap_err();
@@ -225,7 +238,9 @@ fn unpacks_a_package_and_hashes_it_in_the_same_pass() {
         entry("./LICENSE", b"free").with(|license| license.mode = 0o106_777),
         entry("empty//file", b""),
     ]);
+
     let contents = archive.unpack().unwrap();
+
     assert_eq!(contents.h1_directory, hash_directory(&archive.target()).unwrap());
     assert_eq!(contents.h1_zip, hash_zip(&archive.path()).unwrap());
     assert_ne!(contents.h1_zip, contents.h1_directory);
@@ -239,12 +254,15 @@ fn unpacks_a_package_and_hashes_it_in_the_same_pass() {
 #[test]
 fn modes_lose_special_bits_and_the_plugin_is_executable() {
     use std::os::unix::fs::PermissionsExt as _;
+
     let archive = TestArchive::from_entries(&[
         plugin(),
         entry("suid", b"x").with(|file| file.mode = 0o106_777),
         entry("secret", b"x").with(|file| file.mode = 0o100_600),
     ]);
+
     archive.unpack().unwrap();
+
     let mode = |name: &str| fs::metadata(archive.target().join(name)).unwrap().permissions().mode();
     assert_eq!(mode(PLUGIN) & 0o7111, 0o111);
     assert_eq!(mode("suid") & 0o7000, 0);
@@ -256,6 +274,7 @@ fn rejects_path_traversal() {
     for name in ["../evil", "a/../../evil", "a/..", "..", "..\\evil", "a\\..\\evil", "/../evil"] {
         assert_eq!(name_problem(name), Some(UnsafePathReason::Traversal), "{name}");
     }
+
     assert!(
         TestArchive::from_entries(&[plugin(), entry("..a/b..", b"x")]).unpack().is_ok(),
         "dots within a name are harmless"
@@ -268,6 +287,7 @@ fn unusual_names_are_unpacked_below_the_target() {
     use std::os::unix::ffi::OsStrExt as _;
     for name in [&b"/etc/passwd"[..], b"C:/a", b"a\\b", b"\\a", b"Icon\r", b"a\tb", b"caf\xe9"] {
         let archive = TestArchive::from_entries(&[plugin(), entry(name, b"x")]);
+
         archive.unpack().unwrap();
         let relative = std::ffi::OsStr::from_bytes(name.strip_prefix(b"/").unwrap_or(name));
         assert_eq!(fs::read(archive.target().join(relative)).unwrap(), b"x");
@@ -277,6 +297,7 @@ fn unusual_names_are_unpacked_below_the_target() {
 #[test]
 fn refuses_line_feeds_and_nul_and_shows_them_escaped() {
     assert_eq!(name_problem("a\0b"), Some(UnsafePathReason::ControlCharacter));
+
     let error = TestArchive::from_entries(&[plugin(), entry("\x1b[2J\nx", b"")]).expect_rejection();
     let message = "the name of entry `\\u{1b}[2J\\nx` contains a NUL byte or a line feed";
     assert_eq!(error.to_string(), message);
@@ -297,6 +318,7 @@ fn links_and_devices_become_regular_files() {
             plugin(),
             entry("link", b"/etc").with(|link| link.mode = mode),
         ]);
+
         archive.unpack().unwrap();
         let path = archive.target().join("link");
         assert!(path.symlink_metadata().unwrap().is_file(), "{mode:o}");
@@ -309,6 +331,7 @@ fn directory_is_marked_by_its_name_or_its_mode() {
     for (name, mode) in [("docs/", 0o120_777), ("docs/", 0o100_644), ("docs", 0o040_755)] {
         let docs = entry(name, b"/etc").with(|docs| docs.mode = mode);
         let archive = TestArchive::from_entries(&[plugin(), docs, entry("docs/a", b"x")]);
+
         assert_eq!(archive.unpack().unwrap().file_count, 2);
         assert!(archive.target().join("docs").symlink_metadata().unwrap().is_dir());
     }
@@ -323,6 +346,7 @@ fn last_entry_for_a_file_wins() {
         entry("README", b"long"),
         entry("./README", b"2"),
     ]);
+
     assert_eq!(archive.unpack().unwrap().h1_directory, alone.h1_directory);
 }
 
@@ -330,6 +354,7 @@ fn last_entry_for_a_file_wins() {
 fn names_that_some_file_systems_merge_are_hashed_as_they_are_stored() {
     for (one, other) in [("README", "ReadMe"), ("caf\u{e9}", "cafe\u{301}"), ("docs/a", "Docs/b")] {
         let archive = TestArchive::from_entries(&[plugin(), entry(one, b"1"), entry(other, b"2")]);
+
         let contents = archive.unpack().unwrap();
         assert_eq!(contents.h1_directory, hash_directory(&archive.target()).unwrap());
         assert_eq!(fs::read(archive.target().join(other)).unwrap(), b"2");
@@ -339,7 +364,7 @@ fn names_that_some_file_systems_merge_are_hashed_as_they_are_stored() {
 #[test]
 fn refuses_a_file_or_link_where_another_entry_needs_a_directory() {
     for names in [["docs", "docs/a"], ["docs/a/b", "docs"], ["docs/", "docs"]] {
-        let [one, other] = names.map(|name| entry(name, b"").with(|it| it.mode = 0o120_777));
+        let [one, other] = names.map(|name| entry(name, b"").with(|link| link.mode = 0o120_777));
         let error = TestArchive::from_entries(&[plugin(), one, other]).expect_rejection();
         assert_eq!(error.to_string(), "the archive has `docs` both as a file and as a directory");
     }
@@ -350,6 +375,7 @@ fn duplicate_names_are_hashed_twice_with_the_last_content() {
     let twice = |first: &[u8], last: &[u8]| {
         hash_zip(&TestArchive::from_entries(&[entry("a", first), entry("a", last)]).path()).unwrap()
     };
+
     assert_eq!(twice(b"1", b"2"), twice(b"other", b"2"));
     assert_ne!(twice(b"1", b"2"), twice(b"2", b"1"));
     assert_ne!(
@@ -373,6 +399,7 @@ fn name_in_a_unicode_path_field_is_ignored() {
     // The field applies if it has the checksum of the name.
     let field = [&b"up\x06\0\x01"[..], &entry("", b"a").crc.to_le_bytes(), b"b"].concat();
     let renamed = entry("a", b"x").with(|file| file.extra = field);
+
     let unpacked = |file| TestArchive::from_entries(&[plugin(), file]).unpack().unwrap();
     assert_eq!(unpacked(renamed), unpacked(plain));
 }
@@ -382,8 +409,10 @@ fn directory_at_the_declared_offset_wins_over_the_one_before_the_end_record() {
     let [mut first, second] =
         ["a", "b"].map(|name| build_zip(&[plugin(), entry(name, b"x")], None));
     let expected = TestArchive::new(&first).unpack().unwrap();
+
     first.truncate(first.len() - 22);
     assert_eq!(TestArchive::new(&[first, second.clone()].concat()).unpack().unwrap(), expected);
+
     let prefixed = TestArchive::new(&[b"#!/bin/sh\n", &second[..]].concat());
     assert_eq!(prefixed.unpack().unwrap(), TestArchive::new(&second).unpack().unwrap());
 }
@@ -392,6 +421,7 @@ fn directory_at_the_declared_offset_wins_over_the_one_before_the_end_record() {
 fn local_header_with_other_sizes_and_method_changes_nothing() {
     let mut bytes = build_zip(&[plugin().deflated(), entry("LICENSE", b"free")], None);
     let expected = TestArchive::new(&bytes).unpack().unwrap();
+
     // The method, time, checksum and sizes follow signature, version and flags.
     bytes[8..26].fill(0xff);
     assert_eq!(TestArchive::new(&bytes).unpack().unwrap(), expected);
@@ -409,8 +439,9 @@ fn refuses_bomb_that_declares_less_than_it_holds() {
 fn refuses_bomb_that_declares_more_than_any_package() {
     let huge = || entry("", b"x").with(|bomb| bomb.declared = u32::MAX - 1);
     let bombs = ["a", "b", "c"].map(|name| {
-        huge().with(|bomb| bomb.name = name.into()).with(|b| b.local_name = name.into())
+        huge().with(|bomb| bomb.name = name.into()).with(|bomb| bomb.local_name = name.into())
     });
+
     assert!(matches!(
         TestArchive::from_entries(&bombs).expect_rejection(),
         ArchiveError::TooLarge { .. }
@@ -421,9 +452,11 @@ fn refuses_bomb_that_declares_more_than_any_package() {
 fn refuses_bomb_of_overlapping_entries() {
     let overlapping = entry(PLUGIN, b"#!/bin/sh\n").with(|copy| copy.shared_offset = Some(0));
     let archive = TestArchive::from_entries(&[plugin(), overlapping]);
+
     assert!(matches!(archive.expect_rejection(), ArchiveError::Overlap { .. }));
     assert!(matches!(hash_zip(&archive.path()), Err(ArchiveError::Overlap { .. })));
-    // Before anything but the end has arrived, too.
+
+    // Streaming finds the overlap as soon as the tail has arrived.
     let bytes = fs::read(archive.path()).unwrap();
     let error = read_streaming(&[], &bytes, bytes.len()).0.unwrap_err();
     assert!(matches!(error, ArchiveError::Overlap { .. }), "{error}");
@@ -443,13 +476,15 @@ fn rejects_too_many_entries_and_too_much_metadata() {
     let entries: Vec<RawEntry> = (0..100_001).map(|_| entry("a", b"")).collect();
     let mut flood = build_zip(&entries, Some(u16::MAX));
     let end = flood.split_off(flood.len() - 22);
-    let (start, length) = (flood.len() as u64, 47 * 100_001);
+    let start = flood.len() as u64;
+    let length = 47 * 100_001;
     flood.extend([&b"PK\x06\x06"[..], &44_u64.to_le_bytes(), &[45, 0, 45, 0], &[0; 8]].concat());
     for field in [100_001, 100_001, length, start - length] {
         flood.extend(u64::to_le_bytes(field));
     }
     flood.extend([&b"PK\x06\x07\0\0\0\0"[..], &start.to_le_bytes(), &[1, 0, 0, 0]].concat());
     flood.extend([&end[..8], &[0xff; 12], &[0, 0]].concat());
+
     assert!(matches!(
         TestArchive::new(&flood).expect_rejection(),
         ArchiveError::TooManyEntries { .. }
@@ -461,6 +496,7 @@ fn parent_directories_count_toward_the_entry_limit() {
     let below = "a/".repeat(30);
     let names = (0..3300).map(|number| entry(format!("{number}/{below}x"), b""));
     let entries: Vec<RawEntry> = std::iter::once(plugin()).chain(names).collect();
+
     assert!(matches!(
         TestArchive::from_entries(&entries).expect_rejection(),
         ArchiveError::TooManyEntries { .. }
@@ -472,6 +508,7 @@ fn refuses_a_directory_with_hidden_or_missing_entries() {
     let error = |count| {
         TestArchive::new(&build_zip(&[plugin(), entry("a", b"x")], Some(count))).expect_rejection()
     };
+
     assert!(matches!(error(1), ArchiveError::HiddenEntries { declared: 1 }));
     assert!(matches!(error(3), ArchiveError::InvalidZip { .. }));
 }
@@ -481,10 +518,12 @@ fn rejects_content_that_does_not_match_its_checksum() {
     let error = TestArchive::from_entries(&[plugin(), entry("a", b"x").with(|file| file.crc ^= 1)])
         .expect_rejection();
     assert!(matches!(error, ArchiveError::ChecksumMismatch { .. }));
+
     let short =
         TestArchive::from_entries(&[plugin(), entry("a", b"x").with(|file| file.declared = 2)])
             .expect_rejection();
     assert!(matches!(short, ArchiveError::SizeMismatch { got: 1, declared: 2, .. }));
+
     let garbage = entry("a", b"\xff\xff\xff\xff").with(|file| file.method = 8);
     assert!(matches!(
         TestArchive::from_entries(&[plugin(), garbage]).expect_rejection(),
@@ -501,6 +540,7 @@ fn refuses_encrypted_content_and_rare_methods() {
             ArchiveError::Encrypted { .. }
         ));
     }
+
     for method in [1, 9, 12, 14, 93, 95, 99] {
         let error = TestArchive::from_entries(&[
             plugin(),
@@ -523,6 +563,7 @@ fn rejects_invalid_and_truncated_archives() {
             "{cut}"
         );
     }
+
     assert!(matches!(TestArchive::from_entries(&[]).expect_rejection(), ArchiveError::Empty));
     let missing =
         unpack(Path::new("/no/such/file"), &RootedPath::new("/no/such/target"), "net").unwrap_err();
@@ -537,6 +578,7 @@ fn corrupt_archives_do_not_cause_a_panic() {
     );
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("package.zip");
+
     for at in 0..intact.len() {
         for damage in [0x00, 0xff, intact[at] ^ 1] {
             let mut damaged = intact.clone();
@@ -553,7 +595,9 @@ fn rejects_a_non_empty_target() {
     let archive = TestArchive::from_entries(&[plugin()]);
     fs::create_dir(archive.target()).unwrap();
     fs::write(archive.target().join("stray"), "").unwrap();
+
     let error = unpack(&archive.path(), &RootedPath::new(archive.target()), "net").unwrap_err();
+
     assert!(matches!(error, ArchiveError::DestinationNotEmpty { .. }));
     assert_eq!(error.exit_code(), ExitCode::Local);
 }
@@ -587,6 +631,7 @@ fn finds_the_plugin_by_the_rule_of_the_tools() {
 #[test]
 fn directory_hash_refuses_more_than_an_archive_may_have() {
     use crate::archive::h1::DirectoryHashError;
+
     type Fill = fn(&std::path::Path);
     let fills: [Fill; 2] = [
         |root| {
@@ -599,6 +644,7 @@ fn directory_hash_refuses_more_than_an_archive_may_have() {
             fs::write(deep.join("file"), "").unwrap();
         },
     ];
+
     for fill in fills {
         let directory = tempfile::tempdir().unwrap();
         fill(directory.path());
@@ -611,6 +657,7 @@ fn directory_hash_refuses_more_than_an_archive_may_have() {
 #[test]
 fn directory_hash_refuses_pipes_directory_links_and_line_feeds() {
     use crate::archive::h1::DirectoryHashError;
+
     let directory = tempfile::tempdir().unwrap();
     let root = directory.path().join("root");
     fs::create_dir(&root).unwrap();
@@ -643,6 +690,7 @@ fn reads_an_archive_written_by_the_zip_crate() {
     writer.start_file(PLUGIN, options).unwrap();
     std::io::Write::write_all(&mut writer, &vec![b'x'; 1 << 20]).unwrap();
     writer.finish().unwrap();
+
     let contents = inspect(&path, "net").unwrap();
     assert_eq!((contents.unpacked_size, contents.file_count), (1 << 20, 1));
 }

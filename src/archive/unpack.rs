@@ -23,17 +23,22 @@ use crate::archive::zip_reader::ZipReader;
 pub struct PackageContents {
     /// The `h1:` hash of the archive, for mirror indexes (facts/providers 4.5).
     pub h1_zip: PackageHash,
-    /// The `h1:` hash of the unpacked files, for lock files (facts 4.4).
+    /// The `h1:` hash of the unpacked files, for lock files (facts/providers 4.4).
     pub h1_directory: PackageHash,
     /// The total size of all files in bytes.
-    pub unpacked_size: u64,
-    pub file_count: usize,
+    pub(crate) unpacked_size: u64,
+    pub(crate) file_count: usize,
     /// The path of the plugin below the package's root.
-    pub executable: String,
+    pub(crate) executable: String,
 }
 
 /// Validates and hashes the archive of a provider of type `ty` like [`unpack()`], but writes
 /// nothing.
+///
+/// # Errors
+///
+/// Fails if the archive is unreadable or corrupt, exceeds a limit, has unsafe or colliding names,
+/// or lacks the plugin.
 pub fn inspect(path: &Path, ty: &str) -> Result<PackageContents, ArchiveError> {
     inspect_archive(&ZipReader::open(path)?, ty)
 }
@@ -51,6 +56,11 @@ pub(crate) fn inspect_archive(
 ///
 /// Files keep their executable bit, and the plugin always gets one. After an error `dest` may
 /// contain part of the package, so unpack into a temporary directory and rename it.
+///
+/// # Errors
+///
+/// Fails for every archive that [`inspect`] refuses, and if `dest` is not empty or cannot be
+/// written.
 pub fn unpack(path: &Path, dest: &RootedPath, ty: &str) -> Result<PackageContents, ArchiveError> {
     unpack_archive(&ZipReader::open(path)?, dest, ty)
 }
@@ -61,21 +71,25 @@ pub(crate) fn unpack_archive(
     ty: &str,
 ) -> Result<PackageContents, ArchiveError> {
     let layout = PackageLayout::from_archive(archive, ty)?;
+
     let dest = dest.checked().map_err(write_error)?;
     create_empty_dir(dest)?;
     for item in &layout.items {
         create_item_dir(dest, item)?;
     }
+
     let mut sink = DirectorySink { dest, items: &layout.items };
     let digests = archive.extract(&mut sink)?;
+
     let mut contents = summarize_contents(archive, &layout, &digests);
     if layout.has_similar_names {
-        // The file system may have merged them. The tools lock what is on the disk.
+        // The file system may have merged these names. The tools lock what is on the disk.
         contents.h1_directory = hash_directory(dest).map_err(|error| ArchiveError::Read {
             path: dest.to_owned(),
             source: io::Error::other(error),
         })?;
     }
+
     Ok(contents)
 }
 
@@ -97,6 +111,7 @@ fn summarize_contents(
 fn create_empty_dir(dest: &Path) -> Result<(), ArchiveError> {
     let write_error = |source| ArchiveError::Write { path: dest.to_owned(), source };
     fs::create_dir_all(dest).map_err(write_error)?;
+
     match fs::read_dir(dest).map_err(write_error)?.next() {
         None => Ok(()),
         Some(_) => Err(ArchiveError::DestinationNotEmpty { path: dest.to_owned() }),
@@ -115,6 +130,7 @@ fn create_item_dir(dest: &Path, item: &LayoutItem<'_>) -> Result<(), ArchiveErro
         ItemKind::Directory => path.as_path(),
         ItemKind::File | ItemKind::Executable | ItemKind::Replaced => path.parent().unwrap_or(dest),
     };
+
     fs::create_dir_all(directory)
         .map_err(|source| ArchiveError::Write { path: directory.to_owned(), source })
 }
@@ -129,10 +145,12 @@ impl EntrySink for DirectorySink<'_> {
     type Writer = Box<dyn Write + Send>;
 
     fn open(&mut self, index: usize) -> Result<Self::Writer, ArchiveError> {
-        let (item, path) = (&self.items[index], self.path(index));
+        let item = &self.items[index];
+        let path = self.path(index);
         if !item.is_file() {
             return Ok(Box::new(io::sink()));
         }
+
         let file = match create_new_file(&path, item.kind == ItemKind::Executable) {
             // The file system treats this name as equal to that of an earlier entry.
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => File::create(&path),

@@ -50,9 +50,10 @@ impl ZipReader {
         &self,
         sink: &mut impl EntrySink,
     ) -> Result<Vec<Sha256Digest>, ArchiveError> {
-        let largest = self.entries().iter().map(|it| it.size).max();
+        let largest = self.entries().iter().map(|entry| entry.size).max();
         let size = usize::try_from(largest.unwrap_or_default()).unwrap_or(BUFFER_SIZE);
         let mut buffer = ReadBuffer::new(size.clamp(1, BUFFER_SIZE));
+
         let entries = self.entries().iter().enumerate();
         entries.map(|(index, entry)| self.extract_entry(index, entry, sink, &mut buffer)).collect()
     }
@@ -69,10 +70,12 @@ impl ZipReader {
         if !entry.has_content() {
             return Ok(Sha256Digest(Sha256::digest([]).into()));
         }
+
         let writer = sink.open(index)?;
         let written =
             self.read_content(entry, |content| copy_content(entry, content, writer, buffer))?;
         let (digest, got) = written.map_err(|source| sink.write_error(index, source))?;
+
         if got != entry.crc {
             let declared = entry.crc;
             return Err(ArchiveError::ChecksumMismatch {
@@ -81,6 +84,7 @@ impl ZipReader {
                 declared,
             });
         }
+
         Ok(digest)
     }
 
@@ -112,6 +116,7 @@ impl ZipReader {
         if entry.record.compression() == CompressionMethod::STORE {
             return read(&mut raw);
         }
+
         let size = usize::try_from(entry.record.compressed_size()).unwrap_or(BUFFER_SIZE);
         read(&mut DeflateDecoder::new(AlignedReader::new(raw, size.clamp(1, BUFFER_SIZE))))
     }
@@ -129,6 +134,7 @@ fn copy_content(
         Ok(sink) => sink,
         Err(error) => return Ok(Err(error)),
     };
+
     let mut size = 0;
     loop {
         let count = match content.read(buffer) {
@@ -139,6 +145,7 @@ fn copy_content(
                 return Err(ArchiveError::CorruptEntry { entry: entry.escaped_name(), source });
             }
         };
+
         size += count as u64;
         if size > entry.size {
             break;
@@ -147,6 +154,7 @@ fn copy_content(
             return Ok(Err(error));
         }
     }
+
     check_size(entry, size)?;
     Ok(sink.finish())
 }

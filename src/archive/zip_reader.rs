@@ -73,6 +73,7 @@ impl ZipEntry {
     fn new(record: ZipFileEntry<'static>, header: CentralHeader) -> Result<Self, ArchiveError> {
         let CentralHeader { name, system, method, .. } = header;
         let entry = || display_name(&name);
+
         let path = SafePath::from_entry(&name)
             .map_err(|problem| ArchiveError::UnsafeName { entry: entry(), problem })?;
         if record.encrypted() {
@@ -81,6 +82,7 @@ impl ZipEntry {
         if ![CompressionMethod::STORE, CompressionMethod::DEFLATE].contains(&record.compression()) {
             return Err(ArchiveError::UnsupportedMethod { entry: entry(), method });
         }
+
         let mode = unix_mode(system, record.external_attributes());
         Ok(Self { name, path, mode, size: record.size(), crc: record.crc32(), record })
     }
@@ -117,6 +119,7 @@ impl CentralHeader {
         reader.read_exact(&mut fixed)?;
         let field = |at: usize| u16::from_le_bytes([fixed[at], fixed[at + 1]]);
         let sizes = [28, 30, 32].map(|at| usize::from(field(at)));
+
         let mut name = vec![0; sizes[0]];
         reader.read_exact(&mut name)?;
         Ok(Self { name, system: fixed[5], method: field(10), variable_size: sizes.iter().sum() })
@@ -135,6 +138,7 @@ impl ZipReader {
     pub(crate) fn open(path: &Path) -> Result<Self, ArchiveError> {
         let bytes = File::open(path).and_then(ArchiveBytes::from_file);
         let bytes = bytes.map_err(|source| ArchiveError::Read { path: path.to_owned(), source })?;
+
         let archive = Self::open_streaming(path, bytes)?;
         archive.check_local_headers()?;
         Ok(archive)
@@ -181,16 +185,19 @@ impl ZipReader {
             let end = self.data_start(entry)?.saturating_add(entry.record.compressed_size());
             ranges.push((entry.record.header_start(), end, entry));
         }
+
         check_no_overlap(ranges)
     }
 
     /// Refuses entries that share bytes according to the central directory alone, so that the
     /// same bytes are not read many times before [`Self::finish_streaming`].
     pub(crate) fn check_central_directory(&self) -> Result<(), ArchiveError> {
-        /// Without the name and the extra field.
+        /// The size of a local header without the name and the extra field.
         const LOCAL_HEADER: u64 = 30;
+
         let ranges = self.entries.iter().map(|entry| {
-            let (start, size) = (entry.record.header_start(), entry.record.compressed_size());
+            let start = entry.record.header_start();
+            let size = entry.record.compressed_size();
             (start, start.saturating_add(size).saturating_add(LOCAL_HEADER), entry)
         });
         check_no_overlap(ranges.collect())
@@ -200,9 +207,10 @@ impl ZipReader {
 /// Refuses entries that share bytes. Each comes with its start and end.
 fn check_no_overlap(mut ranges: Vec<(u64, u64, &ZipEntry)>) -> Result<(), ArchiveError> {
     ranges.sort_by_key(|(start, end, _)| (*start, *end));
-    for (earlier, later) in ranges.iter().zip(ranges.iter().skip(1)) {
-        if earlier.1 > later.0 {
-            return Err(ArchiveError::Overlap { entry: later.2.escaped_name() });
+
+    for ((_, previous_end, _), (start, _, entry)) in ranges.iter().zip(ranges.iter().skip(1)) {
+        if previous_end > start {
+            return Err(ArchiveError::Overlap { entry: entry.escaped_name() });
         }
     }
     Ok(())
@@ -228,22 +236,30 @@ fn read_central_directory(
     if declared as u64 > MAX_ENTRIES {
         return Err(ArchiveError::TooManyEntries { limit: MAX_ENTRIES });
     }
-    let (mut entries, mut names, mut content, mut end) = (Vec::new(), 0, 0_u64, None);
+
+    let mut entries = Vec::new();
+    let mut metadata_size = 0;
+    let mut content_size = 0_u64;
+    let mut end = None;
     for record in zip.files().map_err(invalid)? {
         let record = record.map_err(invalid)?;
         let start = record.central_header_start();
-        let header = CentralHeader::read(bytes.reader(start)).map_err(|it| invalid(it.into()))?;
+        let header =
+            CentralHeader::read(bytes.reader(start)).map_err(|error| invalid(error.into()))?;
+
         end = Some(start + (CentralHeader::FIXED_SIZE + header.variable_size) as u64);
-        names += header.variable_size;
-        content = content.saturating_add(record.size());
+        metadata_size += header.variable_size;
+        content_size = content_size.saturating_add(record.size());
         entries.push(ZipEntry::new(record, header)?);
-        if names > MAX_METADATA_SIZE {
+
+        if metadata_size > MAX_METADATA_SIZE {
             return Err(ArchiveError::MetadataTooLarge { limit: MAX_METADATA_SIZE });
         }
-        if content > MAX_UNPACKED_SIZE {
+        if content_size > MAX_UNPACKED_SIZE {
             return Err(ArchiveError::TooLarge { limit: MAX_UNPACKED_SIZE });
         }
     }
+
     // `zip` stops after the declared number of entries, whereas the tools read on.
     let mut next = [0; 4];
     if let Some(end) = end {
@@ -252,6 +268,7 @@ fn read_central_directory(
     if next == CentralHeader::SIGNATURE {
         return Err(ArchiveError::HiddenEntries { declared });
     }
+
     Ok(entries)
 }
 
@@ -270,6 +287,7 @@ fn classify_zip_error(path: &Path, error: ZipError) -> ArchiveError {
 /// Escapes a name from an archive for messages and cuts it after 100 characters.
 pub(crate) fn display_name(name: &[u8]) -> String {
     const MAX_CHARS: usize = 100;
+
     let text = String::from_utf8_lossy(name);
     let mut escaped: String = text.chars().take(MAX_CHARS).flat_map(char::escape_debug).collect();
     if text.chars().nth(MAX_CHARS).is_some() {

@@ -23,9 +23,8 @@ use object_store::CredentialProvider;
 use object_store::aws::AwsCredential;
 use tokio::sync::Mutex;
 
-use crate::bucket::aws_profile::ProfileLogin;
+use crate::bucket::aws_profile::{DEFAULT_REGION, ProfileLogin};
 use crate::bucket::connector::send_login_request;
-use crate::bucket::object_address::DEFAULT_REGION;
 use crate::http::{Client, HttpError, SpecifiedBy};
 
 /// A `credential_process` may wait for the user.
@@ -38,7 +37,8 @@ const EXPIRY_MARGIN: Duration = Duration::from_secs(120);
 /// share them, so that a `credential_process` does not ask the user once for each module.
 static CACHE: Mutex<BTreeMap<(String, bool), Credentials>> = Mutex::const_new(BTreeMap::new());
 
-/// For `with_credentials` of the library's S3 store. Logs in at the first request.
+/// Supplies the S3 store of `object_store` with a profile's credentials. Logs in at the first
+/// request.
 #[derive(Debug)]
 pub(super) struct ProfileCredentials {
     pub(super) login: ProfileLogin,

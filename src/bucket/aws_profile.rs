@@ -15,6 +15,9 @@ use crate::diagnostic::{Diagnostic, ExitCode, with_causes};
 use crate::fs;
 use crate::settings::{Environment, environment, home_dir};
 
+/// The region of AWS hostnames that name none, such as `s3.amazonaws.com`.
+pub(super) const DEFAULT_REGION: &str = "us-east-1";
+
 /// Far larger than any real AWS configuration file.
 const MAX_FILE_BYTES: u64 = 16 << 20;
 
@@ -120,7 +123,7 @@ pub(crate) fn has_aws_credential_variables(environment: &Environment) -> bool {
 }
 
 /// Whether a region is safe to put into the hostname of a server that gets credentials. With the
-/// region `s3`, the hostname of the token service would be that of a bucket.
+/// region `s3`, the token service would get the hostname of a bucket that anyone may own.
 pub(crate) fn is_valid_aws_region(text: &str) -> bool {
     let is_plain = text.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
     is_plain && !text.to_ascii_lowercase().starts_with("s3")
@@ -136,7 +139,8 @@ async fn read_profiles(
     environment: &Environment,
     name: &str,
 ) -> Result<(ProfileSet, EnvConfigFiles), Diagnostic> {
-    // The SDK names a malformed file only if it gets the path, but takes no file system for logins.
+    // The files are listed twice. Parsing uses paths, so that the SDK can name a malformed file.
+    // Logging in uses the contents, because there the SDK accepts no in-memory file system.
     let mut by_path = EnvConfigFiles::builder();
     let mut by_contents = EnvConfigFiles::builder();
     let mut texts = HashMap::new();

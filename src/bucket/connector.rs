@@ -40,9 +40,9 @@ const METADATA_TIMEOUT: Duration = Duration::from_secs(2);
 /// A page of a listing has up to 5000 names of 1 KiB each, with a few details.
 const MAX_RESPONSE_SIZE: u64 = 32 << 20;
 
-/// For `with_http_connector` of the library's stores.
+/// Makes the stores of `object_store` send their requests with this client.
 #[derive(Debug)]
-pub(crate) struct BucketConnector(pub Client);
+pub(crate) struct BucketConnector(pub(crate) Client);
 
 #[derive(Debug)]
 struct Service {
@@ -96,8 +96,8 @@ impl HttpService for Service {
     }
 }
 
-/// Replaces the body by one that fails with an [`ErrorResponse`]. The library's errors do not expose
-/// the status, but they keep the error of a body as their cause. Retries still follow the status.
+/// Replaces the body with a stream that fails with an [`ErrorResponse`]. The library's errors hide
+/// the status, but keep the error of a body as their cause. Retries still follow the status.
 async fn with_failing_body(response: HttpResponse) -> Result<HttpResponse, StoreHttpError> {
     let (head, body) = response.into_parts();
     let body = String::from_utf8_lossy(&body.bytes().await?).into_owned();
@@ -112,6 +112,7 @@ impl Service {
         let (head, body) = request.into_parts();
         let url = head.uri.to_string().parse::<Url>();
         let url = url.map_err(|error| HttpError::Setup { source: error.into() })?;
+
         if !self.allows_http && !is_https_or_loopback(&url) {
             return Err(HttpError::InsecureBucketUrl { url: RedactedUrl::new(&url) }.into());
         }
@@ -119,18 +120,21 @@ impl Service {
         if is_metadata_endpoint(&url) && client.specified_by() == SpecifiedBy::ThirdParty {
             return Err(HttpError::NoBucketCredentials.into());
         }
+
         let size = body.content_length() as u64;
         let timeout = if is_metadata_endpoint(&url) {
             METADATA_TIMEOUT
         } else {
             client.timeouts().response_head + Duration::from_secs(size / MIN_UPLOAD_BYTES_PER_SEC)
         };
+
         let http_client =
             client.client_for(client.package_pool(), &url, client.specified_by()).await?;
         tracing::info!("{} `{}`", head.method, RedactedUrl::new(&url));
         let is_get = head.method == Method::GET;
-        let form = body.as_bytes().filter(|_| head.method == Method::POST);
-        let secrets = request_secrets(&url, &head.headers, form.map_or(&[], |it| it));
+        let form = if head.method == Method::POST { body.as_bytes() } else { None };
+        let secrets = request_secrets(&url, &head.headers, form.map_or(&[], |bytes| bytes));
+
         let pending = http_client.request(head.method, url.clone()).headers(head.headers);
         let pending = pending.body(reqwest::Body::wrap(body)).send();
         let response =
@@ -145,15 +149,18 @@ impl Service {
                 }
                 response => response?,
             };
-        let (status, headers) = (response.status(), response.headers().clone());
+
+        let status = response.status();
+        let headers = response.headers().clone();
         tracing::info!("{} from `{}`", status.as_u16(), RedactedUrl::new(&url));
         if is_metadata_endpoint(&url) && !status.is_success() {
             return Err(HttpError::NoBucketCredentials.into());
         }
         if status.is_redirection() {
-            let region = headers.get("x-amz-bucket-region").and_then(|it| it.to_str().ok());
+            let region = headers.get("x-amz-bucket-region").and_then(|value| value.to_str().ok());
             return Err(HttpError::BucketRedirect { region: region.map(str::to_owned) }.into());
         }
+
         let body = if is_get && status.is_success() && !is_listing(&url) {
             stream_body(response, url, client.timeouts().stall)
         } else if status.is_success() {
@@ -161,6 +168,7 @@ impl Service {
         } else {
             redact_error_body(&self.read(response, &url).await?, &secrets).into()
         };
+
         let mut store_response = HttpResponse::new(body);
         *store_response.status_mut() = status;
         *store_response.headers_mut() = headers;
@@ -169,10 +177,12 @@ impl Service {
 
     /// Reads a response that the library would read without a limit.
     async fn read(&self, mut response: Response, url: &Url) -> Result<String, AttemptError> {
-        let (stall_timeout, mut body) = (self.client.timeouts().stall, Vec::new());
+        let stall_timeout = self.client.timeouts().stall;
         let too_large = || {
             HttpError::TooLarge { url: RedactedUrl::new(url), max_size: MAX_RESPONSE_SIZE }.into()
         };
+
+        let mut body = Vec::new();
         while let Some(chunk) =
             receive_with_timeout(response.chunk(), url, TransportErrorKind::Stalled, stall_timeout)
                 .await?
@@ -182,6 +192,7 @@ impl Service {
                 return Err(too_large());
             }
         }
+
         let body = String::from_utf8_lossy(&body);
         if !has_valid_continuation_token(&body) {
             return Err(too_large());
@@ -200,16 +211,19 @@ fn request_secrets(url: &Url, headers: &HeaderMap, form: &[u8]) -> Vec<Secret> {
         "assertion",
         "refresh_token",
     ];
+
     let fields = ["authorization", "x-amz-security-token", "x-amz-sso_bearer_token"].into_iter();
     let fields = fields.filter_map(|name| headers.get(name)?.to_str().ok()?.rsplit(' ').next());
     let pairs = url.query_pairs().chain(url::form_urlencoded::parse(form));
     let pairs = pairs.filter(|(key, _)| KEYS.contains(&key.as_ref()));
+
     fields.map(Secret::new).chain(pairs.map(|(_, value)| Secret::new(value))).collect()
 }
 
-/// The code and message of an error. After these, S3 repeats the request in several encodings.
+/// Masks `secrets` in an error document and cuts it off after its message, where S3 repeats the
+/// request in several encodings.
 fn redact_error_body(error: &str, secrets: &[Secret]) -> Vec<u8> {
-    let start = error.split_inclusive("</Message>").next().filter(|it| it.contains("<Code>"));
+    let start = error.split_inclusive("</Message>").next().filter(|start| start.contains("<Code>"));
     secrets.iter().fold(start.unwrap_or(error).into(), |text, secret| secret.redact_bytes(text))
 }
 
@@ -254,8 +268,9 @@ fn store_error_kind(error: &HttpError) -> HttpErrorKind {
             | TransportErrorKind::ConnectTimeout,
         ) => HttpErrorKind::Connect,
         Some(TransportErrorKind::Stalled | TransportErrorKind::TimedOut) => HttpErrorKind::Timeout,
-        // MinIO closes the connection after a failed condition. The library would not repeat the next
-        // conditional put as `Interrupted`, although one that took effect only ends in a conflict.
+        // MinIO closes the connection after a failed condition, which breaks the next request. The
+        // library retries a conditional put for `Request`, but not for `Interrupted`. A retry is
+        // safe: if the first put took effect, the second only reports a conflict.
         Some(
             TransportErrorKind::Truncated
             | TransportErrorKind::InvalidRequest
@@ -282,6 +297,7 @@ mod tests {
     async fn third_party_urls_never_reach_a_metadata_endpoint() {
         let options = ClientOptions { is_offline: true, ..ClientOptions::default() };
         let client = Client::new(options).unwrap();
+
         for (specified_by, is_attempted) in
             [(SpecifiedBy::User, true), (SpecifiedBy::ThirdParty, false)]
         {
@@ -290,6 +306,7 @@ mod tests {
                     Service { client: client.with_specified_by(specified_by), allows_http: true };
                 let mut request = HttpRequest::new(HttpRequestBody::empty());
                 *request.uri_mut() = format!("http://{host}/latest").parse().unwrap();
+
                 let error = service.send(request).await.unwrap_err().into_error(1);
                 assert_eq!(matches!(error, HttpError::Offline { .. }), is_attempted, "{host}");
             }
@@ -307,6 +324,7 @@ mod tests {
         );
         let error =
             "<Code>C</Code><Message>session-token signature word</Message><Bytes>73 65</Bytes>";
+
         assert_eq!(
             redact_error_body(error, &secrets),
             b"<Code>C</Code><Message>*** *** ***</Message>"

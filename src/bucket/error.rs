@@ -37,13 +37,13 @@ impl StoreErrorKind {
         if matches!(error, object_store::Error::InvalidPath { .. }) {
             return Self::InvalidKey;
         }
+
         let text = error.to_string();
         let is_missing = matches!(error, object_store::Error::NotFound { .. });
-        let by_code = parse_error_code(&text).and_then(Self::from_code);
-        let by_status = || response_status(error).map(Self::from_status);
-        by_code
+        parse_error_code(&text)
+            .and_then(Self::from_code)
             .or_else(|| is_missing.then_some(Self::NoSuchObject))
-            .or_else(by_status)
+            .or_else(|| response_status(error).map(Self::from_status))
             .unwrap_or(Self::Other)
     }
 
@@ -69,7 +69,7 @@ impl StoreErrorKind {
         match status {
             401 => Self::InvalidCredentials,
             403 => Self::AccessDenied,
-            // For objects, the library has an error of its own.
+            // The library reports a missing object as `NotFound`, so this 404 is about the bucket.
             404 => Self::NoSuchBucket,
             507 => Self::QuotaExceeded,
             500..=599 => Self::ServerError,
@@ -123,6 +123,7 @@ pub(crate) fn store_error(
     error: &object_store::Error,
 ) -> DiskError {
     tracing::info!("{}", redact_for_log(error));
+
     let io_kind = match StoreErrorKind::from_error(error) {
         StoreErrorKind::NoSuchObject => io::ErrorKind::NotFound,
         StoreErrorKind::AccessDenied | StoreErrorKind::InvalidCredentials => {
@@ -135,6 +136,7 @@ pub(crate) fn store_error(
         | StoreErrorKind::InvalidKey
         | StoreErrorKind::Other => io::ErrorKind::Other,
     };
+
     DiskError::wrap(action, location)(io::Error::new(io_kind, describe(kind, error)))
 }
 
@@ -155,7 +157,8 @@ pub(crate) fn transfer_error(
             DiskError::wrap(action, location)(io::Error::other(error))
         }
         TransferError::TooLarge { .. } => {
-            let (message, classification) = (error.to_string(), ExitCode::Verification.into());
+            let message = error.to_string();
+            let classification = ExitCode::Verification.into();
             DiskError::wrap(action, location)(io::Error::other(RemoteIoError {
                 message,
                 classification,
@@ -184,8 +187,8 @@ fn redact_for_log(error: &object_store::Error) -> String {
     if response_status(error).is_some() { text } else { redact_quoted(&text) }
 }
 
-/// Errors quote a key file or a response with credentials that they cannot parse. A variable for
-/// the path of a key may contain the key itself.
+/// Masks everything from the first `{` or `"` on. The library's errors quote key files and token
+/// responses that it cannot parse, and paths, which contain the key if a variable is set wrongly.
 fn redact_quoted(text: &str) -> String {
     text.split_once(['{', '"']).map_or_else(|| text.to_owned(), |(start, _)| format!("{start}***"))
 }
@@ -232,8 +235,13 @@ fn describe(kind: BucketKind, error: &object_store::Error) -> RemoteIoError {
 
 /// The code in the response that an error quotes. A failed deletion has it as `(code: …)`.
 fn parse_error_code(text: &str) -> Option<&str> {
-    let deletion_code = || Some(text.split_once("(code: ")?.1.split_once(')')?.0);
-    xml_element(text, "Code").or_else(deletion_code)
+    if let Some(code) = xml_element(text, "Code") {
+        return Some(code);
+    }
+
+    let (_, rest) = text.split_once("(code: ")?;
+    let (code, _) = rest.split_once(')')?;
+    Some(code)
 }
 
 /// The status that the connector saw, unless the library has an error of its own for it.
@@ -263,7 +271,9 @@ mod tests {
     fn a_key_given_instead_of_its_path_is_not_printed() {
         let source = "cannot open {\"private_key\": \"hunter2\"}".into();
         let error = object_store::Error::Generic { store: "S3", source };
+
         let error = config_error(BucketKind::S3, Path::new("b"), &error);
+
         assert!(with_causes(&error).ends_with("cannot open ***"));
     }
 

@@ -57,7 +57,7 @@ pub(crate) struct BucketSettings {
 }
 
 impl BucketSettings {
-    /// All that the user has configured for this kind of store. Fails like [`AwsProfile::selected`].
+    /// Reads the user's settings for this kind of store. Fails like [`AwsProfile::selected`].
     pub(crate) async fn load(
         kind: BucketKind,
         environment: &Environment,
@@ -92,7 +92,7 @@ impl BucketSettings {
     }
 
     /// The variables that start with `prefix` and that the library knows as configuration keys.
-    /// Fails if one of them is invalid; those of other stores do not matter.
+    /// Fails if a variable with this prefix is invalid.
     fn options<K: FromStr>(&self, prefix: &str) -> object_store::Result<Vec<(K, &str)>> {
         let mut options = Vec::new();
         for (name, value) in self.variables.iter().filter(|(name, _)| name.starts_with(prefix)) {
@@ -141,16 +141,18 @@ impl FromStr for BucketLocation {
     type Err = BucketLocationError;
 
     fn from_str(text: &str) -> Result<Self, BucketLocationError> {
-        let other = || BucketLocationError::UnsupportedScheme(text.to_owned());
-        let (scheme, rest) = text.split_once("://").ok_or_else(other)?;
+        let unsupported = || BucketLocationError::UnsupportedScheme(text.to_owned());
+        let (scheme, rest) = text.split_once("://").ok_or_else(unsupported)?;
         let kind = BucketKind::ALL.into_iter().find(|kind| kind.scheme() == scheme);
+        let kind = kind.ok_or_else(unsupported)?;
+
         let (bucket, prefix) = rest.split_once('/').unwrap_or((rest, ""));
-        let kind = kind.ok_or_else(other)?;
         if !is_bucket_name(bucket) {
             return Err(BucketLocationError::InvalidBucketName(text.to_owned()));
         }
         let prefix =
             Key::parse(prefix).map_err(|_| BucketLocationError::InvalidPath(text.to_owned()))?;
+
         Ok(Self { kind, bucket: bucket.to_owned(), prefix })
     }
 }
@@ -214,9 +216,10 @@ impl BucketLocation {
     }
 }
 
-/// The library panics if the address of a server is not a URL, or a key cannot be in a header.
+/// Refuses values that would make the library panic: an endpoint that is not a URL, or a key that
+/// is not a valid header value.
 fn check_variable((name, value): &(&str, &str)) -> object_store::Result<()> {
-    /// Besides those of [`environment`].
+    /// Endpoint variables that [`environment`] does not list.
     const ENDPOINT_VARIABLES: [&str; 4] = [
         "AWS_ENDPOINT_URL_STS",
         "AWS_METADATA_ENDPOINT",
@@ -231,13 +234,16 @@ fn check_variable((name, value): &(&str, &str)) -> object_store::Result<()> {
         "AZURE_STORAGE_TOKEN",
         "GOOGLE_BEARER_TOKEN",
     ];
+
     let mut endpoints = ENDPOINT_VARIABLES.iter().chain(&environment::AWS_ENDPOINTS);
     let is_endpoint =
         *name == environment::GOOGLE_BASE_URL || endpoints.any(|endpoint| endpoint == name);
     let is_key = HEADER_VARIABLES.contains(name);
+
     let is_url_char = |c: char| c.is_ascii_alphanumeric() || "-._~:/?#[]@!$&'()*+,;=%".contains(c);
     let is_url =
         value.chars().all(is_url_char) && value.parse::<Url>().is_ok_and(|url| url.has_host());
+
     let problem = if is_endpoint && !is_url {
         "is not a URL such as `https://s3.example.com`"
     } else if is_key && !value.bytes().all(|byte| byte.is_ascii_graphic()) {
@@ -245,6 +251,7 @@ fn check_variable((name, value): &(&str, &str)) -> object_store::Result<()> {
     } else {
         return Ok(());
     };
+
     let source = format!("`{name}` {problem}").into();
     Err(object_store::Error::Generic { store: "", source })
 }
@@ -283,6 +290,7 @@ mod tests {
             let result = check_variable(&("AWS_ENDPOINT_URL", value));
             assert_eq!(value.is_empty() || result.is_ok(), is_usable, "{value}");
         }
+
         check_variable(&("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "true")).unwrap();
         for name in ["AWS_ACCESS_KEY_ID", "GOOGLE_OAUTH_ACCESS_TOKEN", "AZURE_STORAGE_TOKEN"] {
             check_variable(&(name, "a\n")).unwrap_err();

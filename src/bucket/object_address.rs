@@ -11,7 +11,7 @@ use object_store::path::Path as Key;
 use url::Url;
 
 use crate::address::query_pairs;
-use crate::bucket::aws_profile::is_valid_aws_region;
+use crate::bucket::aws_profile::{DEFAULT_REGION, is_valid_aws_region};
 use crate::bucket::location::{BucketKind, BucketLocation, is_bucket_name};
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::secret::Secret;
@@ -22,8 +22,6 @@ const AWS_DOMAINS: [&str; 2] = [".amazonaws.com", ".amazonaws.com.cn"];
 const GOOGLE_DOMAIN: &str = ".googleapis.com";
 /// Names of objects have up to 1024 bytes.
 const MAX_URL_LEN: usize = 8192;
-/// The region of Amazon's oldest servers, whose names have none.
-pub(super) const DEFAULT_REGION: &str = "us-east-1";
 
 const AWS_FORM_HINT: &str = "write `s3::https://s3-REGION.amazonaws.com/BUCKET/PATH`";
 const S3_FORM_HINT: &str = "write `s3::https://HOST/BUCKET/PATH`";
@@ -36,15 +34,15 @@ pub(crate) struct ObjectAddress {
     /// The version or generation of a single object.
     pub(crate) version: Option<String>,
     region: Option<String>,
-    /// The server, unless it is one of Amazon or Google that the library finds by itself.
+    /// The server; `None` for the default endpoints of Amazon and Google.
     endpoint: Option<Url>,
-    pub credentials: Option<InlineCredentials>,
+    pub(crate) credentials: Option<InlineCredentials>,
 }
 
 /// Credentials in the query of an `s3::` source, such as `aws_profile` or `aws_access_key_id`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum InlineCredentials {
-    /// Those of a profile of the AWS CLI.
+    /// The name of a profile of the AWS CLI.
     Profile(String),
     Key {
         id: String,
@@ -63,6 +61,7 @@ impl ObjectAddress {
                 ExitCode::Local.error(format!("its address has more than {MAX_URL_LEN} bytes"))
             );
         }
+
         match getter {
             "gcs" => Self::parse_gcs(url),
             _ => Self::parse_s3(url),
@@ -76,16 +75,20 @@ impl ObjectAddress {
             pair.map(|(_, value)| value.clone())
         };
         let credentials = InlineCredentials::from_query(&value);
+
         let path = url.path().strip_prefix('/').unwrap_or_default();
         let host = url.host_str().unwrap_or_default();
         let (region, endpoint, location) =
-            if let Some((region, endpoint, bucket)) = parse_aws_host(host)? {
+            if let Some(AwsHost { region, endpoint, bucket }) = parse_aws_host(host)? {
                 let parts = bucket.map(|bucket| (bucket, path)).or_else(|| path.split_once('/'));
                 (Some(region), endpoint, bucket_location(BucketKind::S3, parts, AWS_FORM_HINT)?)
             } else {
-                let region = value("region").filter(|region| !region.is_empty());
+                let mut region = value("region").filter(|region| !region.is_empty());
                 let has_profile = matches!(credentials, Some(InlineCredentials::Profile(_)));
-                let region = region.or_else(|| (!has_profile).then(|| DEFAULT_REGION.to_owned()));
+                if region.is_none() && !has_profile {
+                    region = Some(DEFAULT_REGION.to_owned());
+                }
+
                 (
                     region,
                     Some(endpoint_url(url)),
@@ -96,6 +99,7 @@ impl ObjectAddress {
             return Err(ExitCode::Local
                 .error("its region has other characters than letters, digits and `-`"));
         }
+
         let version = value("version").filter(|version| !version.is_empty());
         Ok(Self { location, version, region, endpoint, credentials })
     }
@@ -111,10 +115,12 @@ impl ObjectAddress {
         if labels.is_none_or(|labels| labels.contains('.')) {
             return Err(bad_url(GCS_FORM_HINT));
         }
+
         let generation = url.fragment().filter(|text| !text.is_empty());
         if generation.is_some_and(|text| text.parse::<u64>().is_err()) {
             return Err(ExitCode::Local.error("the generation after `#` is not a number"));
         }
+
         Ok(Self {
             location: bucket_location(BucketKind::Google, Some((bucket, path)), GCS_FORM_HINT)?,
             version: generation.map(str::to_owned),
@@ -168,29 +174,38 @@ impl InlineCredentials {
         if let Some(profile) = value("aws_profile").filter(|profile| !profile.is_empty()) {
             return Some(Self::Profile(profile));
         }
+
         let keys = ["aws_access_key_id", "aws_access_key_secret", "aws_access_token"].map(value);
         if keys.iter().all(Option::is_none) {
             return None;
         }
+
         let [id, secret, token] = keys.map(Option::unwrap_or_default);
         Some(Self::Key { id, secret: Secret::new(secret), token: Secret::new(token) })
     }
 }
 
-/// The region, the endpoint unless it is the default, and the bucket if the hostname has it. `None`
-/// for a host outside of AWS.
-type AwsHost<'h> = Option<(String, Option<Url>, Option<&'h str>)>;
+/// The parts of an AWS hostname.
+struct AwsHost<'h> {
+    region: String,
+    /// `None` for the default endpoint.
+    endpoint: Option<Url>,
+    /// `None` if the bucket is in the path of the URL instead.
+    bucket: Option<&'h str>,
+}
 
 fn is_aws_host(host: &str) -> bool {
     AWS_DOMAINS.iter().any(|domain| host.ends_with(domain))
 }
 
-fn parse_aws_host(host: &str) -> Result<AwsHost<'_>, Diagnostic> {
+/// Splits an AWS hostname; `None` for a host outside of AWS.
+fn parse_aws_host(host: &str) -> Result<Option<AwsHost<'_>>, Diagnostic> {
     let suffix_match =
         AWS_DOMAINS.into_iter().find_map(|domain| Some((host.strip_suffix(domain)?, domain)));
     let Some((labels, domain)) = suffix_match else {
         return Ok(None);
     };
+
     let region = |label: &str| {
         let region = label.strip_prefix("s3").unwrap_or(label);
         region.strip_prefix('-').unwrap_or(region).to_owned()
@@ -205,8 +220,13 @@ fn parse_aws_host(host: &str) -> Result<AwsHost<'_>, Diagnostic> {
         [bucket, _, region] => (Some(bucket), region.to_owned()),
         _ => return Err(bad_url(AWS_FORM_HINT)),
     };
-    let endpoint = format!("https://s3.{region}{domain}").parse().ok();
-    Ok(Some((region, endpoint.filter(|_| domain != AWS_DOMAINS[0]), bucket)))
+
+    let endpoint = if domain == AWS_DOMAINS[0] {
+        None
+    } else {
+        format!("https://s3.{region}{domain}").parse().ok()
+    };
+    Ok(Some(AwsHost { region, endpoint, bucket }))
 }
 
 fn endpoint_url(url: &Url) -> Url {
@@ -247,7 +267,7 @@ mod tests {
         ObjectAddress::parse(getter, &url.parse().unwrap())
     }
 
-    /// `tofu` 1.12.6 asked an object store for the same, except for the last row.
+    /// The expected values, except for the last row, were observed in requests of `tofu` 1.12.6.
     #[test]
     fn addresses_resolve_to_the_same_objects_as_in_tofu() {
         for (source, location, region) in [
@@ -279,7 +299,7 @@ mod tests {
             ),
             ("s3::https://minio.example/mods/a", "https://minio.example/"),
         ] {
-            let actual = parse(source).ok().and_then(|it| it.allowlist_url());
+            let actual = parse(source).ok().and_then(|address| address.allowlist_url());
             assert_eq!(actual.map(String::from).as_deref(), Some(url));
         }
     }
@@ -310,13 +330,18 @@ mod tests {
     fn credentials_in_the_query_are_found() {
         let credentials =
             |query: &str| parse(&format!("s3::https://h/b/k?{query}")).unwrap().credentials;
+
         assert_eq!(credentials("archive=zip"), None);
         assert_eq!(
             credentials("aws_profile=work&aws_access_key_id=a"),
             Some(InlineCredentials::Profile("work".to_owned()))
         );
-        let (id, secret, token) = ("a".to_owned(), Secret::new("b c"), Secret::new(""));
-        let key = InlineCredentials::Key { id, secret, token };
+
+        let key = InlineCredentials::Key {
+            id: "a".to_owned(),
+            secret: Secret::new("b c"),
+            token: Secret::new(""),
+        };
         assert_eq!(credentials("aws_access_key_secret=b+c&aws_access_key_id=a"), Some(key));
     }
 }

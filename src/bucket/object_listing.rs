@@ -9,7 +9,8 @@ const ENTRIES: [[&str; 2]; 2] = [["Contents", "Key"], ["Blob", "Name"]];
 /// Removes the objects whose keys end with a slash.
 pub(crate) fn remove_directory_markers(listing: &str) -> String {
     ENTRIES.iter().fold(listing.to_owned(), |listing, [entry, key]| {
-        let (mut kept, mut rest) = (String::with_capacity(listing.len()), listing.as_str());
+        let mut kept = String::with_capacity(listing.len());
+        let mut rest = listing.as_str();
         while let Some((before, content, after)) = split_element(rest, entry) {
             let is_directory =
                 split_element(content, key).is_some_and(|(_, key, _)| key.ends_with('/'));
@@ -23,8 +24,9 @@ pub(crate) fn remove_directory_markers(listing: &str) -> String {
 
 /// Whether the library can ask for the next page. It would panic if the address became too long.
 pub(crate) fn has_valid_continuation_token(listing: &str) -> bool {
-    /// In bytes. Those of the known stores are much shorter.
+    /// In bytes. The tokens of known stores are much shorter.
     const MAX_TOKEN_LEN: usize = 8192;
+
     let tokens = ["NextContinuationToken", "NextMarker"].map(|name| split_element(listing, name));
     tokens.iter().flatten().all(|(_, token, _)| token.len() <= MAX_TOKEN_LEN)
 }
@@ -46,14 +48,16 @@ mod tests {
         let blob = |key: &str| format!("<Blob><Name>{key}</Name></Blob>");
         let prefix = "<CommonPrefixes><Prefix>a/</Prefix></CommonPrefixes>".to_owned();
         let all = |entries: &[String]| format!("<List>{}<Next/></List>", entries.concat());
+
         let kept = [contents("a"), prefix, contents("b/c d"), blob("a&amp;b")];
         let [first, second, third, fourth] = kept.clone();
         let mixed = [contents("a/"), first, second, third, contents("b//"), blob("c/"), fourth];
+
         assert_eq!(remove_directory_markers(&all(&mixed)), all(&kept));
     }
 
     #[test]
-    fn long_tokens_are_noticed() {
+    fn overlong_continuation_token_is_invalid() {
         let page = |length| format!("<L><NextMarker>{}</NextMarker></L>", "x".repeat(length));
         assert!(
             has_valid_continuation_token(&page(1000))

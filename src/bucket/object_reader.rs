@@ -43,11 +43,11 @@ pub(crate) struct ObjectReader {
 pub(crate) struct ListedObject {
     key: Key,
     /// Its path from the directory.
-    pub name: String,
-    pub size: u64,
+    pub(crate) name: String,
+    pub(crate) size: u64,
 }
 
-/// The library would print credentials.
+/// Leaves out the store, whose `Debug` output contains credentials.
 impl fmt::Debug for ObjectReader {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_tuple("ObjectReader").field(&self.address.location.to_string()).finish()
@@ -76,12 +76,12 @@ impl ObjectReader {
         self.address.location.to_string()
     }
 
-    /// Writes the object that the address names to a file, and fails if it exceeds `cap` bytes.
+    /// Writes the object that the address names to a file. Fails if it exceeds `max_size` bytes.
     /// Blocks while it writes.
-    pub(crate) async fn download(&self, to: &File, cap: u64) -> Result<(), DiskError> {
+    pub(crate) async fn download(&self, to: &File, max_size: u64) -> Result<(), DiskError> {
         let version = self.address.version.clone();
         let options = GetOptions { version, ..GetOptions::default() };
-        self.download_key(&self.address.location.prefix, options, to, cap).await
+        self.download_key(&self.address.location.prefix, options, to, max_size).await
     }
 
     /// Writes an object below the directory to a file. Blocks while it writes.
@@ -98,16 +98,17 @@ impl ObjectReader {
         key: &Key,
         options: GetOptions,
         mut to: &File,
-        cap: u64,
+        max_size: u64,
     ) -> Result<(), DiskError> {
-        let result = download(&*self.store, key, options, cap, self.stall_timeout, &mut to).await;
+        let result =
+            download(&*self.store, key, options, max_size, self.stall_timeout, &mut to).await;
         result.map(drop).map_err(|error| self.to_disk_error("read", key, error))
     }
 
     fn to_disk_error(&self, action: &'static str, key: &Key, error: TransferError) -> DiskError {
         let location = BucketLocation { prefix: key.clone(), ..self.address.location.clone() };
-        let (kind, path) = (location.kind, PathBuf::from(location.to_string()));
-        transfer_error(kind, action, &path, &path, error)
+        let path = PathBuf::from(location.to_string());
+        transfer_error(location.kind, action, &path, &path, error)
     }
 
     /// Lists the objects below the directory, recursively. Stops after `limit + 1`, so that the
@@ -115,7 +116,9 @@ impl ObjectReader {
     pub(crate) async fn list(&self, limit: usize) -> Result<Vec<ListedObject>, DiskError> {
         let dir = &self.address.location.prefix;
         let mut listing = self.store.list(Some(dir)).take(limit + 1);
-        let (mut objects, deadline) = (Vec::new(), Instant::now() + LIST_TIMEOUT);
+
+        let deadline = Instant::now() + LIST_TIMEOUT;
+        let mut objects = Vec::new();
         loop {
             let next =
                 timeout_at(deadline.min(Instant::now() + self.page_timeout), listing.try_next())
@@ -126,6 +129,7 @@ impl ObjectReader {
                 None => break,
             }
         }
+
         Ok(objects)
     }
 
@@ -133,7 +137,11 @@ impl ObjectReader {
         let prefix = self.address.location.prefix.as_ref();
         let name = object.location.as_ref().strip_prefix(prefix)?.trim_start_matches('/');
         // The directory itself may have an object.
-        let name = Some(name).filter(|name| !name.is_empty())?.to_owned();
+        if name.is_empty() {
+            return None;
+        }
+
+        let name = name.to_owned();
         Some(ListedObject { key: object.location, name, size: object.size })
     }
 }

@@ -35,8 +35,8 @@ pub(crate) enum TransferError {
     Stalled,
     #[error("the server sends too slowly")]
     TooSlow,
-    #[error("it has more than {cap} bytes")]
-    TooLarge { cap: u64 },
+    #[error("it has more than {max_size} bytes")]
+    TooLarge { max_size: u64 },
 }
 
 /// Uploads files. All uploads share one limit on the parts in memory.
@@ -55,8 +55,8 @@ impl Uploader {
     /// Uploads a file from its start, and returns its size in bytes. Readers see it once it is
     /// complete. Blocks while it reads the file.
     ///
-    /// The library has no conditions for uploads in parts. For those, [`PutMode::Create`] is a
-    /// request just before the last one.
+    /// The library cannot make a multipart upload conditional. There, [`PutMode::Create`] is
+    /// emulated with a HEAD request just before the upload is completed.
     pub(crate) async fn upload(
         &self,
         store: &dyn ObjectStore,
@@ -67,19 +67,23 @@ impl Uploader {
     ) -> Result<u64, TransferError> {
         let size = file.metadata()?.len();
         file.rewind()?;
+
         if size < PART_SIZE {
             let (_permit, part) = self.next_part(file).await?;
             let options = PutOptions { mode, attributes, ..PutOptions::default() };
             store.put_opts(key, PutPayload::from(part), options).await?;
             return Ok(size);
         }
+
         let options = PutMultipartOptions { attributes, ..PutMultipartOptions::default() };
         let mut upload = store.put_multipart_opts(key, options).await?;
         let mut result = self.upload_parts(&mut *upload, file, size.div_ceil(PART_SIZE)).await;
         if result.is_ok() && mode == PutMode::Create && store.head(key).await.is_ok() {
-            let (path, source) = (key.to_string(), "another writer came first".into());
+            let path = key.to_string();
+            let source = "another writer came first".into();
             result = Err(object_store::Error::AlreadyExists { path, source }.into());
         }
+
         if let Err(error) = result {
             // Otherwise, the bucket's owner pays for the parts until a lifecycle rule deletes them.
             if let Err(error) = upload.abort().await {
@@ -87,6 +91,7 @@ impl Uploader {
             }
             return Err(error);
         }
+
         upload.complete().await?;
         Ok(size)
     }
@@ -106,10 +111,12 @@ impl Uploader {
                 drop(permit);
                 result
             });
+
             while let Some(result) = tasks.try_join_next() {
                 result.map_err(io::Error::other)??;
             }
         }
+
         while let Some(result) = tasks.join_next().await {
             result.map_err(io::Error::other)??;
         }
@@ -123,32 +130,36 @@ impl Uploader {
     ) -> Result<(Option<OwnedSemaphorePermit>, Vec<u8>), TransferError> {
         // The semaphore is never closed.
         let permit = Arc::clone(&self.permits).acquire_owned().await.ok();
+
         let mut part = Vec::new();
         file.take(PART_SIZE).read_to_end(&mut part)?;
         Ok((permit, part))
     }
 }
 
-/// Streams an object to `to`. Fails if it exceeds `cap` bytes, or if the server is too slow for
-/// a period of `stall_timeout`. Blocks while it writes.
+/// Streams an object to `to`. Fails if it exceeds `max_size` bytes, or if the server is too slow
+/// for a period of `stall_timeout`. Blocks while it writes.
 pub(crate) async fn download(
     store: &dyn ObjectStore,
     key: &Key,
     options: GetOptions,
-    cap: u64,
+    max_size: u64,
     stall_timeout: Duration,
     to: &mut (dyn Write + Send),
 ) -> Result<ObjectMeta, TransferError> {
     let object = store.get_opts(key, options).await?;
-    let (meta, mut bytes) = (object.meta.clone(), object.into_stream());
-    let (mut remaining, mut monitor) = (cap, SpeedMonitor::start(0));
+    let meta = object.meta.clone();
+    let mut bytes = object.into_stream();
+    let mut remaining = max_size;
+    let mut monitor = SpeedMonitor::start(0);
 
     // The connector ends a response that stalls.
     while let Some(chunk) = bytes.next().await.transpose()? {
-        remaining =
-            remaining.checked_sub(chunk.len() as u64).ok_or(TransferError::TooLarge { cap })?;
+        remaining = remaining
+            .checked_sub(chunk.len() as u64)
+            .ok_or(TransferError::TooLarge { max_size })?;
 
-        let received = cap - remaining;
+        let received = max_size - remaining;
         if received != meta.size && monitor.is_too_slow(received, stall_timeout) {
             return Err(TransferError::TooSlow);
         }

@@ -43,7 +43,7 @@ pub(crate) struct CachedModuleRow {
 #[derive(Debug, Serialize)]
 pub(crate) struct CacheListing {
     pub(crate) cache: CacheTotals,
-    /// Every package, as kept.
+    /// Every package, with the action `Kept`.
     #[serde(flatten)]
     summary: Summary,
     #[serde(skip)]
@@ -53,7 +53,7 @@ pub(crate) struct CacheListing {
 /// The result of `cache verify`.
 #[derive(Debug, Serialize)]
 pub(crate) struct CacheVerifyReport {
-    /// What was checked.
+    /// The entries that were checked.
     pub(crate) cache: CacheTotals,
     pub(crate) findings: Vec<CacheFinding>,
     #[serde(skip)]
@@ -63,7 +63,7 @@ pub(crate) struct CacheVerifyReport {
 /// The result of `cache gc`.
 #[derive(Debug, Serialize)]
 pub(crate) struct CacheGcReport {
-    /// What remains.
+    /// The entries that remain.
     pub(crate) cache: CacheTotals,
     /// The packages that were deleted, or would be.
     #[serde(flatten)]

@@ -6,16 +6,16 @@ use crate::cache::packages::{CachedProvider, PackageCache};
 
 /// Entries of the cache, with their sizes and times of last use.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct CacheContents {
+pub(crate) struct CacheContents {
     /// Provider archives and their files, by digest.
-    pub archives: Vec<CachedProvider>,
+    pub(crate) archives: Vec<CachedProvider>,
     /// Module packages, by source and identity.
-    pub modules: Vec<CachedModule>,
+    pub(crate) modules: Vec<CachedModule>,
 }
 
 impl PackageCache {
     /// Lists all entries without reading their files. Blocks.
-    pub fn contents(&self) -> Result<CacheContents, CacheError> {
+    pub(crate) fn contents(&self) -> Result<CacheContents, CacheError> {
         Ok(CacheContents { archives: self.list_archives()?, modules: self.modules().list()? })
     }
 }

@@ -45,6 +45,7 @@ impl DirHashCache {
                 tracing::debug!("{error}: {}", error.source);
             }
         });
+
         Self { dir, hashes: Arc::default() }
     }
 
@@ -54,15 +55,21 @@ impl DirHashCache {
         let Some(key) = fingerprint_dir(dir).ok()? else {
             return hash_directory(dir).ok();
         };
+
         let cell = Arc::clone(self.hashes.lock().entry(key).or_default());
         let h1 = cell.get_or_init(|| {
             let stored = read_entry(&self.entry_path(key)).and_then(|entry| entry.h1.parse().ok());
             stored.or_else(|| {
-                let h1 = hash_directory(dir).ok().filter(|_| has_fingerprint(dir, key))?;
+                let h1 = hash_directory(dir).ok()?;
+                if !has_fingerprint(dir, key) {
+                    return None;
+                }
+
                 self.insert(dir, key, &h1);
                 Some(h1)
             })
         });
+
         h1.clone()
     }
 
@@ -73,6 +80,7 @@ impl DirHashCache {
         let Ok(text) = serde_json::to_string(&DirHashEntry { path, h1: h1.to_string() }) else {
             return;
         };
+
         if let Err(error) = crate::fs::write_atomically(&self.entry_path(key), text.as_bytes()) {
             tracing::debug!("{error}: {}", error.source);
         }
@@ -94,8 +102,8 @@ impl DirHashCache {
     pub(crate) fn remove_orphans(&self) {
         for name in crate::fs::file_names(self.dir.unchecked()).unwrap_or_default() {
             let entry_path = self.dir.join(&name);
-            let is_current = |it: DirHashEntry| {
-                fingerprint_dir(&it.path)
+            let is_current = |entry: DirHashEntry| {
+                fingerprint_dir(&entry.path)
                     .is_ok_and(|key| key.is_some_and(|key| self.entry_path(key) == entry_path))
             };
             if !read_entry(&entry_path).is_some_and(is_current)
@@ -119,15 +127,16 @@ impl DirHashCache {
 }
 
 fn read_entry(entry_path: &RootedPath) -> Option<DirHashEntry> {
-    serde_json::from_slice(&crate::fs::read_capped(entry_path.unchecked(), MAX_ENTRY_BYTES).ok()?)
-        .ok()
+    let bytes = crate::fs::read_capped(entry_path.unchecked(), MAX_ENTRY_BYTES).ok()?;
+    serde_json::from_slice(&bytes).ok()
 }
 
 /// Identifies the content of a directory without reading it; `None` if it could change without
 /// notice. Fails if it contains anything but files and directories.
 fn fingerprint_dir(dir: &Path) -> Result<Option<Sha256Digest>, DiskError> {
-    let (files, dirs) =
-        (crate::fs::fingerprint_files(dir)?, crate::fs::list_dirs_recursively(dir)?);
+    let files = crate::fs::fingerprint_files(dir)?;
+    let dirs = crate::fs::list_dirs_recursively(dir)?;
+
     let is_reliable = files.values().all(FileFingerprint::is_reliable);
     Ok(is_reliable.then(|| entry_key(&files, &dirs)))
 }
@@ -161,19 +170,23 @@ mod tests {
         let hash_dir = |dir: &Path| cache().hash_dir(dir);
         fs::create_dir(&dir).unwrap();
         fs::write(dir.join("file"), "good").unwrap();
+
         let good = hash_dir(&dir).unwrap();
         while !root.path().join("installed").exists() {
             assert_eq!(hash_dir(&dir), Some(good.clone()));
         }
+
         let time = fs::metadata(dir.join("file")).unwrap().modified().unwrap();
         fs::write(dir.join("file"), "evil").unwrap();
         let file = fs::File::options().write(true).open(dir.join("file")).unwrap();
         file.set_modified(time).unwrap();
         assert_ne!(hash_dir(&dir), Some(good));
+
         // The entry of the original file is stale now.
         cache().remove_orphans();
         let count = || crate::fs::file_names(cache().dir.unchecked()).unwrap().len();
         assert!(count() <= 1);
+
         fs::remove_dir_all(&dir).unwrap();
         cache().remove_orphans();
         assert_eq!(count(), 0);
@@ -183,12 +196,15 @@ mod tests {
     fn hard_links_are_read_once() {
         let root = tempfile::tempdir().unwrap();
         let cache = DirHashCache::new(RootedPath::new(root.path()).join("installed"));
-        let (one, other) = (root.path().join("one"), root.path().join("other"));
+        let one = root.path().join("one");
+        let other = root.path().join("other");
         fs::create_dir(&one).unwrap();
         fs::create_dir(&other).unwrap();
         fs::write(one.join("file"), "text").unwrap();
         fs::hard_link(one.join("file"), other.join("file")).unwrap();
+
         cache.insert(&one, fingerprint_new_dir(&one).unwrap(), &"h1:x".parse().unwrap());
+
         assert_eq!(cache.hash_dir(&other), Some("h1:x".parse().unwrap()));
     }
 }

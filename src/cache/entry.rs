@@ -24,7 +24,7 @@ use crate::signature::Verdict;
 
 /// The locked entry of one provider archive. No other process changes it while this value exists.
 #[derive(Debug)]
-pub struct CacheEntry {
+pub(crate) struct CacheEntry {
     cache: PackageCache,
     digest: Sha256Digest,
     /// `None` if the cache is read-only. Nothing in it is changed then.
@@ -33,7 +33,7 @@ pub struct CacheEntry {
 
 /// A provider package in the cache: its unpacked directory and that directory's `h1:` hash.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct CachedPackage {
+pub(crate) struct CachedPackage {
     /// The unpacked files; `None` if they were unpacked for another provider type, or if a
     /// read-only cache does not have them unchanged.
     pub(crate) unpacked: Option<PathBuf>,
@@ -42,26 +42,31 @@ pub struct CachedPackage {
 
 /// A damaged file or directory of an entry.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct CacheCorruption {
-    pub path: PathBuf,
+pub(crate) struct CacheCorruption {
+    pub(crate) path: PathBuf,
     /// The current hash; `None` if the file is missing or cannot be hashed.
-    pub actual: Option<String>,
-    pub expected: String,
+    pub(crate) actual: Option<String>,
+    pub(crate) expected: String,
 }
 
 impl PackageCache {
     /// Locks the entry of `digest`, which need not exist; `None` if another process holds the lock.
-    pub fn try_lock_entry(&self, digest: Sha256Digest) -> Result<Option<CacheEntry>, CacheError> {
-        let lock = FileLock::try_exclusive(&self.layout().lock(digest));
-        let lock = match lock {
-            Err(error) if self.is_read_only_hit(&error, digest) => Some(None),
-            other => other?.map(Some),
+    pub(crate) fn try_lock_entry(
+        &self,
+        digest: Sha256Digest,
+    ) -> Result<Option<CacheEntry>, CacheError> {
+        let lock = match FileLock::try_exclusive(&self.layout().lock(digest)) {
+            Ok(Some(lock)) => Some(lock),
+            Ok(None) => return Ok(None),
+            Err(error) if self.is_read_only_hit(&error, digest) => None,
+            Err(error) => return Err(error.into()),
         };
-        Ok(lock.map(|lock| CacheEntry { cache: self.clone(), digest, lock }))
+
+        Ok(Some(CacheEntry { cache: self.clone(), digest, lock }))
     }
 
     /// Locks the entry of `digest`, and waits if another process holds the lock. Blocks.
-    pub fn lock_entry(&self, digest: Sha256Digest) -> Result<CacheEntry, CacheError> {
+    pub(crate) fn lock_entry(&self, digest: Sha256Digest) -> Result<CacheEntry, CacheError> {
         let on_wait = || tracing::warn!("waiting for another process that uses the package cache");
         let lock = match FileLock::exclusive(&self.layout().lock(digest), on_wait) {
             Err(error) if self.is_read_only_hit(&error, digest) => None,
@@ -81,13 +86,13 @@ impl CacheEntry {
         self.lock.is_none()
     }
 
-    pub fn digest(&self) -> Sha256Digest {
+    pub(crate) fn digest(&self) -> Sha256Digest {
         self.digest
     }
 
     /// The archive, if it exists and matches its digest. A damaged archive is deleted together with
     /// everything derived from it. Blocks, and hashes the archive unless its record is current.
-    pub fn archive(&self) -> Result<Option<IntactArchive>, CacheError> {
+    pub(crate) fn archive(&self) -> Result<Option<IntactArchive>, CacheError> {
         let record = self.read_record();
         let is_consistent =
             |record: &CacheRecord| record.files.is_none() || self.has_intact_files(record);
@@ -96,12 +101,13 @@ impl CacheEntry {
             // The files have to be unpacked again, so the archive's bytes must be correct.
             Some(_) | None => CheckLevel::Content,
         };
+
         let path: PathBuf = self.layout().archive(self.digest).unchecked().to_owned();
         let exists = path.symlink_metadata().is_ok();
         let cached = CachedArchive {
             path,
             digest: self.digest,
-            stamp: record.as_ref().map(|record| record.archive),
+            fingerprint: record.as_ref().map(|record| record.archive),
             content_hashes: record.as_ref().map(|record| record.contents.clone()),
         };
         let Some(archive) = IntactArchive::check(cached, check_level)? else {
@@ -114,24 +120,27 @@ impl CacheEntry {
             self.remove_archive()?;
             return Ok(None);
         };
+
         if self.is_read_only() {
             return Ok(Some(archive));
         }
+
         fs::touch(&self.layout().lock(self.digest));
         if let Some(mut record) = record
-            && record.archive != archive.stamp()
+            && record.archive != archive.fingerprint()
         {
             // The archive was copied or restored unchanged. With the new fingerprint, the next use
             // need not read it.
-            record.archive = archive.stamp();
+            record.archive = archive.fingerprint();
             self.write_record(&record).unwrap_or_else(|error| tracing::debug!("{error}"));
         }
+
         Ok(Some(archive))
     }
 
     /// The package `id` and the hashes published with it, if an earlier run verified it and the
     /// lock file's hashes `locked` match the archive. Blocks.
-    pub fn lookup(
+    pub(crate) fn lookup(
         &self,
         id: &PackageId,
         locked: &[PackageHash],
@@ -141,6 +150,7 @@ impl CacheEntry {
         let Some(verification) = verification else {
             return Ok(None);
         };
+
         let Some(verdict) =
             verification.verdict_at(SystemTime::now(), &self.cache.revocations().fingerprints())
         else {
@@ -150,9 +160,11 @@ impl CacheEntry {
         if self.cache.needs_signature(id) && !matches!(verdict, Verdict::Signed { .. }) {
             return Ok(None);
         }
+
         let Some(archive) = self.archive()? else {
             return Ok(None);
         };
+
         let package = archive.verify_locked(id, verdict, locked);
         Ok(package.map(|package| (package, verification.published.for_all_projects())))
     }
@@ -162,7 +174,7 @@ impl CacheEntry {
     ///
     /// After a failure, the entry is still as usable as before. `file` still holds the archive if
     /// it was not moved into the cache.
-    pub fn insert(
+    pub(crate) fn insert(
         &self,
         package: &VerifiedPackage,
         published: &PublishedHashes,
@@ -178,6 +190,7 @@ impl CacheEntry {
             Some(_) | None => self.unpack(package, file)?,
         };
         self.record_verification(&mut record, old.as_ref(), package, published)?;
+
         let matches_type = record.contents.ty == package.id().addr.ty();
         Ok(CachedPackage {
             unpacked: matches_type
@@ -189,13 +202,14 @@ impl CacheEntry {
     /// Adds the archive and its verification without unpacking it, for callers that only need the
     /// hashes. As in [`CacheEntry::insert`], `file` is taken when it is moved into the cache.
     /// Blocks.
-    pub fn insert_archive(
+    pub(crate) fn insert_archive(
         &self,
         package: &VerifiedPackage,
         published: &PublishedHashes,
         file: &mut Option<TempFile>,
     ) -> Result<ContentHashes, CacheError> {
         let contents = package.content_hashes_or_inspect()?;
+
         let old = self.read_record();
         let mut record = match &old {
             Some(record) if file.is_none() => record.clone(),
@@ -207,12 +221,13 @@ impl CacheEntry {
                 verifications: BTreeMap::new(),
             },
         };
+
         self.record_verification(&mut record, old.as_ref(), package, published)?;
         Ok(contents)
     }
 
     /// Compares the archive and the files with the recorded hashes. Changes nothing. Blocks.
-    pub fn find_corruptions(&self) -> Result<Vec<CacheCorruption>, CacheError> {
+    pub(crate) fn find_corruptions(&self) -> Result<Vec<CacheCorruption>, CacheError> {
         let mut corruptions = Vec::new();
         let record = self.read_record();
         let archive = self.layout().archive(self.digest);
@@ -222,6 +237,7 @@ impl CacheEntry {
             Err(_) if record.is_none() => return Ok(corruptions),
             Err(_) => None,
         };
+
         let expected = self.digest.to_string();
         if actual.as_ref() != Some(&expected) {
             corruptions.push(CacheCorruption {
@@ -230,6 +246,7 @@ impl CacheEntry {
                 expected,
             });
         }
+
         corruptions.extend(record.and_then(|record| self.check_unpacked_files(&record)));
         Ok(corruptions)
     }
@@ -237,22 +254,29 @@ impl CacheEntry {
     /// Deletes the files with these `corruptions`, because a changed file with an unchanged
     /// fingerprint would otherwise be used. Files are unpacked from the archive again when they are
     /// next needed. Blocks.
-    pub fn remove_corrupted(&self, corruptions: &[CacheCorruption]) -> Result<(), CacheError> {
+    pub(crate) fn remove_corrupted(
+        &self,
+        corruptions: &[CacheCorruption],
+    ) -> Result<(), CacheError> {
         let archive = self.layout().archive(self.digest);
         if corruptions.iter().any(|corruption| corruption.path == *archive.unchecked()) {
             return self.remove_archive();
         }
-        let record = self.read_record().filter(|_| !corruptions.is_empty());
-        let Some(record) = record.filter(|_| !self.is_read_only()) else {
+
+        if corruptions.is_empty() || self.is_read_only() {
+            return Ok(());
+        }
+        let Some(record) = self.read_record() else {
             return Ok(());
         };
+
         self.write_record(&CacheRecord { files: None, ..record })?;
         fs::remove_dir_all(&self.layout().unpacked(self.digest))?;
         Ok(())
     }
 
     /// Deletes the entry, including a partial download of its archive. Blocks.
-    pub fn remove(&self) -> Result<(), CacheError> {
+    pub(crate) fn remove(&self) -> Result<(), CacheError> {
         self.remove_archive()?;
         if !self.is_read_only() {
             fs::remove_dir_all(&self.layout().partial(self.digest))?;
@@ -266,14 +290,17 @@ impl CacheEntry {
         if self.is_read_only() {
             return Ok(());
         }
+
         let layout = self.layout();
         let record = self.cache.read_record(self.digest);
         fs::remove_dir_all(&layout.record(self.digest))?;
         fs::remove_dir_all(&layout.unpacked(self.digest))?;
         fs::remove_dir_all(&layout.archive(self.digest))?;
+
         for id in record.iter().flat_map(|record| record.verifications.keys()) {
             fs::remove_dir_all(&layout.index_entry(id, self.digest))?;
         }
+
         Ok(())
     }
 
@@ -310,11 +337,13 @@ impl CacheEntry {
         let staged = TempDir::create_beside(&unpacked)?;
         let contents = package.unpack(staged.path())?;
         let files = as_hard_linked(fs::backdate_and_fingerprint(staged.path())?);
+
         let archive = self.persist_archive(file)?;
         staged.persist(&unpacked)?;
         if let Some(dir_hashes) = self.cache.dir_hashes() {
             dir_hashes.insert_files(unpacked.unchecked(), &files, &contents.h1_directory);
         }
+
         Ok(CacheRecord {
             digest: self.digest,
             archive,
@@ -334,7 +363,7 @@ impl CacheEntry {
         Ok(FileFingerprint::read(archive.unchecked())?)
     }
 
-    /// Writes `record` with the verifications from `old` and the one of `package`.
+    /// Writes `record` with the verifications from `old` and the verification of `package`.
     fn record_verification(
         &self,
         record: &mut CacheRecord,
@@ -345,6 +374,7 @@ impl CacheEntry {
         if self.is_read_only() {
             return Ok(());
         }
+
         let id = package.id();
         record.verifications = old.map(|old| old.verifications.clone()).unwrap_or_default();
         let verification =
@@ -352,6 +382,7 @@ impl CacheEntry {
         if record.verifications.get(id).is_none_or(|old| verification.replaces(old)) {
             record.verifications.insert(id.clone(), verification);
         }
+
         let index_entry = self.layout().index_entry(id, self.digest);
         if !index_entry.unchecked().exists() {
             if let Some(dir) = index_entry.parent_dir() {
@@ -366,9 +397,11 @@ impl CacheEntry {
                 Ok(_) | Err(_) => {}
             }
         }
+
         if old != Some(&*record) {
             self.write_record(record)?;
         }
+
         fs::touch(&self.layout().lock(self.digest));
         Ok(())
     }
@@ -378,17 +411,12 @@ impl CacheEntry {
         let path = self.layout().unpacked(self.digest);
         let actual = hash_dir(path.unchecked());
         let expected = record.contents.h1_directory.to_string();
+
         (actual.as_ref() != Some(&expected)).then_some(CacheCorruption {
             path: path.unchecked().to_owned(),
             actual,
             expected,
         })
-    }
-}
-
-impl CachedPackage {
-    pub fn h1_directory(&self) -> &PackageHash {
-        &self.h1_directory
     }
 }
 

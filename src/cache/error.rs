@@ -6,7 +6,7 @@ use crate::fs::DiskError;
 
 /// Why a package cannot be put into a cache or an install directory, or taken from there.
 #[derive(Debug, thiserror::Error)]
-pub enum CacheError {
+pub(crate) enum CacheError {
     #[error(transparent)]
     Disk(#[from] DiskError),
     #[error(transparent)]
@@ -17,7 +17,7 @@ pub enum CacheError {
 
 impl CacheError {
     /// Whether a file or directory cannot be read or written, and the package itself is fine.
-    pub fn is_about_disk(&self) -> bool {
+    pub(crate) fn is_about_disk(&self) -> bool {
         matches!(self, Self::Disk(_) | Self::Archive(ArchiveError::Write { .. }))
     }
 }

@@ -20,23 +20,23 @@ const DEFAULT_MAX_MODULE_BYTES: u64 = 1 << 30;
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct CacheGcRequest {
     /// Size limit in bytes. The least recently used entries are deleted first.
-    pub max_size: Option<u64>,
+    pub(crate) max_size: Option<u64>,
     /// Size limit for modules, in bytes.
-    pub max_module_size: Option<u64>,
+    pub(crate) max_module_size: Option<u64>,
     /// Deletes entries that have not been used for this long.
-    pub unused_for: Option<Duration>,
+    pub(crate) unused_for: Option<Duration>,
     /// The time that `unused_for` is counted from.
-    pub now: SystemTime,
-    pub write_mode: WriteMode,
+    pub(crate) now: SystemTime,
+    pub(crate) write_mode: WriteMode,
 }
 
 /// The entries that `cache gc` removed, or would remove in a dry run, and those that stay.
 #[derive(Debug, Default)]
 pub(crate) struct CacheGcOutcome {
     /// The deleted packages, for reports.
-    pub summary: Summary,
-    pub removed: CacheContents,
-    pub kept: CacheContents,
+    pub(crate) summary: Summary,
+    pub(crate) removed: CacheContents,
+    pub(crate) kept: CacheContents,
 }
 
 enum Entry {
@@ -74,6 +74,7 @@ impl Entry {
         if write_mode == WriteMode::DryRun {
             return Ok(true);
         }
+
         match self {
             Self::Archive(archive) => match cache.try_lock_entry(archive.digest)? {
                 Some(entry) => entry.remove().map(|()| true),
@@ -101,6 +102,7 @@ pub(crate) async fn trim_cache(cache: PackageCache) -> Result<(), CacheError> {
         now: SystemTime::now(),
         write_mode: WriteMode::Write,
     };
+
     run_blocking(move || {
         cache.remove_stale_temps()?;
         if cache.has_grown() {
@@ -123,6 +125,7 @@ pub(crate) async fn collect_cache_garbage(
             cache.remove_stale_files()?;
             cache.modules().remove_stale_files()?;
         }
+
         outcome.summary = summarize(&outcome.removed, request.write_mode);
         Ok(outcome)
     };
@@ -136,6 +139,7 @@ fn evict(cache: &PackageCache, request: &CacheGcRequest) -> Result<CacheGcOutcom
     let mut entries: Vec<Entry> = archives.chain(modules).collect();
     // Entries of the same age stay in order.
     entries.sort_by_key(Entry::last_used);
+
     let mut bytes: u64 = entries.iter().map(Entry::bytes).sum();
     let mut module_bytes: u64 = entries.iter().map(Entry::module_bytes).sum();
     let mut outcome = CacheGcOutcome::default();
@@ -147,6 +151,7 @@ fn evict(cache: &PackageCache, request: &CacheGcRequest) -> Result<CacheGcOutcom
         let is_module = matches!(entry, Entry::Module(_));
         let is_over_limit = request.max_size.is_some_and(|limit| bytes > limit)
             || (is_module && request.max_module_size.is_some_and(|limit| module_bytes > limit));
+
         if (is_old || is_over_limit) && entry.remove(cache, request.write_mode)? {
             bytes -= entry.bytes();
             module_bytes -= entry.module_bytes();
@@ -155,6 +160,7 @@ fn evict(cache: &PackageCache, request: &CacheGcRequest) -> Result<CacheGcOutcom
             entry.add_to(&mut outcome.kept);
         }
     }
+
     Ok(outcome)
 }
 
@@ -177,6 +183,7 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let cache = PackageCache::open(root.path().join("cache")).unwrap();
         assert!(!cache.has_grown());
+
         let tree = root.path().join("tree");
         std::fs::create_dir(&tree).unwrap();
         std::fs::write(tree.join("main.tf"), "text").unwrap();
@@ -186,6 +193,7 @@ mod tests {
             cache.modules().insert(key, name, &identity, &tree).unwrap();
         }
         assert!(cache.has_grown());
+
         let request = |max_size, max_module_size| CacheGcRequest {
             max_size,
             max_module_size,

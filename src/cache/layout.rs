@@ -8,7 +8,7 @@
 //!                                   empty files: the known archives of a package
 //! v1/installed/SHA256.json          hashes of installed directories, see `dir_hashes`
 //! v1/modules/, v1/module-releases/  module packages, see `modules`, `module_releases`
-//! v1/locks/SHA256.lock              locks of entries; the file's time is that of the last use
+//! v1/locks/SHA256.lock              locks of entries; the modification time is the last use
 //! ```
 //!
 //! The directories are created so that only their owner can access them (mode 0700).

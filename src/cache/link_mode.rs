@@ -13,12 +13,13 @@ use std::str::FromStr;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs::CopyOptions;
 
-/// The value of `--link-mode`. Each mode copies where the file system supports nothing else.
+/// The value of `--link-mode`. Each mode falls back to a copy if the file system requires it.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum LinkMode {
     /// A clone, which shares blocks until it is written to, or else a hard link.
     #[default]
     Auto,
+    /// Installed files share their inodes, so a write to one changes all of them.
     HardLink,
     /// A clone or a copy: no file is shared with a cache, a mirror or another root module.
     Copy,

@@ -37,6 +37,7 @@ impl ModuleCacheRecord {
         if !document.format_version.starts_with(SUPPORTED_MAJOR_PREFIX) {
             return None;
         }
+
         Some(Self {
             source: document.source,
             identity: parse_identity(&document.identity)?,
@@ -104,6 +105,7 @@ mod tests {
         let text = record().render();
         let next_major = text.replace("\"1.0\"", "\"2.0\"");
         let other = text.replace("commit-", "blob-");
+
         for other in ["", "{}", "null", &text[..text.len() / 2], &next_major, &other] {
             assert_eq!(ModuleCacheRecord::parse(other.as_bytes()), None, "{other}");
         }
@@ -114,6 +116,7 @@ mod tests {
         for name in ["", "commit-", "commit-../x", "sha256-0", "directory", "commit"] {
             assert_eq!(parse_identity(name), None, "{name}");
         }
+
         assert_eq!(format_identity(&PackageIdentity::Directory), None);
     }
 }

@@ -25,18 +25,18 @@ const MAX_ENTRY_BYTES: u64 = 1 << 20;
 
 /// The location of a module version's package, as its registry last returned it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct CachedRelease {
+pub(crate) struct CachedRelease {
     /// Identifies the package's source in the cache.
-    pub key: ModuleCacheKey,
+    pub(crate) key: ModuleCacheKey,
     /// The package's source as shown in messages.
-    pub source: String,
+    pub(crate) source: String,
     /// The module's directory in the package, according to the registry.
-    pub subdir: PackageDir,
+    pub(crate) subdir: PackageDir,
 }
 
 /// An index on disk from module address, tool and version to a `CachedRelease`.
 #[derive(Debug, Clone)]
-pub struct ModuleReleaseIndex {
+pub(crate) struct ModuleReleaseIndex {
     cache: PackageCache,
 }
 
@@ -52,14 +52,14 @@ struct ReleaseJson {
 
 impl PackageCache {
     /// The index from versions of registry modules to their cached packages.
-    pub fn module_releases(&self) -> ModuleReleaseIndex {
+    pub(crate) fn module_releases(&self) -> ModuleReleaseIndex {
         ModuleReleaseIndex { cache: self.clone() }
     }
 }
 
 impl ModuleReleaseIndex {
     /// The versions of a module whose packages are cached. Blocks.
-    pub fn versions(
+    pub(crate) fn versions(
         &self,
         addr: &ModuleAddr,
         tool: Tool,
@@ -68,6 +68,7 @@ impl ModuleReleaseIndex {
         if !dir.unchecked().is_dir() {
             return Ok(Vec::new());
         }
+
         let modules = self.cache.modules();
         let mut versions = Vec::new();
         for name in fs::file_names(dir.unchecked())? {
@@ -78,11 +79,12 @@ impl ModuleReleaseIndex {
                 parse_entry(&bytes, addr).filter(|(_, release)| modules.has_source(release.key));
             versions.extend(release.map(|(version, _)| version));
         }
+
         Ok(versions)
     }
 
     /// The package of a version according to its registry, even if it is not cached. Blocks.
-    pub fn find(
+    pub(crate) fn find(
         &self,
         addr: &ModuleAddr,
         tool: Tool,
@@ -95,12 +97,12 @@ impl ModuleReleaseIndex {
     }
 
     /// Whether the package of a release is recorded in the cache. Blocks.
-    pub fn is_cached(&self, release: &CachedRelease, identity: &PackageIdentity) -> bool {
+    pub(crate) fn is_cached(&self, release: &CachedRelease, identity: &PackageIdentity) -> bool {
         self.cache.modules().contains(release.key, identity)
     }
 
     /// Records which package a registry returned for a version. Blocks.
-    pub fn insert(
+    pub(crate) fn insert(
         &self,
         addr: &ModuleAddr,
         tool: Tool,
@@ -116,11 +118,13 @@ impl ModuleReleaseIndex {
             subdir: release.subdir.to_string(),
         };
         let text = serde_json::to_string_pretty(&document).expect("texts make JSON");
+
         let path = self.path(addr, tool, version);
         let current = fs::read_capped(path.unchecked(), MAX_ENTRY_BYTES);
         if current.is_ok_and(|current| current == text.as_bytes()) {
             return Ok(());
         }
+
         Ok(fs::write_atomically(&path, text.as_bytes())?)
     }
 
@@ -146,6 +150,7 @@ fn parse_entry(bytes: &[u8], addr: &ModuleAddr) -> Option<(ModuleVersion, Cached
     {
         return None;
     }
+
     let release = CachedRelease {
         key: ModuleCacheKey::from_digest(document.key.parse().ok()?),
         source: document.source,

@@ -29,7 +29,7 @@ use crate::cache::layout::{CacheLayout, parse_digest};
 use crate::cache::module_record::{ModuleCacheRecord, format_identity, parse_identity};
 use crate::cache::packages::PackageCache;
 use crate::fs;
-use crate::fs::{FileLock, RootedPath, TempDir, TreeDigest};
+use crate::fs::{FileLock, RootedPath, TempDir};
 use crate::hash::{PackageIdentity, Sha256Digest};
 
 /// A record is one line of text.
@@ -41,66 +41,66 @@ const RECORD_SUFFIX: &str = ".json";
 
 /// The SHA-256 of a module source's text. All cached packages of that source are stored under it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub struct ModuleCacheKey(Sha256Digest);
+pub(crate) struct ModuleCacheKey(Sha256Digest);
 
 impl ModuleCacheKey {
     /// The key for a source's exact text, including secrets.
-    pub fn from_source(source: &str) -> Self {
+    pub(crate) fn from_source(source: &str) -> Self {
         Self(Sha256Digest(Sha256::digest(source).into()))
     }
 
     /// Restores a key from its [`Self::digest`].
-    pub fn from_digest(digest: Sha256Digest) -> Self {
+    pub(crate) fn from_digest(digest: Sha256Digest) -> Self {
         Self(digest)
     }
 
     /// The digest of the source's text.
-    pub fn digest(self) -> Sha256Digest {
+    pub(crate) fn digest(self) -> Sha256Digest {
         self.0
     }
 }
 
 /// The part of the package cache for modules.
 #[derive(Debug, Clone)]
-pub struct ModuleCache {
+pub(crate) struct ModuleCache {
     cache: PackageCache,
 }
 
 /// The metadata of a cached module package, from its record.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct CachedModule {
-    pub key: ModuleCacheKey,
-    pub identity: PackageIdentity,
+pub(crate) struct CachedModule {
+    pub(crate) key: ModuleCacheKey,
+    pub(crate) identity: PackageIdentity,
     /// As shown in messages.
-    pub source: String,
+    pub(crate) source: String,
     /// The total size of all files.
-    pub bytes: u64,
+    pub(crate) bytes: u64,
     /// When the package was last used, if known.
-    pub last_used: Option<SystemTime>,
+    pub(crate) last_used: Option<SystemTime>,
 }
 
 impl PackageCache {
     /// The part of the cache that holds module packages.
-    pub fn modules(&self) -> ModuleCache {
+    pub(crate) fn modules(&self) -> ModuleCache {
         ModuleCache { cache: self.clone() }
     }
 }
 
 impl ModuleCache {
     /// Whether the cache has any package of this source. Blocks.
-    pub fn has_source(&self, key: ModuleCacheKey) -> bool {
+    pub(crate) fn has_source(&self, key: ModuleCacheKey) -> bool {
         self.latest(key).is_some()
     }
 
     /// The last known identity of the source, if that package is cached. Without a valid `latest`
     /// file, the only package of the source. Blocks.
-    pub fn latest(&self, key: ModuleCacheKey) -> Option<PackageIdentity> {
+    pub(crate) fn latest(&self, key: ModuleCacheKey) -> Option<PackageIdentity> {
         let latest = self.read_latest(key).or_else(|| self.sole_identity(key))?;
         self.contains(key, &latest).then_some(latest)
     }
 
     /// Whether the package has a record. Does not check its files. Blocks.
-    pub fn contains(&self, key: ModuleCacheKey, identity: &PackageIdentity) -> bool {
+    pub(crate) fn contains(&self, key: ModuleCacheKey, identity: &PackageIdentity) -> bool {
         // In a shared cache, anyone can forge a record.
         !self.cache.is_shared() && self.read_record(key, identity).is_some()
     }
@@ -116,6 +116,7 @@ impl ModuleCache {
         let names = fs::file_names(self.dir(key).unchecked()).ok()?;
         let records = names.iter().filter_map(|name| name.strip_suffix(RECORD_SUFFIX));
         let mut identities = records.filter_map(parse_identity);
+
         let only = identities.next()?;
         identities.next().is_none().then_some(only)
     }
@@ -143,24 +144,28 @@ impl ModuleCache {
 
     /// Copies a package into the empty directory `dest` and returns whether it was complete and
     /// unchanged. If not, `dest` may contain anything, and a damaged tree is dropped. Blocks.
-    pub fn copy_to(
+    pub(crate) fn copy_to(
         &self,
         key: ModuleCacheKey,
         identity: &PackageIdentity,
         dest: &RootedPath,
     ) -> Result<bool, CacheError> {
-        let record = self.read_record(key, identity);
-        let Some(record) = record.filter(|_| !self.cache.is_shared()) else {
+        if self.cache.is_shared() {
+            return Ok(false);
+        }
+        let Some(record) = self.read_record(key, identity) else {
             return Ok(false);
         };
         let Some(tree) = self.tree_path(key, identity) else {
             return Ok(false);
         };
+
         let copied = fs::copy_tree_hashed(tree.unchecked(), dest);
         if copied.as_ref().is_ok_and(|copied| *copied == record.content) {
             self.touch(key, identity);
             return Ok(true);
         }
+
         // Another process may be replacing or deleting the tree. Check again under the lock.
         let lock = self.lock(key)?;
         if self.read_record(key, identity).is_none() {
@@ -172,6 +177,7 @@ impl ModuleCache {
             // The problem is at the destination, or the tree was replaced just now.
             return copied.map(|_| false).map_err(CacheError::from);
         }
+
         tracing::info!(
             "a package of `{}` in the package cache is damaged and will be downloaded again",
             record.source
@@ -183,7 +189,7 @@ impl ModuleCache {
     /// Adds the package with the files in `tree`. `source` is its text without secrets. Blocks.
     ///
     /// After a failure, the old package is unchanged.
-    pub fn insert(
+    pub(crate) fn insert(
         &self,
         key: ModuleCacheKey,
         source: &str,
@@ -193,11 +199,13 @@ impl ModuleCache {
         let Some(target) = self.tree_path(key, identity) else {
             return Ok(());
         };
-        // For example, the same archive was downloaded again.
+
+        // The package may already be cached, for example if the same archive was downloaded again.
         if self.is_intact(key, identity)? {
             self.touch(key, identity);
             return self.set_latest(key, identity);
         }
+
         self.cache.mark_grown();
         let staged = TempDir::create_beside(&target)?;
         let content = staged.path().join("tree");
@@ -207,6 +215,7 @@ impl ModuleCache {
             identity: identity.clone(),
             content: fs::copy_tree_hashed(tree, &content)?,
         };
+
         let _lock = self.lock(key)?;
         if self.is_intact(key, identity)? {
             // Another process was faster, and a third may be reading its tree.
@@ -214,14 +223,14 @@ impl ModuleCache {
         }
 
         // The old record does not match the new tree, so a process that reads now uses neither.
-        fs::rename_dir(&content, &target)?;
+        fs::move_dir_synced(&content, &target)?;
         let path = self.record_path(key, identity);
         fs::write_atomically(&path, record.render().as_bytes())?;
         self.set_latest(key, identity)
     }
 
     /// Records this package as the current one of the source. Blocks.
-    pub fn set_latest(
+    pub(crate) fn set_latest(
         &self,
         key: ModuleCacheKey,
         identity: &PackageIdentity,
@@ -229,16 +238,18 @@ impl ModuleCache {
         let Some(name) = format_identity(identity) else {
             return Ok(());
         };
+
         let path = self.dir(key).join(LATEST_FILE_NAME);
         let current = fs::read_capped(path.unchecked(), MAX_RECORD_BYTES);
         if current.is_ok_and(|current| current == name.as_bytes()) {
             return Ok(());
         }
+
         Ok(fs::write_atomically(&path, name.as_bytes())?)
     }
 
     /// Like [`Self::set_latest`], but only if there is no valid `latest` file. Blocks.
-    pub fn repair_latest(
+    pub(crate) fn repair_latest(
         &self,
         key: ModuleCacheKey,
         identity: &PackageIdentity,
@@ -249,18 +260,19 @@ impl ModuleCache {
         }
     }
 
-    /// Deletes invalid `latest` files, and returns what they
-    /// contained. Blocks.
-    pub fn remove_corrupted_latest_files(&self) -> Result<Vec<CacheCorruption>, CacheError> {
+    /// Deletes invalid `latest` files, and returns what they contained. Blocks.
+    pub(crate) fn remove_corrupted_latest_files(&self) -> Result<Vec<CacheCorruption>, CacheError> {
         let mut corruptions = Vec::new();
         for key in self.keys()? {
             let path = self.dir(key).join(LATEST_FILE_NAME);
             if !path.unchecked().exists() || self.read_latest(key).is_some() {
                 continue;
             }
+
             let bytes = fs::read_capped(path.unchecked(), MAX_RECORD_BYTES).unwrap_or_default();
             let text = String::from_utf8_lossy(&bytes);
             let text: String = text.chars().take(MAX_EXCERPT_CHARS).collect();
+
             let _lock = self.lock(key)?;
             fs::remove_dir_all(&path)?;
             corruptions.push(CacheCorruption {
@@ -269,11 +281,12 @@ impl ModuleCache {
                 expected: "the name of a package".to_owned(),
             });
         }
+
         Ok(corruptions)
     }
 
     /// Lists all packages, sorted by key and identity. Blocks.
-    pub fn list(&self) -> Result<Vec<CachedModule>, CacheError> {
+    pub(crate) fn list(&self) -> Result<Vec<CachedModule>, CacheError> {
         let mut modules = Vec::new();
         for key in self.keys()? {
             for name in fs::file_names(self.dir(key).unchecked())? {
@@ -281,12 +294,13 @@ impl ModuleCache {
                 modules.extend(identity.and_then(|identity| self.stat(key, &identity)));
             }
         }
+
         modules.sort_by(|a, b| (a.key, &a.identity).cmp(&(b.key, &b.identity)));
         Ok(modules)
     }
 
     /// Deletes a package if its files do not match the record, and returns the difference. Blocks.
-    pub fn remove_if_corrupted(
+    pub(crate) fn remove_if_corrupted(
         &self,
         key: ModuleCacheKey,
         identity: &PackageIdentity,
@@ -313,25 +327,29 @@ impl ModuleCache {
         key: ModuleCacheKey,
         identity: &PackageIdentity,
     ) -> Result<Option<CacheCorruption>, CacheError> {
-        let (Some(record), Some(path)) =
-            (self.read_record(key, identity), self.tree_path(key, identity))
-        else {
+        let Some(record) = self.read_record(key, identity) else {
             return Ok(None);
         };
+        let Some(path) = self.tree_path(key, identity) else {
+            return Ok(None);
+        };
+
         let actual =
-            path.unchecked().is_dir().then(|| fs::hash_tree(path.unchecked())).transpose()?;
-        let digest = |content: TreeDigest| content.digest.to_string();
-        let is_intact = actual == Some(record.content);
-        Ok((!is_intact).then(|| CacheCorruption {
+            if path.unchecked().is_dir() { Some(fs::hash_tree(path.unchecked())?) } else { None };
+        if actual == Some(record.content) {
+            return Ok(None);
+        }
+
+        Ok(Some(CacheCorruption {
             path: path.unchecked().to_owned(),
-            actual: actual.map(digest),
-            expected: digest(record.content),
+            actual: actual.map(|content| content.digest.to_string()),
+            expected: record.content.digest.to_string(),
         }))
     }
 
     /// Deletes a package, or returns `false` if a process is reading modules in place. Waits for the
     /// lock of its source. Blocks.
-    pub fn remove(
+    pub(crate) fn remove(
         &self,
         key: ModuleCacheKey,
         identity: &PackageIdentity,
@@ -352,15 +370,18 @@ impl ModuleCache {
         for key in self.keys()? {
             let dir = self.dir(key);
             removed += fs::remove_stale_temps(&dir)?;
+
             let _lock = self.lock(key)?;
             for name in fs::file_names(dir.unchecked())? {
-                let orphan = parse_identity(&name).filter(|it| self.read_record(key, it).is_none());
+                let orphan = parse_identity(&name)
+                    .filter(|identity| self.read_record(key, identity).is_none());
                 if let Some(identity) = orphan {
                     self.remove_while_locked(key, &identity)?;
                     removed += 1;
                 }
             }
         }
+
         Ok(removed)
     }
 
@@ -396,6 +417,7 @@ impl ModuleCache {
         if !dir.unchecked().is_dir() {
             return Ok(Vec::new());
         }
+
         let names = fs::file_names(dir.unchecked())?;
         let digests = names.iter().filter_map(|name| parse_digest(name, ""));
         Ok(digests.map(ModuleCacheKey).collect())

@@ -1,7 +1,7 @@
 //! The package cache: archives by SHA-256 with their unpacked files, shared by all processes of a
 //! user.
 //!
-//! It is trusted like the rest of the machine, whoever owns it. Threats and mitigations:
+//! It is trusted like the rest of the machine, regardless of its owner. Threats and mitigations:
 //! - every user can write to the cache, or it is in the checkout: only its bytes are used, after
 //!   they have been copied and hashed. New caches are accessible only to their owner;
 //! - a program writes to unpacked files in the cache, or to hard links to them: their fingerprints
@@ -71,30 +71,31 @@ enum CacheTrust {
 
 /// The metadata of a provider archive in the cache.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct CachedProvider {
-    pub digest: Sha256Digest,
+pub(crate) struct CachedProvider {
+    pub(crate) digest: Sha256Digest,
     /// The packages with this archive and their verdicts; empty if the record is missing.
-    pub packages: Vec<(PackageId, Verdict)>,
+    pub(crate) packages: Vec<(PackageId, Verdict)>,
     /// Includes a partial download.
-    pub archive_bytes: u64,
-    pub unpacked_bytes: u64,
+    pub(crate) archive_bytes: u64,
+    pub(crate) unpacked_bytes: u64,
     /// When the entry was last used, if known.
-    pub last_used: Option<SystemTime>,
+    pub(crate) last_used: Option<SystemTime>,
 }
 
 impl CachedProvider {
     /// The size of the archive and the unpacked files.
-    pub fn bytes(&self) -> u64 {
+    pub(crate) fn bytes(&self) -> u64 {
         self.archive_bytes + self.unpacked_bytes
     }
 }
 
 impl PackageCache {
     /// Opens the cache in `dir`, and creates it if it is missing. An existing one may be read-only.
-    pub fn open(dir: impl Into<PathBuf>) -> Result<Self, CacheError> {
+    pub(crate) fn open(dir: impl Into<PathBuf>) -> Result<Self, CacheError> {
         let layout = CacheLayout::new(dir.into());
         layout.root().check_no_symlink_parents()?;
         layout.subdirs().iter().try_for_each(RootedPath::check_no_symlinks)?;
+
         match create_layout(&layout) {
             // Restored caches often lack empty directories.
             Err(error) if error.is_access_denied() && layout.root().unchecked().is_dir() => {
@@ -102,6 +103,7 @@ impl PackageCache {
             }
             created => created?,
         }
+
         Ok(Self::from_layout(layout))
     }
 
@@ -114,6 +116,7 @@ impl PackageCache {
                 layout.dir().display()
             );
         }
+
         Self {
             dir_hashes: DirHashCache::new(layout.installed()),
             layout,
@@ -132,14 +135,14 @@ impl PackageCache {
 
     /// Marks the cache as untrusted, because it is in a repository whose author may have filled it.
     #[must_use]
-    pub fn in_checkout(self) -> Self {
+    pub(crate) fn in_checkout(self) -> Self {
         Self { trust: CacheTrust::Untrusted, ..self }
     }
 
     /// Sets which keys are revoked and whether signatures are enforced. Packages that do not meet
     /// this are ignored.
     #[must_use]
-    pub fn with_signature_rules(
+    pub(crate) fn with_signature_rules(
         self,
         revocations: RevokedKeys,
         enforcement: GpgEnforcement,
@@ -161,43 +164,39 @@ impl PackageCache {
     }
 
     /// Whether anything was added to the cache in this run.
-    pub fn has_grown(&self) -> bool {
+    pub(crate) fn has_grown(&self) -> bool {
         self.has_grown.load(Ordering::Relaxed)
     }
 
     /// Whether every user or the author of the repository can write to the cache, so that its files
     /// must be copied and hashed before use.
-    pub fn is_shared(&self) -> bool {
+    pub(crate) fn is_shared(&self) -> bool {
         self.trust == CacheTrust::Untrusted
     }
 
     /// Creates a cache in a new hidden directory in `dir`, which is created if it is missing. It is
     /// deleted with the last handle to the cache or one of its entries. Partial downloads stay in
     /// `dir`. Blocks.
-    pub fn temporary_in(dir: &Path) -> Result<Self, CacheError> {
+    pub(crate) fn temporary_in(dir: &Path) -> Result<Self, CacheError> {
         let temporary = TempDir::create_private_in(&RootedPath::new(dir))?;
         let cache = Self::open(temporary.path().unchecked())?;
         Ok(Self { temporary: Some(Arc::new(temporary)), ..cache })
     }
 
     /// The cache in `dir`, if it exists.
-    pub fn open_existing(dir: impl Into<PathBuf>) -> Option<Self> {
+    pub(crate) fn open_existing(dir: impl Into<PathBuf>) -> Option<Self> {
         let layout = CacheLayout::new(dir.into());
         let exists = layout.root().unchecked().is_dir();
         exists.then(|| Self::from_layout(layout))
     }
 
-    pub fn dir(&self) -> &Path {
-        self.layout.dir()
-    }
-
     /// Whether there is a file for this archive, damaged or not.
-    pub fn has_archive(&self, digest: Sha256Digest) -> bool {
+    pub(crate) fn has_archive(&self, digest: Sha256Digest) -> bool {
         self.layout.archive(digest).unchecked().symlink_metadata().is_ok()
     }
 
     /// The path next to which temporary files for new archives are created.
-    pub fn new_archive_path(&self) -> RootedPath {
+    pub(crate) fn new_archive_path(&self) -> RootedPath {
         self.mark_grown();
         match &self.temporary {
             Some(dir) => dir.path().clone(),
@@ -206,7 +205,7 @@ impl PackageCache {
     }
 
     /// The known archives of package `id`. Blocks.
-    pub fn archive_digests(&self, id: &PackageId) -> Result<Vec<Sha256Digest>, CacheError> {
+    pub(crate) fn archive_digests(&self, id: &PackageId) -> Result<Vec<Sha256Digest>, CacheError> {
         let names = list_names(self.layout.index(id).unchecked())?;
         Ok(names.iter().filter_map(|name| parse_digest(name, "")).collect())
     }
@@ -223,7 +222,11 @@ impl PackageCache {
 
     /// Copies an archive to a [shared](Self::is_shared) cache, unless it already has one.
     /// Blocks.
-    pub fn insert_shared(&self, digest: Sha256Digest, archive: &Path) -> Result<(), CacheError> {
+    pub(crate) fn insert_shared(
+        &self,
+        digest: Sha256Digest,
+        archive: &Path,
+    ) -> Result<(), CacheError> {
         if !self.has_archive(digest) {
             let target = self.layout.archive(digest);
             let copy = TempFile::create_beside(&target)?;
@@ -234,7 +237,7 @@ impl PackageCache {
     }
 
     /// Lists the provider archives, sorted by digest. Blocks.
-    pub fn list_archives(&self) -> Result<Vec<CachedProvider>, CacheError> {
+    pub(crate) fn list_archives(&self) -> Result<Vec<CachedProvider>, CacheError> {
         let mut digests = Vec::new();
         for (dir, suffix) in [
             (self.layout.records(), ".json"),
@@ -244,8 +247,10 @@ impl PackageCache {
             let names = list_names(dir.unchecked())?;
             digests.extend(names.iter().filter_map(|name| parse_digest(name, suffix)));
         }
+
         let archives = list_names(self.layout.archives().unchecked())?;
         digests.extend(archives.iter().filter_map(|name| crate::fs::parse_partial_name(name)));
+
         digests.sort();
         digests.dedup();
         Ok(digests.into_iter().map(|digest| self.stat(digest)).collect())
@@ -253,7 +258,7 @@ impl PackageCache {
 
     /// Like [`Self::remove_stale_temps`], and also removes the hashes of directories that have
     /// changed or are gone. Blocks.
-    pub fn remove_stale_files(&self) -> Result<usize, CacheError> {
+    pub(crate) fn remove_stale_files(&self) -> Result<usize, CacheError> {
         let removed = self.remove_stale_temps()?;
         self.dir_hashes.remove_orphans();
         Ok(removed)
@@ -261,10 +266,11 @@ impl PackageCache {
 
     /// Removes the temporary files and directories that killed processes left beside providers, and
     /// returns their number. Blocks.
-    pub fn remove_stale_temps(&self) -> Result<usize, CacheError> {
+    pub(crate) fn remove_stale_temps(&self) -> Result<usize, CacheError> {
         let layout = &self.layout;
         let dirs =
             [layout.root().clone(), layout.archives(), layout.unpacked_dirs(), layout.records()];
+
         let mut removed = 0;
         for dir in dirs {
             removed += crate::fs::remove_stale_temps(&dir)?;
@@ -278,7 +284,7 @@ impl PackageCache {
 
     /// The record of an archive, if it can be trusted.
     pub(crate) fn trusted_record(&self, digest: Sha256Digest) -> Option<CacheRecord> {
-        self.read_record(digest).filter(|_| !self.is_shared())
+        if self.is_shared() { None } else { self.read_record(digest) }
     }
 
     /// The record of an archive, trusted or not. A record that is damaged or about another archive
@@ -297,6 +303,7 @@ impl PackageCache {
             .unwrap_or_default();
         let modified = fs::metadata(self.layout.lock(digest).unchecked())
             .and_then(|metadata| metadata.modified());
+
         CachedProvider {
             digest,
             packages: record.map_or_else(Vec::new, |record| {
@@ -316,6 +323,7 @@ fn create_layout(layout: &CacheLayout) -> Result<(), DiskError> {
         .subdirs()
         .iter()
         .try_for_each(|dir| crate::fs::create_private_dir_all(dir.unchecked()))?;
+
     let tag = layout.root().join(CACHEDIR_TAG_NAME);
     if tag.unchecked().exists() { Ok(()) } else { crate::fs::write_atomically(&tag, CACHEDIR_TAG) }
 }

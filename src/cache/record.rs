@@ -39,6 +39,7 @@ impl CacheRecord {
         if !document.format_version.starts_with(SUPPORTED_MAJOR_PREFIX) {
             return None;
         }
+
         let verifications = document.verifications.into_iter().map(VerificationJson::into_entry);
         Some(Self {
             digest: document.sha256.parse().ok()?,
@@ -206,6 +207,7 @@ mod tests {
                 trusted: vec!["h1:d".parse().unwrap()],
             },
         };
+
         CacheRecord {
             digest: Sha256Digest([7; 32]),
             archive: fingerprint(3),
@@ -244,9 +246,11 @@ mod tests {
         let text = record().render();
         let next_major = text.replace("\"1.0\"", "\"2.0\"");
         let unknown_verdict = text.replace("checksum", "blessed");
+
         for other in ["", "{}", "null", &text[..text.len() / 2], &next_major, &unknown_verdict] {
             assert_eq!(CacheRecord::parse(other.as_bytes()), None, "{other}");
         }
+
         let minor = text.replace("\"1.0\"", "\"1.7\"");
         assert_eq!(CacheRecord::parse(minor.as_bytes()), Some(record()));
     }

@@ -13,7 +13,8 @@ impl CacheContents {
             })
         });
         let modules = self.modules.iter();
-        let modules = modules.map(|it| ModuleOutcome::new("", &it.source, None, action));
+        let modules = modules.map(|module| ModuleOutcome::new("", &module.source, None, action));
+
         let mut summary = Summary {
             packages: packages.collect(),
             modules: modules.collect(),

@@ -17,17 +17,17 @@ use crate::fs::run_blocking;
 
 /// A problem in the cache, and the packages that it affects.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct CacheFinding {
+pub(crate) struct CacheFinding {
     /// Provider packages; empty if nothing is recorded about the archive.
-    pub packages: Vec<PackageId>,
+    pub(crate) packages: Vec<PackageId>,
     /// The source of a module package, without secrets.
-    pub module: Option<String>,
-    pub corruption: CacheCorruption,
+    pub(crate) module: Option<String>,
+    pub(crate) corruption: CacheCorruption,
 }
 
 impl CacheFinding {
     /// `mismatch` or `missing`, as in reports.
-    pub fn kind(&self) -> &'static str {
+    pub(crate) fn kind(&self) -> &'static str {
         match self.corruption.actual {
             Some(_) => "mismatch",
             None => "missing",
@@ -56,22 +56,23 @@ impl Serialize for CacheFinding {
 #[derive(Debug)]
 pub(crate) struct CacheVerification {
     /// Everything that was in the cache.
-    pub contents: CacheContents,
+    pub(crate) contents: CacheContents,
     /// The problems of archives, sorted by digest, then those of modules.
-    pub findings: Vec<CacheFinding>,
+    pub(crate) findings: Vec<CacheFinding>,
 }
 
 impl CacheVerification {
     /// The error for the findings: a verification failure if any hash differs, a difference if
     /// files are only missing, and `None` without findings.
     pub(crate) fn failure(&self) -> Option<Diagnostic> {
-        let has_mismatch = self.findings.iter().any(|it| it.corruption.actual.is_some());
+        let has_mismatch = self.findings.iter().any(|finding| finding.corruption.actual.is_some());
         let exit_code = if has_mismatch { ExitCode::Verification } else { ExitCode::Difference };
         let problems = match self.findings.len() {
             0 => return None,
             1 => "1 problem".to_owned(),
             count => format!("{count} problems"),
         };
+
         let hint = "no action is needed: damaged entries were removed and will be restored when they are next needed";
         Some(exit_code.error(format!("the package cache has {problems}")).hint(hint))
     }
@@ -84,6 +85,7 @@ pub(crate) async fn verify_cache(
 ) -> Result<CacheVerification, Diagnostic> {
     let cache_handle = cache.clone();
     let contents = run_blocking(move || cache_handle.contents()).await?;
+
     let archives = contents.archives.iter().cloned().map(|archive| {
         let cache = cache.clone();
         run_blocking(move || verify_archive(&cache, archive)).boxed()
@@ -92,9 +94,11 @@ pub(crate) async fn verify_cache(
         let cache = cache.modules();
         run_blocking(move || verify_module(&cache, module)).boxed()
     });
+
     let checks = stream::iter(archives.chain(modules));
     let checked: Vec<_> = checks.buffered(jobs).collect().await;
     let findings = checked.into_iter().collect::<Result<Vec<_>, _>>()?;
+
     let modules = cache.modules();
     let latest_files = run_blocking(move || modules.remove_corrupted_latest_files()).await?;
     let latest_files = latest_files.into_iter().map(|corruption| CacheFinding {
@@ -102,14 +106,15 @@ pub(crate) async fn verify_cache(
         module: None,
         corruption,
     });
+
     Ok(CacheVerification {
         contents,
         findings: findings.into_iter().flatten().chain(latest_files).collect(),
     })
 }
 
-/// Deletes what is damaged in the entries of `packages`, whose installed files were found damaged.
-/// Those may be hard links to the cache, and their fingerprints may be unchanged. Blocks.
+/// Deletes the damaged cache files of `packages`, whose installed files were found damaged. The
+/// installed files may be hard links to the cache, with unchanged fingerprints. Blocks.
 pub(crate) fn remove_damaged_packages(
     cache: &PackageCache,
     packages: &[PackageId],
@@ -119,6 +124,7 @@ pub(crate) fn remove_damaged_packages(
             verify_archive(cache, archive)?;
         }
     }
+
     Ok(cache.dir_hashes().map_or(Ok(()), DirHashCache::clear)?)
 }
 
@@ -139,6 +145,7 @@ fn verify_archive(
     let entry = cache.lock_entry(archive.digest)?;
     let corruptions = entry.find_corruptions()?;
     entry.remove_corrupted(&corruptions)?;
+
     let packages: Vec<PackageId> = archive.packages.into_iter().map(|(id, _)| id).collect();
     let finding =
         |corruption| CacheFinding { packages: packages.clone(), module: None, corruption };

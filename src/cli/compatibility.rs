@@ -1,6 +1,6 @@
-//! Command lines as written for `terraform`. Those of `terraform providers lock`
-//! and `terraform providers mirror` are translated, so that scripts and hooks only change the
-//! program's name.
+//! Accepts command lines written for `terraform`. The arguments of `terraform providers lock` and
+//! `terraform providers mirror` are translated, so that scripts and hooks only change the program's
+//! name.
 
 use std::ffi::OsString;
 
@@ -17,6 +17,7 @@ pub fn translate_args(args: Vec<OsString>) -> Vec<OsString> {
     let Some(start) = command_index(&args) else {
         return args;
     };
+
     let (before, words) = args.split_at(start);
     let command = match words {
         [providers, verb, rest @ ..] if providers == "providers" && verb == "lock" => {
@@ -28,6 +29,7 @@ pub fn translate_args(args: Vec<OsString>) -> Vec<OsString> {
         [mirror, ..] if mirror == "mirror" => move_subcommand_first(words),
         _ => return args,
     };
+
     before.iter().cloned().chain(command).collect()
 }
 
@@ -41,6 +43,7 @@ fn move_subcommand_first(words: &[OsString]) -> Vec<OsString> {
     {
         words[1..=index].rotate_right(1);
     }
+
     words
 }
 
@@ -54,6 +57,7 @@ fn translate_chdir(mut args: Vec<OsString>) -> Vec<OsString> {
             *arg = long;
         }
     }
+
     args
 }
 
@@ -61,6 +65,7 @@ fn translate_chdir(mut args: Vec<OsString>) -> Vec<OsString> {
 fn command_index(args: &[OsString]) -> Option<usize> {
     let parser = GlobalArgs::augment_args(Command::new("provender"));
     let matches = parser.allow_external_subcommands(true).try_get_matches_from(args).ok()?;
+
     let (_, command) = matches.subcommand()?;
     let rest = command.get_many::<OsString>("").map_or(0, Iterator::count);
     args.len().checked_sub(rest + 1)
@@ -80,6 +85,7 @@ fn translate_mirror(rest: &[OsString]) -> Vec<OsString> {
         }
         _ => (None, rest),
     };
+
     let target = target.into_iter().flat_map(|target| [OsString::from("--to"), target.clone()]);
     command.into_iter().chain(options.iter().filter_map(translate_option)).chain(target).collect()
 }
@@ -90,8 +96,10 @@ fn translate_option(arg: &OsString) -> Option<OsString> {
     let Some(option) = text.strip_prefix('-') else {
         return Some(arg.clone());
     };
+
     let option = option.strip_prefix('-').unwrap_or(option);
     let (name, value) = option.split_once('=').unwrap_or((option, ""));
+
     let renamed = match (name, value) {
         ("fs-mirror" | "net-mirror", "") => "--mirror".to_owned(),
         ("fs-mirror" | "net-mirror", value) => format!("--mirror={value}"),
@@ -101,6 +109,7 @@ fn translate_option(arg: &OsString) -> Option<OsString> {
         ("platform" | "var" | "var-file" | "json" | "help", _) => format!("--{option}"),
         (_, _) => return Some(arg.clone()),
     };
+
     Some(renamed.into())
 }
 
@@ -118,13 +127,14 @@ pub(crate) fn compat_hint(args: &[OsString]) -> Option<Hint> {
 fn single_hyphen_hint(args: &[OsString]) -> Option<String> {
     let mut command = Cli::command();
     command.build();
-    let options = args.iter().skip(1).map(arg_to_string).take_while(|arg| arg != "--");
-    let mut options = options.filter(|arg| {
+
+    let mut words = args.iter().skip(1).map(arg_to_string).take_while(|arg| arg != "--");
+    let option = words.find(|arg| {
         let name = arg.strip_prefix('-').unwrap_or_default();
         let name = name.split('=').next().unwrap_or_default();
         name.len() > 1 && has_option(&command, name)
-    });
-    let option = options.next()?;
+    })?;
+
     // The value of a variable may be a secret.
     let option = if option.starts_with("-var=") { "-var=NAME=VALUE" } else { &option };
     Some(format!("use two hyphens: `-{option}`"))
@@ -187,6 +197,7 @@ mod tests {
             let hint = compat_hint(&split_args(line)).unwrap_or_default().to_string();
             assert!(hint.contains(expected), "{line}: {hint}");
         }
+
         for line in
             ["p", "p instal", "p lock -x", "p lock --upgrad", "p lock -- -upgrade", "p lock -- -U"]
         {

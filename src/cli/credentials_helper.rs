@@ -29,6 +29,7 @@ pub(super) fn is_helper_call(args: &[OsString]) -> bool {
     let name = args.first().map(Path::new).and_then(Path::file_name);
     let name = name.unwrap_or_default().to_string_lossy().to_ascii_lowercase();
     let name = name.strip_suffix(".exe").unwrap_or(&name);
+
     let rest = name.strip_prefix(HELPER_PROGRAM);
     rest.is_some_and(|rest| rest.is_empty() || rest.starts_with("_v"))
 }
@@ -37,11 +38,14 @@ pub(super) fn is_helper_call(args: &[OsString]) -> bool {
 /// before the verb and are ignored.
 pub(super) fn run_helper(args: &[OsString], printer: &Printer) -> process::ExitCode {
     let mut words = args.iter().skip(1).rev().map(|word| word.to_string_lossy());
-    let (host, verb) = (words.next(), words.next());
+    let host = words.next();
+    let verb = words.next();
+
     let result = match (verb.as_deref(), host.as_deref()) {
         (Some(verb), Some(host)) => execute(verb, host),
         (_, _) => Err(usage_error()),
     };
+
     match result {
         Ok(Some(object)) => printer.print_secret(&object),
         Ok(None) => {}
@@ -50,6 +54,7 @@ pub(super) fn run_helper(args: &[OsString], printer: &Printer) -> process::ExitC
             return process::ExitCode::from(error.exit_code().number());
         }
     }
+
     let is_written = printer.take_write_error().is_none();
     process::ExitCode::from(u8::from(!is_written))
 }
@@ -63,12 +68,14 @@ fn execute(verb: &str, host: &str) -> Result<Option<Secret>, Diagnostic> {
     if !matches!(verb, "get" | "store" | "forget") {
         return Err(usage_error());
     }
+
     let host = parse_host(host)?;
     let data_dir = user_data_dir(&Environment::from_process()).ok_or_else(|| {
         let message = "cannot find the user's data directory without a home directory";
         ExitCode::Local.error(message).hint("set `HOME`")
     })?;
     let hosts = KeyringHosts::in_dir(&data_dir);
+
     match verb {
         "get" => {
             let token = get(&host, &hosts)?;
@@ -101,6 +108,7 @@ fn get(host: &Hostname, hosts: &KeyringHosts) -> Result<Option<Secret>, Diagnost
         }
         Err(error) => return Err(error.into()),
     };
+
     // Other programs may also have stored or deleted the token.
     let updated = match token {
         Some(_) => hosts.add(host),
@@ -109,6 +117,7 @@ fn get(host: &Hostname, hosts: &KeyringHosts) -> Result<Option<Secret>, Diagnost
     if let Err(error) = updated {
         tracing::warn!("cannot update the list of hosts in the keyring: {error}");
     }
+
     Ok(token)
 }
 
@@ -116,17 +125,18 @@ fn get(host: &Hostname, hosts: &KeyringHosts) -> Result<Option<Secret>, Diagnost
 /// listed.
 fn store(host: &Hostname, token: &Secret, hosts: &KeyringHosts) -> Result<(), Diagnostic> {
     let is_new = hosts.add(host)?;
+
     let stored = keyring::store_token(host, token);
     if stored.is_err() && is_new {
         hosts.remove(host)?;
     }
+
     Ok(stored?)
 }
 
 /// The tools pass the host name in punycode, which `Hostname` does not accept from users.
 fn parse_host(text: &str) -> Result<Hostname, Diagnostic> {
-    let parsed = Hostname::lenient_display(text).parse();
-    parsed.map_err(|_| {
+    Hostname::lenient_display(text).parse().map_err(|_| {
         ExitCode::Local.error(format!("`{}` is not a host name", sanitize_server_text(text)))
     })
 }
@@ -135,10 +145,10 @@ fn parse_host(text: &str) -> Result<Hostname, Diagnostic> {
 fn read_input() -> Result<Vec<u8>, Diagnostic> {
     let mut bytes = Vec::new();
     let mut stdin = io::stdin().lock();
-    let read = stdin.by_ref().take(MAX_INPUT_BYTES).read_to_end(&mut bytes);
-    read.map_err(|error| {
+    stdin.by_ref().take(MAX_INPUT_BYTES).read_to_end(&mut bytes).map_err(|error| {
         ExitCode::Local.error("cannot read the credentials to store").caused_by(&error)
     })?;
+
     Ok(bytes)
 }
 
@@ -147,13 +157,16 @@ fn parse_token(input: &[u8]) -> Result<Secret, Diagnostic> {
         ExitCode::Local
             .error("the credentials to store are not a JSON object with a string `token`")
     };
+
     let value: Value = serde_json::from_slice(input).map_err(|_| no_token())?;
     let fields = value.as_object().ok_or_else(no_token)?;
+
     if let Some(name) = fields.keys().find(|name| *name != "token") {
         let message =
             format!("cannot store the member `{}` of the credentials", sanitize_server_text(name));
         return Err(ExitCode::Local.error(message));
     }
+
     let token = fields.get("token").and_then(Value::as_str);
     token.map(Secret::new).ok_or_else(no_token)
 }

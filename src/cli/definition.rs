@@ -38,10 +38,10 @@ struct DerivedCli {
 /// A parsed command line.
 #[derive(Debug)]
 pub struct Cli {
-    pub global: GlobalArgs,
-    pub command: Command,
+    pub(crate) global: GlobalArgs,
+    pub(crate) command: Command,
     /// The name of the command in reports, e.g. `cache gc`.
-    pub name: String,
+    pub(crate) name: String,
 }
 
 impl Parser for Cli {}
@@ -101,7 +101,7 @@ pub(super) fn innermost_command(mut matches: &ArgMatches) -> (String, &ArgMatche
 }
 
 #[derive(Debug, Subcommand)]
-pub enum Command {
+pub(crate) enum Command {
     /// Install providers and modules as `terraform init` does, or single ones
     ///
     /// Without addresses, installs what `terraform init` or `tofu init` would, for the root module
@@ -279,7 +279,7 @@ impl Command {
         }
     }
 
-    /// How long the command may take to stop by itself after a signal, if it does that.
+    /// How long the command may take to shut down after a signal; `None` if it is cancelled at once.
     pub(super) fn drain_timeout(&self) -> Option<Duration> {
         matches!(self, Self::Serve(_)).then_some(ServeArgs::DRAIN_TIMEOUT)
     }

@@ -6,7 +6,7 @@ use url::Url;
 
 use crate::cli::definition::{Cli, Command};
 use crate::cli::output::Format;
-use crate::cli::run::plain_printer;
+use crate::cli::runtime::plain_printer;
 use crate::cli::session::Session;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::server::serve;

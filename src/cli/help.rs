@@ -152,11 +152,12 @@ fn group_commands(command: Command) -> Command {
     command.before_help(lines.join("\n")).help_template(template)
 }
 
-/// Applies [`SHORT_HELP`] to the command at `path`, such as `cache gc`, and to those below it.
+/// Applies [`SHORT_HELP`] to the command at `path`, such as `cache gc`, and to its subcommands.
 fn shorten(command: Command, path: &str) -> Command {
     let Some((_, common, arguments)) = SHORT_HELP.iter().find(|(name, ..)| *name == path) else {
         return command;
     };
+
     let join = |word: &str| format!("{path} {word}").trim().to_owned();
     let header = command.get_styles().get_header();
 
@@ -170,6 +171,7 @@ fn shorten(command: Command, path: &str) -> Command {
         None => example.clone(),
     };
     let command = command.after_help(example).after_long_help(long);
+
     command.mut_args(|arg| shorten_option(arg, common)).mut_subcommands(|subcommand| {
         let path = join(subcommand.get_name());
         shorten(subcommand, &path)
@@ -182,10 +184,12 @@ fn shorten_option(arg: Arg, common: &str) -> Arg {
     if !arg.get_long().is_none_or(is_common) {
         return arg.hide_short_help(true);
     }
+
     let help = arg.get_help().map(ToString::to_string).unwrap_or_default();
     let Some((short, _)) = help.split_once(" [default: ") else {
         return arg;
     };
+
     let long = arg.get_long_help().map_or_else(|| help.clone(), ToString::to_string);
     arg.help(short.to_owned()).long_help(long)
 }

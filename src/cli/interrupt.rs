@@ -47,12 +47,14 @@ impl InterruptListener {
     ) -> io::Result<Self> {
         let (sender, receiver) = oneshot::channel();
         let runtime = Builder::new_current_thread().enable_all().build()?;
+
         thread::Builder::new().spawn(move || {
             runtime.block_on(async {
                 wait_for_signal(on_hangup).await;
                 if has_foreground_command() {
                     std::future::pending::<()>().await;
                 }
+
                 if let Some(timeout) = drain_timeout {
                     tokio::time::sleep(DEBOUNCE).await;
                     let _elapsed = tokio::time::timeout(timeout, wait_for_signal(on_hangup)).await;
@@ -71,15 +73,18 @@ impl InterruptListener {
                 restore_terminal();
                 // The program may have ended in the meantime.
                 let _ended = sender.send(());
+
                 tokio::time::sleep(DEBOUNCE).await;
                 tokio::select! {
                     () = wait_for_signal(on_hangup) => return,
                     () = tokio::time::sleep(EXIT_TIMEOUT) => {}
                 }
+
                 run_with_timeout(move || print_error(interrupted()));
             });
             exit_now();
         })?;
+
         Ok(Self(receiver))
     }
 
@@ -91,14 +96,15 @@ impl InterruptListener {
     }
 }
 
-/// Runs on its own thread with a time limit, because whatever blocks the program may also block its
-/// output.
+/// Runs `print_error` on its own thread with a timeout, because whatever blocks the program may also
+/// block its output.
 fn run_with_timeout(print_error: impl FnOnce() + Send + 'static) {
     let (sender, done) = mpsc::channel();
     let handle = thread::Builder::new().spawn(move || {
         print_error();
         sender.send(())
     });
+
     // Logging a failure would block, too.
     let _done = handle.map(|_| done.recv_timeout(FINAL_MESSAGE_TIMEOUT));
 }
@@ -113,11 +119,13 @@ fn exit_now() {
 #[cfg(unix)]
 pub(super) async fn wait_for_signal(on_hangup: OnHangup) {
     use tokio::signal::unix::{SignalKind, signal};
+
     let streams = [SignalKind::terminate(), SignalKind::hangup(), SignalKind::quit()].map(signal);
     let [Ok(mut terminate), Ok(mut hang_up), Ok(mut quit)] = streams else {
         tracing::debug!("cannot wait for signals");
         return std::future::pending().await;
     };
+
     tokio::select! {
         _ = terminate.recv() => {}
         _ = hang_up.recv(), if on_hangup == OnHangup::Stop => {}
@@ -130,8 +138,10 @@ pub(super) async fn wait_for_signal(on_hangup: OnHangup) {
 #[cfg(unix)]
 pub(super) fn ignore_file_size_signal() {
     use tokio::signal::unix::{SignalKind, signal};
+
     /// `SIGXFSZ` on Linux, macOS and the BSDs.
     const FILE_SIZE_EXCEEDED: i32 = 25;
+
     // Once a signal has a handler, its default action no longer applies. The handler stays
     // installed.
     if let Err(error) = signal(SignalKind::from_raw(FILE_SIZE_EXCEEDED)) {

@@ -14,6 +14,7 @@ pub(super) const ADDRESS_HELP: &str = "A provider address is `TYPE`, `NAMESPACE/
 /// A section of a manual page. Literals in the texts are in backticks.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Section {
+    /// The heading in upper case, e.g. `JSON DOCUMENT`.
     pub title: &'static str,
     /// The text before the entries; may be empty.
     pub introduction: String,
@@ -25,6 +26,7 @@ pub struct Section {
 /// page if it is `None`.
 pub fn sections(command: Option<&str>) -> Vec<Section> {
     let mut sections = vec![addresses(), exit_status(), environment(), files(command)];
+
     if matches!(command, None | Some("mirror" | "mirror-verify")) {
         let introduction = "Paths are relative to the directory of the mirror.";
         sections.push(section("MIRROR LAYOUT", introduction, MIRROR_FILES));
@@ -32,6 +34,7 @@ pub fn sections(command: Option<&str>) -> Vec<Section> {
     if matches!(command, Some("verify" | "mirror-verify")) {
         sections.push(problems());
     }
+
     sections.push(json_document());
     sections
 }
@@ -44,6 +47,7 @@ fn exit_status() -> Section {
     let entry = |code: ExitCode| (code.number().to_string(), code.meaning().to_owned());
     let mut entries = vec![("0".to_owned(), "done".to_owned())];
     entries.extend(ExitCode::ALL.map(entry));
+
     Section {
         title: "EXIT STATUS",
         introduction:
@@ -72,6 +76,7 @@ fn files(command: Option<&str>) -> Section {
         Some(_) => CONFIGURATION_FILES.to_vec(),
         None => [CONFIGURATION_FILES, INSTALL_FILES, CACHE_FILES, LOGIN_FILES].concat(),
     };
+
     section("FILES", "", &entries)
 }
 
@@ -81,12 +86,14 @@ fn is_auth_command(command: &str) -> bool {
 
 fn problems() -> Section {
     let entry = |kind: FindingKind| {
-        let (name, meaning) = (kind.name(), kind.description());
+        let name = kind.name();
+        let meaning = kind.description();
         let code = kind.exit_code().number();
         let fix_note = match kind.fixability() {
             Fixability::Automatic => ", `--fix` may repair it",
             Fixability::Manual => "",
         };
+
         (
             name.to_owned(),
             format!(
@@ -96,6 +103,7 @@ fn problems() -> Section {
             ),
         )
     };
+
     Section {
         title: "PROBLEMS",
         introduction: "Every problem is listed, with the actual and the expected value where two values differ. The \
@@ -117,6 +125,7 @@ fn json_document() -> Section {
          `exec`, `serve` and `auth token` have no JSON output. Later versions may add fields, but do not remove any.",
         JSON_FIELDS,
     );
+
     let kinds = ExitCode::ALL.map(|code| format!("`{}`", code.kind()));
     section.entries.push(("errors[].kind".to_owned(), format!("One of {}.", kinds.join(", "))));
 
@@ -255,7 +264,7 @@ const ENVIRONMENT: &[(&str, &str)] = &[
     (
         "SSL_CERT_FILE, SSL_CERT_DIR",
         "`SSL_CERT_FILE` replaces the system's bundle of CA certificates, and `SSL_CERT_DIR` its directories (separated by colons). \
-         On macOS and Windows, either replaces the system's store. The certificates of `--ca-file` are trusted as well.",
+         On macOS and Windows, either adds to the system's store. The certificates of `--ca-file` are trusted as well.",
     ),
     (
         "HTTPS_PROXY, HTTP_PROXY, NO_PROXY",

@@ -3,7 +3,7 @@
 //! `run` is the entry point and `definition` has the clap definition. Each command has a file in
 //! `commands` with its arguments and its `run`. Commands get their settings and clients from
 //! `session` and return a report, which `output` prints. `usage` reports command lines that do not
-//! parse. `args` has the arguments that commands share,
+//! parse. `runtime` sets up the printer and the session. `args` has the shared arguments,
 //! `compatibility` translates command lines of `terraform`, `help` lays out the help, and
 //! `manual` has the prose of the man pages. `shim` is the program under the name `terraform`
 //! or `tofu`. `serve_variables` reads the options of `serve` from the environment.
@@ -20,6 +20,7 @@ mod manual;
 mod output;
 mod panics;
 mod run;
+mod runtime;
 mod serve_variables;
 mod session;
 mod shim;

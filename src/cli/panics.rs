@@ -16,6 +16,7 @@ pub(super) fn catch_panics<T>(
 ) -> Result<T, Diagnostic> {
     set_hook(Box::new(record_panic));
     let result = catch_unwind(AssertUnwindSafe(work));
+
     let first = FIRST_PANIC.lock().take();
     match (first, result) {
         (None, Ok(result)) => result,
@@ -28,6 +29,7 @@ fn record_panic(panic: &PanicHookInfo<'_>) {
     let location = panic.location().map(ToString::to_string);
     let message = format!("{}: {}", location.unwrap_or_default(), payload_message(panic.payload()));
     tracing::info!("panic at {message}");
+
     let mut first = FIRST_PANIC.lock();
     first.get_or_insert(message);
 }
@@ -52,17 +54,21 @@ mod tests {
     fn a_panic_on_any_thread_is_an_error() {
         // Restored at the end, so that other tests can report their failures.
         let previous_hook = std::panic::take_hook();
+
         let on_thread = || {
             let _ = std::thread::spawn(|| panic!("no such {}", "luck")).join();
             Ok(())
         };
+
         let error = catch_panics(on_thread).unwrap_err();
         assert_eq!(error.exit_code(), ExitCode::Local);
         let message = error.to_string();
         assert!(message.starts_with("this is a bug in `provender`: src"), "{message}");
         assert!(message.ends_with(": no such luck"), "{message}");
+
         assert!(catch_panics(|| -> Result<(), _> { panic!("here") }).is_err());
         assert!(catch_panics(|| Ok(())).is_ok());
+
         std::panic::set_hook(previous_hook);
     }
 }

@@ -135,6 +135,7 @@ impl Variable<'_> {
                 None => invalid,
             });
         }
+
         Ok(argument)
     }
 
@@ -177,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn variables_set_what_the_command_line_leaves_open() {
+    fn variables_apply_unless_the_command_line_overrides_them() {
         for (line, suffix, value, expected) in [
             ("serve", "UPSTREAM", "a.test, b.test,", "serve --upstream=a.test --upstream=b.test"),
             ("serve --upstream c.test", "UPSTREAM", "a.test", "serve --upstream c.test"),

@@ -95,7 +95,7 @@ pub(crate) struct CommandOptions<'a> {
     pub(crate) roots: &'a [PathBuf],
     /// Directories that `--recursive` skips.
     pub(crate) excluded: &'a [DirPattern],
-    pub(crate) keys: KeyArgs,
+    pub(crate) expiry: KeyArgs,
     /// The root module that decides the tool, unless it is the one in `--chdir`.
     pub(crate) root_module: Option<&'a Path>,
     /// Whether `--tool both` is valid.
@@ -156,7 +156,7 @@ fn run_options<'a>(
         source: command.source,
         platforms: command.platforms,
         min_age: shared.min_age,
-        expired_keys: command.keys.policy(),
+        expired_keys: command.expiry.policy(),
         trust_filenames: shared.trust_filenames,
 
         cache_dir: shared.cache_dir.as_deref(),

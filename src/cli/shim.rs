@@ -13,7 +13,7 @@ use crate::cli::args::{ColorChoice, ToolName};
 use crate::cli::definition::{Cli, Command};
 use crate::cli::output::{Format, Printer, Verbosity, install_logger, tool_diagnostic};
 use crate::cli::panics::catch_panics;
-use crate::cli::run::{plain_printer, printer_options, with_session};
+use crate::cli::runtime::{plain_printer, printer_options, with_session};
 use crate::context::resolve_mirror;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::project::{
@@ -133,5 +133,6 @@ fn parse_options(invocation: &Invocation) -> Result<Cli, Diagnostic> {
     {
         *mirror = resolve_mirror(base, mirror);
     }
+
     Ok(cli)
 }

@@ -10,13 +10,13 @@ use crate::cli::compatibility::compat_hint;
 use crate::cli::definition::{Cli, innermost_command};
 use crate::cli::help::command_with_help;
 use crate::cli::output::{Format, is_safe_line};
-use crate::cli::run::{finish, plain_printer};
+use crate::cli::runtime::{finish, plain_printer};
 use crate::diagnostic::{ExitCode, Hint, hint};
 
 /// Prints help, the version or a usage error. Uses clap's own output, which repeats arguments
 /// unchanged, unless that could break the layout, the format is JSON or there is a better hint.
 pub(super) fn report_usage(args: &[OsString], error: clap::Error) -> process::ExitCode {
-    // Only a command line that prints help pays for its layout.
+    // The help layout is built only here, so that valid command lines do not pay for it.
     let mut error = command_with_help().try_get_matches_from(args).err().unwrap_or(error);
     if is_help_or_version(&error) {
         return print_clap_message(&error);
@@ -80,6 +80,7 @@ fn print_clap_message(error: &clap::Error) -> process::ExitCode {
         Ok(()) | Err(_) if is_help_or_version => 0,
         Ok(()) | Err(_) => ExitCode::Usage.number(),
     };
+
     process::ExitCode::from(code)
 }
 

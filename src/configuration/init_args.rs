@@ -25,7 +25,7 @@ const FLAGS_WITH_VALUES: [&str; 9] = [
 
 /// An occurrence of `-var` or `-var-file`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum VariableArg {
+pub(crate) enum VariableArg {
     /// A value for the variable `name`. The type of the variable decides how `text` is parsed.
     Value { name: String, text: String },
     /// A file with values.
@@ -34,10 +34,14 @@ pub enum VariableArg {
 
 impl VariableArg {
     /// Parses the argument of `-var`: `NAME=VALUE`.
-    pub fn parse(text: &str) -> Option<Self> {
+    pub(crate) fn parse(text: &str) -> Option<Self> {
         let (name, text) = text.split_once('=')?;
-        let (name, text) = (name.trim().to_owned(), text.to_owned());
-        (!name.is_empty()).then_some(Self::Value { name, text })
+        let name = name.trim();
+        if name.is_empty() {
+            return None;
+        }
+
+        Some(Self::Value { name: name.to_owned(), text: text.to_owned() })
     }
 
     /// The values in the arguments that the environment adds to the tools' `init`. Their other
@@ -56,10 +60,12 @@ impl VariableArg {
 /// (facts/providers 6.10). Relative ones start from the root module. Fails with the name of a
 /// variable that cannot be split into words, if one of the variables contains `-plugin-dir`.
 pub(crate) fn plugin_dirs(environment: &Environment) -> Result<Vec<PathBuf>, &'static str> {
-    let has_flag = |name: &&str| environment.get(name).is_some_and(|it| it.contains("-plugin-dir"));
+    let has_flag =
+        |name: &&str| environment.get(name).is_some_and(|args| args.contains("-plugin-dir"));
     if !CLI_ARGS_VARIABLES.iter().any(has_flag) {
         return Ok(Vec::new());
     }
+
     let flags = parse_init_flags(environment)?.into_iter();
     Ok(flags.filter(|(flag, _)| *flag == "plugin-dir").map(|(_, dir)| dir.into()).collect())
 }
@@ -81,7 +87,9 @@ fn parse_init_flags(environment: &Environment) -> Result<Vec<(String, String)>, 
     for name in CLI_ARGS_VARIABLES {
         words.extend(split_words(environment.get(name).unwrap_or_default()).ok_or(name)?);
     }
-    Ok(parse_flags(words).flags.into_iter().filter_map(|it| Some((it.name, it.value?))).collect())
+
+    let flags = parse_flags(words).flags;
+    Ok(flags.into_iter().filter_map(|flag| Some((flag.name, flag.value?))).collect())
 }
 
 /// A flag of `init`, without its dashes.
@@ -134,18 +142,25 @@ pub(crate) fn parse_flags(words: impl IntoIterator<Item = String>) -> ParsedFlag
 /// quotes, and `#` starts no comment. `None` for open quotes, and for operators of a shell, at
 /// which the tools stop or change their rules.
 pub(crate) fn split_words(text: &str) -> Option<Vec<String>> {
-    let (mut words, mut word, mut quote) = (Vec::new(), None::<String>, None);
+    let mut words = Vec::new();
+    let mut word: Option<String> = None;
+    let mut quote = None;
     let mut characters = text.chars();
+
     while let Some(c) = characters.next() {
         match (quote, c) {
             (None | Some('"'), '\\') => word.get_or_insert_default().push(characters.next()?),
             (None, ' ' | '\t' | '\r' | '\n') => words.extend(word.take()),
             (None, ';' | '&' | '|' | '<' | '>' | '(' | ')' | '`') => return None,
-            (None, '"' | '\'') => (quote, word) = (Some(c), Some(word.unwrap_or_default())),
+            (None, '"' | '\'') => {
+                quote = Some(c);
+                word = Some(word.unwrap_or_default());
+            }
             _ if quote == Some(c) => quote = None,
             _ => word.get_or_insert_default().push(c),
         }
     }
+
     words.extend(word);
     quote.is_none().then_some(words)
 }
@@ -175,6 +190,7 @@ mod tests {
             let pairs = [("TF_CLI_ARGS", general), ("TF_CLI_ARGS_init", init_args)];
             plugin_dirs(&pairs.into_iter().map(|(a, b)| (a.to_owned(), b.to_owned())).collect())
         };
+
         let result = dirs("--plugin-dir c -var -plugin-dir=x", "-plugin-dir=a -plugin-dir 'b b'");
         assert_eq!(result, Ok(["a", "b b", "c"].map(PathBuf::from).to_vec()));
         assert_eq!(dirs("-var 'a", ""), Ok(Vec::new()));
@@ -193,6 +209,7 @@ mod tests {
             ("TF_CLI_ARGS_plan", "-var d=1"),
         ];
         let pairs = pairs.map(|(name, value)| (name.to_owned(), value.to_owned()));
+
         assert_eq!(
             VariableArg::from_environment(&pairs.into_iter().collect()).unwrap(),
             [

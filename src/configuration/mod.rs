@@ -33,16 +33,18 @@ pub(crate) use module_walk::{
     DependencyGraph, GraphCall, GraphModule, PACKAGE_PLACEHOLDER, ParsedPackages, TreeModule,
 };
 pub use module_walk::{ModuleWalk, UnresolvedCall};
-pub(crate) use root_kind::{RootKind, has_configuration, is_working_copy};
+pub(crate) use root_kind::{has_configuration, is_working_copy};
 pub use root_module::RootModule;
-pub(crate) use root_module::data_dir;
+pub(crate) use root_module::{RootKind, data_dir};
 pub(crate) use root_modules::{
     ClassifiedDirectory, DirectoryRole, DiscoveredRootModule, DiscoveredRootModules,
     RootModuleSearch, RootModulesError, find_root_modules,
 };
 pub use scan::{CallSource, ModuleKind, ScanError, scan_module};
-pub(crate) use scan::{DeclaredProvider, StateLocation, has_unread_tests, is_configuration_file};
-pub(crate) use scan::{DeclaredValue, ModuleInterface, literal_call_sources};
+pub(crate) use scan::{
+    DeclaredProvider, DeclaredValue, ModuleInterface, StateLocation, has_unread_tests,
+    is_configuration_file, literal_call_sources,
+};
 pub use state::{STATE_FILE, read_state_providers};
 pub(crate) use state::{read_workspace_providers, state_files};
 pub use terragrunt::UnitEnvironment;

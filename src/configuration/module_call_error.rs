@@ -16,13 +16,15 @@ use crate::diagnostic::{
 pub struct ModuleCallError {
     /// The names of the calls from the root module down, joined with `.`.
     pub key: String,
-    pub location: Location,
+    pub(crate) location: Location,
+    /// Why the call cannot be followed.
     #[source]
     pub problem: ModuleCallErrorKind,
 }
 
 /// Why a module call cannot be followed.
 #[derive(Debug, thiserror::Error)]
+#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum ModuleCallErrorKind {
     #[error("its source or version cannot be computed")]
     Evaluation {
@@ -48,7 +50,7 @@ pub enum ModuleCallErrorKind {
 
 impl ModuleCallErrorKind {
     /// The error for a module that has to be read, but is not installed.
-    pub fn not_installed() -> Self {
+    pub(crate) fn not_installed() -> Self {
         ExitCode::Local
             .error("it is not installed, and it may require providers")
             .hint(hint!("run ", ["install", "--modules-only"], " first"))
@@ -57,14 +59,14 @@ impl ModuleCallErrorKind {
 
     /// Whether the source or version has no known value. The call could then lead to any module, so
     /// everything recorded for it is kept.
-    pub fn is_evaluation_error(&self) -> bool {
+    pub(crate) fn is_evaluation_error(&self) -> bool {
         matches!(self, Self::Evaluation { .. })
     }
 }
 
 impl ModuleCallError {
     /// Changes the paths that the message shows.
-    pub fn map_paths(&mut self, display_path: impl Fn(&Path) -> PathBuf) {
+    pub(crate) fn map_paths(&mut self, display_path: impl Fn(&Path) -> PathBuf) {
         self.location.file = display_path(&self.location.file).into();
         if let ModuleCallErrorKind::NoDirectory { dir }
         | ModuleCallErrorKind::OutsidePackage { dir } = &mut self.problem

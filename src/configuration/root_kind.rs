@@ -1,9 +1,10 @@
-//! Root modules that are Terragrunt units or Terraform Stacks, and the copies in which Terragrunt runs the tool.
+//! Root modules that are Terragrunt units or Terraform Stacks, and the copies in which Terragrunt
+//! runs the tool.
 
 use std::path::{Path, PathBuf};
 
 use crate::configuration::eval::EvalError;
-use crate::configuration::root_module::RootModule;
+use crate::configuration::root_module::{RootKind, RootModule};
 use crate::configuration::scan::{ScanError, is_configuration_file, is_stack};
 use crate::configuration::terragrunt::{Unit, UnitEnvironment, UnitSource, UnknownPart, unit_file};
 use crate::fs;
@@ -14,22 +15,9 @@ pub(super) const DOWNLOAD_DIR: &str = ".terragrunt-cache";
 /// Marks a working copy, even in another download directory.
 const SOURCE_VERSION_FILE: &str = ".terragrunt-source-version";
 
-/// Where the configuration of a root module comes from.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum RootKind {
-    /// The files in its directory.
-    Plain,
-    /// A Terragrunt unit: its source, its own files and its generated files. Only lock files are
-    /// written to its directory, because the tool never runs there.
-    Unit(UnitEnvironment),
-    /// A Terraform Stack. Only lock files are written to its directory, because `terraform stacks`
-    /// has a data directory of its own format.
-    Stack,
-}
-
 impl RootModule {
-    /// Makes it a unit if its directory has a `terragrunt.hcl`, unless that is a working copy, or a
-    /// stack if it has component files.
+    /// Detects the kind of the root module. A directory with a `terragrunt.hcl` is a unit, unless
+    /// it is a working copy. A directory with component files is a stack.
     #[must_use]
     pub fn with_detected_kind(mut self, environment: &UnitEnvironment) -> Self {
         if unit_file(&self.dir).is_some() && !is_working_copy(&self.dir) {
@@ -44,7 +32,7 @@ impl RootModule {
         matches!(self.kind, RootKind::Unit(_))
     }
 
-    /// Whether `install` only fills the cache for it.
+    /// Whether `install` only fills the cache for it, as for Terragrunt units and for stacks.
     pub(crate) fn is_cache_only(&self) -> bool {
         self.kind != RootKind::Plain
     }
@@ -54,14 +42,17 @@ impl RootModule {
         let RootKind::Unit(environment) = &self.kind else {
             return Ok(None);
         };
+
         let mut unit = Unit::read(&self.dir, &self.repository, self.tool, environment)?;
+
         // The overlay only covers the root module.
-        let nested = unit.generated.iter().filter(|it| it.path.contains('/'));
-        let nested = nested.filter(|it| it.path.contains(".tf") || it.path.contains(".tofu"));
+        let nested = unit.generated.iter().filter(|file| file.path.contains('/'));
+        let nested = nested.filter(|file| file.path.contains(".tf") || file.path.contains(".tofu"));
         unit.unknown.extend(nested.map(|file| {
             let reason = EvalError::Invalid("it writes to a subdirectory".to_owned());
             UnknownPart::block("generate", &file.name, reason)
         }));
+
         Ok(Some(unit))
     }
 
@@ -71,19 +62,22 @@ impl RootModule {
         if !self.is_cache_only() {
             return Some(self.clone());
         }
+
         let subdir = match self.read_unit().ok().flatten()?.source {
             UnitSource::None | UnitSource::Unknown => PathBuf::new(),
             UnitSource::Local { subdir, .. } => subdir.into(),
             UnitSource::Package { source, .. } => source.directory().ok()?.as_str().into(),
         };
         let data_dir = self.data_dir.unchecked().strip_prefix(&self.dir).ok()?;
+
         // The two levels are hashes of the unit's path and of its source.
         let packages =
             subdirs(&self.dir.join(DOWNLOAD_DIR)).into_iter().flat_map(|dir| subdirs(&dir));
         let dirs = packages.map(|package| fs::normalize_path(&package.join(&subdir)));
-        let modified = |dir: &PathBuf| dir.metadata().and_then(|it| it.modified()).ok();
+        let modified = |dir: &PathBuf| dir.metadata().and_then(|metadata| metadata.modified()).ok();
         let dir = dirs.filter(|dir| dir.join(data_dir).is_dir()).max_by_key(modified)?;
         let relative = dir.strip_prefix(fs::normalize_path(&self.dir)).ok()?;
+
         let mut copy = self.clone();
         copy.data_dir = RootedPath::new(&self.dir).join(relative).join(data_dir);
         copy.data_dir.check_no_symlinks().ok()?;

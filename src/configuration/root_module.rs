@@ -6,8 +6,8 @@ use std::path::{Component, Path, PathBuf};
 use crate::address::{Platform, Tool};
 use crate::configuration::eval::{FileAccess, InputValue, ModuleInputs, ValueRestriction};
 use crate::configuration::init_args::{VariableArg, test_dir};
-use crate::configuration::root_kind::RootKind;
 use crate::configuration::state_address_mode::StateAddressMode;
+use crate::configuration::terragrunt::UnitEnvironment;
 use crate::configuration::tfvars::{load_auto_tfvars, load_var_file};
 use crate::configuration::tool_choice::{ChosenBy, ToolChoice};
 use crate::fs;
@@ -26,23 +26,23 @@ const DATA_DIR: &str = ".terraform";
 /// A root module and the tool for which it is read.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RootModule {
-    pub dir: PathBuf,
+    pub(crate) dir: PathBuf,
     pub(crate) kind: RootKind,
     /// The absolute path of `dir`, as a tool that runs there sees it.
     pub(super) working_dir: PathBuf,
     /// `.terraform`, or the directory in `TF_DATA_DIR`.
-    pub data_dir: RootedPath,
-    pub tool: Tool,
+    pub(crate) data_dir: RootedPath,
+    pub(crate) tool: Tool,
     chosen_by: ChosenBy,
     /// How provider addresses in its state are read.
-    pub state_addresses: StateAddressMode,
+    pub(crate) state_addresses: StateAddressMode,
     /// This user's data directory, if the home directory is known.
     pub(crate) user_data_dir: Option<PathBuf>,
     /// The nearest directory with `.git`, or the root module's own directory.
-    pub repository: ReadRoot,
+    pub(crate) repository: ReadRoot,
     /// `false` if it is inside a downloaded package or a cache. Its lock files are then ignored for
     /// other root modules and for mirrors.
-    pub is_first_party: bool,
+    pub(crate) is_first_party: bool,
     is_in_repository: bool,
     /// The Terragrunt unit whose module lock applies, if this is its working directory.
     pub(crate) module_lock_owner: Option<Box<RootModule>>,
@@ -63,11 +63,24 @@ pub struct RootModule {
     cli_variable_args: Vec<VariableArg>,
 }
 
+/// Where the configuration of a root module comes from.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum RootKind {
+    /// The files in its directory.
+    Plain,
+    /// A Terragrunt unit: its source, its own files and its generated files. Only lock files are
+    /// written to its directory, because the tool never runs there.
+    Unit(UnitEnvironment),
+    /// A Terraform Stack. Only lock files are written to its directory, because `terraform stacks`
+    /// has a data directory of its own format.
+    Stack,
+}
+
 /// Whether module sources may use environment variables that `--allow-env` does not name
 /// (promise 5).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum EnvValuePolicy {
-    /// They may if the user chose the tool, and thereby accepts what it evaluates.
+    /// Allowed if the user chose the tool, and thereby accepts what the tool evaluates.
     AllowIfToolIsNamed,
     Deny,
 }
@@ -91,6 +104,7 @@ impl RootModule {
         let repository = ReadRoot::for_checkout(repository_root.as_deref().unwrap_or(&dir));
         let repository =
             repository.with_denied(denied_data_dirs(&dir, data_dir.unchecked(), environment));
+
         let root = Self {
             kind: RootKind::Plain,
             working_dir: working_dir(&dir, environment),
@@ -125,11 +139,12 @@ impl RootModule {
             self.repository = ReadRoot::new(&self.dir).with_denied_from(self.repository);
             self.is_first_party = false;
         }
+
         self
     }
 
     /// The tool for which it is read, and how it was chosen.
-    pub fn tool_choice(&self) -> ToolChoice {
+    pub(crate) fn tool_choice(&self) -> ToolChoice {
         ToolChoice { tool: self.tool, chosen_by: self.chosen_by }
     }
 
@@ -163,14 +178,14 @@ impl RootModule {
     /// Forbids the configuration to read these directories of packages, even if they are in the
     /// repository.
     #[must_use]
-    pub fn with_denied_dirs(mut self, denied: &[PathBuf]) -> Self {
+    pub(crate) fn with_denied_dirs(mut self, denied: &[PathBuf]) -> Self {
         self.repository = self.repository.with_denied(denied.to_vec());
         self
     }
 
     /// Adds variable values from command-line options.
     #[must_use]
-    pub fn with_variables(self, args: Vec<VariableArg>) -> Self {
+    pub(crate) fn with_variables(self, args: Vec<VariableArg>) -> Self {
         Self { cli_variable_args: args, ..self }
     }
 
@@ -178,7 +193,7 @@ impl RootModule {
     /// that was searched for root modules. The root of the file system and directories that contain
     /// `home` are not used.
     #[must_use]
-    pub fn with_search_root(mut self, search_root: &Path, home: Option<&Path>) -> Self {
+    pub(crate) fn with_search_root(mut self, search_root: &Path, home: Option<&Path>) -> Self {
         if !self.is_in_repository {
             let read_root = ReadRoot::for_checkout(search_root);
             let has_home = home.is_some_and(|home| read_root.resolve(home).is_ok());
@@ -186,6 +201,7 @@ impl RootModule {
                 self.repository = read_root.with_denied_from(self.repository);
             }
         }
+
         self.confine_to_package()
     }
 
@@ -195,6 +211,7 @@ impl RootModule {
         if let Some(name) = &self.env_workspace {
             return Ok(name.clone());
         }
+
         let file = self.workspace_file();
         let read = || {
             let bytes = fs::read_capped(file.unchecked(), MAX_WORKSPACE_FILE_BYTES).ok()?;
@@ -205,10 +222,12 @@ impl RootModule {
             Ok(false) => Some(String::new()),
             Err(_) => file.unchecked().symlink_metadata().is_err().then(String::new),
         };
+
         let text = text.ok_or_else(|| ValueRestriction::UnreadableWorkspace {
             file: file.unchecked().to_path_buf(),
         })?;
-        Ok(Some(text.trim()).filter(|it| !it.is_empty()).unwrap_or(DEFAULT_WORKSPACE).to_owned())
+        let name = text.trim();
+        Ok(if name.is_empty() { DEFAULT_WORKSPACE } else { name }.to_owned())
     }
 
     /// The inputs for evaluating the sources of its module calls. As in the tools, later values
@@ -227,6 +246,7 @@ impl RootModule {
             let input = text_input(text, self.env_restriction(&variable));
             inputs.variables.insert(name.clone(), input);
         }
+
         load_auto_tfvars(&self.dir, &self.repository, &mut inputs);
         if let Err(variable) = self.env_variable_args {
             inputs.mark_all_unknown(ValueRestriction::UnparsableArguments { variable });
@@ -239,6 +259,7 @@ impl RootModule {
         for arg in &self.cli_variable_args {
             self.add_variable_arg(arg, None, &mut inputs);
         }
+
         inputs
     }
 
@@ -272,8 +293,8 @@ impl RootModule {
 fn working_dir(dir: &Path, environment: &Environment) -> PathBuf {
     let real = fs::real_path(dir).unwrap_or_else(|_| dir.to_owned());
     let pwd = environment.non_empty(environment::PWD).map(PathBuf::from);
-    let is_same = |it: &PathBuf| it.is_absolute() && fs::real_path(it).is_ok_and(|it| it == real);
-    pwd.filter(is_same).unwrap_or(real)
+    pwd.filter(|pwd| pwd.is_absolute() && fs::real_path(pwd).is_ok_and(|path| path == real))
+        .unwrap_or(real)
 }
 
 /// Whether `dir` is an unpacked provider, as in a plugin cache or a mirror: `OS_ARCH` with a plugin
@@ -289,8 +310,8 @@ fn text_input(text: &str, restriction: Option<ValueRestriction>) -> InputValue {
     restriction.map_or_else(|| InputValue::Unparsed(text.to_owned()), InputValue::restricted)
 }
 
-/// The data directory of the root module in `dir`. One that the user configured may be a symlink,
-/// except inside `repository`, where a checkout can contain a symlink of any name.
+/// The data directory of the root module in `dir`. A directory that the user configured may be a
+/// symlink, except inside `repository`, where a checkout can contain a symlink of any name.
 fn resolve_data_dir(
     dir: &Path,
     repository: Option<&Path>,
@@ -302,6 +323,7 @@ fn resolve_data_dir(
         let root: PathBuf = dir.components().chain(parents.components()).collect();
         return RootedPath::new(root).join(rest);
     }
+
     let is_top = |dir: &&Path| fs::canonicalize(dir).is_ok_and(|dir| Some(&*dir) == repository);
     match configured.ancestors().find(is_top) {
         Some(top) => RootedPath::new(top).join(configured.strip_prefix(top).unwrap_or(&configured)),
@@ -317,9 +339,10 @@ fn denied_data_dirs(dir: &Path, own_data_dir: &Path, environment: &Environment) 
     let contains_root = fs::canonicalize(own_data_dir).is_ok_and(|own_data_dir| {
         fs::canonicalize(dir).is_ok_and(|dir| dir.starts_with(own_data_dir))
     });
+
     let (_, rest) = split_parent_dirs(&configured);
-    let rest = Some(rest).filter(|it| it.is_relative() && it != Path::new("."));
-    let own_data_dir = std::path::absolute(own_data_dir).ok().filter(|_| !contains_root);
+    let rest = Some(rest).filter(|path| path.is_relative() && path != Path::new("."));
+    let own_data_dir = if contains_root { None } else { std::path::absolute(own_data_dir).ok() };
     rest.into_iter().chain(own_data_dir).collect()
 }
 
@@ -352,6 +375,7 @@ mod tests {
             std::fs::create_dir_all(top.join(file).parent().unwrap()).unwrap();
             std::fs::write(top.join(file), "").unwrap();
         }
+
         for (dir, expected) in [
             ("app", true),
             ("data/modules/m/examples/basic", false),
@@ -366,8 +390,10 @@ mod tests {
             let choice = ToolChoice::explicit(Tool::Tofu);
             let root =
                 RootModule::new(&dir, &Environment::default(), choice).with_search_root(top, None);
+
             let secret = root.repository.resolve(&top.join("secret"));
             assert_eq!(secret.is_ok(), expected, "{}", dir.display());
+
             let call = "module \"m\" { source = \"git::file:///srv/a\" }";
             std::fs::write(dir.join("main.tf"), call).unwrap();
             let mut walk =
@@ -385,6 +411,7 @@ mod tests {
         std::fs::create_dir_all(repository.join(".git")).unwrap();
         std::fs::create_dir(top.path().join("victim")).unwrap();
         std::os::unix::fs::symlink("../victim", repository.join("data")).unwrap();
+
         for configured in ["data".to_owned(), repository.join("data").display().to_string()] {
             let variable = (environment::TF_DATA_DIR.to_owned(), configured.clone());
             let environment = [variable].into_iter().collect();
@@ -402,6 +429,7 @@ mod tests {
         std::fs::create_dir(dir.path().join(".terraform")).unwrap();
         let root =
             RootModule::new(dir.path(), &Environment::default(), ToolChoice::explicit(Tool::Tofu));
+
         let padded = format!("blue{}", "\n".repeat(5000));
         for (content, expected) in [
             (&b"\n"[..], Some(DEFAULT_WORKSPACE)),
@@ -412,6 +440,7 @@ mod tests {
             std::fs::write(&file, content).unwrap();
             assert_eq!(root.inputs().workspace.ok().as_deref(), expected);
         }
+
         std::fs::remove_file(&file).unwrap();
         std::fs::write(dir.path().join("secret"), "hunter2").unwrap();
         std::os::unix::fs::symlink("../secret", &file).unwrap();

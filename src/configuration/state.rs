@@ -47,7 +47,7 @@ pub struct StateProviders {
     /// The installable providers, sorted and without duplicates.
     pub providers: Vec<ProviderAddr>,
     /// Reasons why the list may be incomplete.
-    pub warnings: Vec<String>,
+    pub(crate) warnings: Vec<String>,
 }
 
 /// The fields that decide whether a state can be read. Older formats have other `resources`.
@@ -119,8 +119,12 @@ fn invalid_state_error(path: &Path, problem: &str) -> Diagnostic {
 /// Reads the providers of the resources in the state file at `path`, which must not be outside of
 /// `read_root`. A missing or empty file has none.
 ///
-/// An old format, encryption and legacy provider addresses only cause warnings. Invalid JSON or an
-/// invalid provider address is an error.
+/// An old format, encryption and legacy provider addresses only cause warnings.
+///
+/// # Errors
+///
+/// Fails if the file is unreadable, too large or outside of `read_root`, or has invalid JSON or an
+/// invalid provider address.
 pub fn read_state_providers(
     path: &Path,
     read_root: &ReadRoot,
@@ -139,6 +143,7 @@ pub fn read_state_providers(
     if bytes.trim_ascii().is_empty() {
         return Ok(StateProviders::default());
     }
+
     let malformed = |cause| invalid_state_error(path, "is invalid").caused_by(&cause);
     let header: StateHeader = json::from_slice(&bytes).map_err(malformed)?;
     let Some(version) = header.version else {
@@ -156,12 +161,14 @@ pub fn read_state_providers(
             path.user_display()
         )));
     }
+
     let State { resources } = json::from_slice(&bytes).map_err(malformed)?;
     let mut providers = BTreeSet::new();
     for Resource { provider, instances } in resources {
-        let texts = instances.into_iter().filter_map(|it| it.provider).chain(provider);
+        let texts = instances.into_iter().filter_map(|instance| instance.provider).chain(provider);
         providers.extend(texts.filter(|text| !text.is_empty()));
     }
+
     parse_provider_addresses(path, tool, &providers)
 }
 
@@ -192,6 +199,7 @@ pub(crate) fn read_workspace_providers(
             providers.insert(addr, name.clone());
         }
     }
+
     Some(providers)
 }
 
@@ -217,11 +225,13 @@ fn backend_state_files(
     let StateLocation::Local { path, workspace_dir } = backend.unwrap_or(&default) else {
         return Ok([None].into());
     };
+
     // The tools normalise all strings in a configuration.
     let or_default = |text: &Option<String>, default: &str| -> String {
-        text.as_deref().filter(|it| !it.is_empty()).unwrap_or(default).nfc().collect()
+        text.as_deref().filter(|text| !text.is_empty()).unwrap_or(default).nfc().collect()
     };
     let dir = or_default(workspace_dir, WORKSPACES_DIR);
+
     let unknown = |_| {
         let file = root.workspace_file();
         let message = format!(
@@ -235,6 +245,7 @@ fn backend_state_files(
     let is_replaced = backend.is_some()
         && root.env_workspace.is_none()
         && !has_workspace(&root.dir.join(&dir), &selected);
+
     let file = |name: &str| match name {
         DEFAULT_WORKSPACE => path_in_repository(root, &or_default(path, STATE_FILE)),
         name => path_in_repository(root, &clean_path(&format!("{dir}/{name}/{STATE_FILE}"))),
@@ -244,7 +255,7 @@ fn backend_state_files(
 
 fn has_workspace(dir: &Path, name: &String) -> bool {
     fs::file_names(dir).is_ok_and(|names| names.contains(name))
-        && dir.join(name).symlink_metadata().is_ok_and(|it| it.is_dir())
+        && dir.join(name).symlink_metadata().is_ok_and(|metadata| metadata.is_dir())
 }
 
 /// The file at `path`, unless it is outside the repository (promise 5).
@@ -260,22 +271,26 @@ fn saved_state_location(data_dir: &RootedPath) -> Result<Option<StateLocation>, 
     if path.unchecked().symlink_metadata().is_err() {
         return Ok(None);
     }
+
     path.check_no_symlinks()?;
     let bytes = fs::read_capped(path.unchecked(), MAX_BYTES)?;
     if bytes.trim_ascii().is_empty() {
         return Ok(None);
     }
+
     parse_local_backend(&bytes)
         .map_err(|cause| invalid_state_error(path.unchecked(), "is invalid").caused_by(&cause))
 }
 
 fn parse_local_backend(saved: &[u8]) -> Result<Option<StateLocation>, JsonError> {
     let SavedBackend::<IgnoredAny> { backend } = json::from_slice(saved)?;
-    if backend.and_then(|it| it.r#type).as_deref() != Some("local") {
+    if backend.and_then(|backend| backend.r#type).as_deref() != Some("local") {
         return Ok(None);
     }
+
     let SavedBackend { backend } = json::from_slice(saved)?;
-    let LocalConfig { path, workspace_dir } = backend.and_then(|it| it.config).unwrap_or_default();
+    let LocalConfig { path, workspace_dir } =
+        backend.and_then(|backend| backend.config).unwrap_or_default();
     Ok(Some(StateLocation::Local { path, workspace_dir }))
 }
 
@@ -288,7 +303,8 @@ fn parse_provider_addresses(
     tool: Tool,
     texts: &BTreeSet<String>,
 ) -> Result<StateProviders, Diagnostic> {
-    let (mut providers, mut warnings) = (BTreeSet::new(), Vec::new());
+    let mut providers = BTreeSet::new();
+    let mut warnings = Vec::new();
     for text in texts {
         let invalid = || {
             let text: String = text.chars().take(MAX_QUOTED_CHARS).collect();
@@ -298,28 +314,35 @@ fn parse_provider_addresses(
             )
         };
         let config = strip_module_path(text).ok_or_else(invalid)?;
-        let address = config.strip_prefix("provider[").and_then(split_quoted).map(|(it, _)| it);
+        let address =
+            config.strip_prefix("provider[").and_then(split_quoted).map(|(quoted, _)| quoted);
         let legacy = match address {
             // Each tool parses the namespace `-` only on its own registry, but states have both.
-            Some(address) => address.rsplit('/').nth(1).filter(|it| *it == "-").map(|_| address),
+            Some(address) => (address.rsplit('/').nth(1) == Some("-")).then_some(address),
             None => config.strip_prefix("provider."),
         };
+
         match legacy {
             Some(name) if name.split('.').next() == Some(BUILT_IN) => {}
-            Some(_) => warnings.extend((warnings.len() < MAX_WARNINGS).then(|| {
-                format!(
-                    "`{}` has the legacy provider address `{}`; replace it with `{tool} state replace-provider`",
-                    path.user_display(),
-                    text.escape_default()
-                )
-            })),
-            None => match address.and_then(|it| ProviderSource::parse(it, tool).ok()) {
-                Some(ProviderSource::Installable(addr)) => drop(providers.insert(addr)),
+            Some(_) => {
+                if warnings.len() < MAX_WARNINGS {
+                    warnings.push(format!(
+                        "`{}` has the legacy provider address `{}`; replace it with `{tool} state replace-provider`",
+                        path.user_display(),
+                        text.escape_default()
+                    ));
+                }
+            }
+            None => match address.and_then(|address| ProviderSource::parse(address, tool).ok()) {
+                Some(ProviderSource::Installable(addr)) => {
+                    providers.insert(addr);
+                }
                 Some(ProviderSource::BuiltIn(_) | ProviderSource::Legacy(_)) => {}
                 None => return Err(invalid()),
             },
         }
     }
+
     Ok(StateProviders { providers: providers.into_iter().collect(), warnings })
 }
 
@@ -328,8 +351,11 @@ fn strip_module_path(mut text: &str) -> Option<&str> {
     while let Some(rest) = text.strip_prefix("module.") {
         let mut rest = rest.trim_start_matches(|c: char| c.is_alphanumeric() || "_-".contains(c));
         if let Some(key) = rest.strip_prefix('[') {
-            let digits = || Some(key.trim_start_matches(|c: char| c.is_ascii_digit()));
-            rest = split_quoted(key).map(|it| it.1).or_else(digits)?.strip_prefix(']')?;
+            let after_key = match split_quoted(key) {
+                Some((_, after_quote)) => after_quote,
+                None => key.trim_start_matches(|c: char| c.is_ascii_digit()),
+            };
+            rest = after_key.strip_prefix(']')?;
         }
         text = rest.strip_prefix('.')?;
     }
@@ -360,8 +386,10 @@ mod tests {
         let default = PathBuf::from("terraform.tfstate");
         let workspace_state =
             |name: &str| Path::new("terraform.tfstate.d").join(name).join(STATE_FILE);
+
         assert_eq!(state_file(dir, &[]), default);
         assert_eq!(state_file(dir, &[("TF_WORKSPACE", "blue")]), workspace_state("blue"));
+
         std::fs::create_dir(dir.join(".terraform")).unwrap();
         let selected = |name: &str| {
             std::fs::write(dir.join(".terraform/environment"), name).unwrap();
@@ -399,6 +427,7 @@ mod tests {
             ]}"#,
         )
         .unwrap();
+
         let expected = [
             "example.com/acme/net",
             "example.com/acme/own",
@@ -420,7 +449,8 @@ mod tests {
             (r#" provider["h.example/a/b"]"#, None),
         ] {
             let text = serde_json::json!({"version": 4, "resources": [{"provider": address}]});
-            let result = state(&text.to_string()).ok().map(|it| addresses(&it).concat());
+            let result =
+                state(&text.to_string()).ok().map(|providers| addresses(&providers).concat());
             assert_eq!(result.as_deref(), expected, "{address}");
         }
     }

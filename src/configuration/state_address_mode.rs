@@ -5,7 +5,7 @@ use crate::settings::{Environment, environment};
 
 /// How provider addresses in a state are read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum StateAddressMode {
+pub(crate) enum StateAddressMode {
     /// As they are.
     Literal,
     /// As OpenTofu reads a state written by Terraform: a provider from Terraform's registry that
@@ -15,7 +15,7 @@ pub enum StateAddressMode {
 }
 
 impl StateAddressMode {
-    pub fn from_environment(tool: Tool, environment: &Environment) -> Self {
+    pub(crate) fn from_environment(tool: Tool, environment: &Environment) -> Self {
         let variable = environment::OPENTOFU_STATEFILE_PROVIDER_ADDRESS_TRANSLATION;
         match (tool, environment.get(variable)) {
             (Tool::Terraform, _) | (Tool::Tofu, Some("0")) => Self::Literal,
@@ -25,7 +25,7 @@ impl StateAddressMode {
 
     /// The provider that `addr` in a state stands for, if the configuration does not require `addr`
     /// itself.
-    pub fn translate(self, addr: ProviderAddr) -> ProviderAddr {
+    pub(crate) fn translate(self, addr: ProviderAddr) -> ProviderAddr {
         match self {
             Self::Literal => addr,
             Self::Translated => addr.with_default_registry(Tool::Tofu).unwrap_or(addr),
@@ -45,12 +45,14 @@ mod tests {
             let addresses = StateAddressMode::from_environment(tool, &pairs.into_iter().collect());
             addresses.translate(addr.parse().unwrap()).to_string()
         };
-        let (terraform_addr, tofu_addr) =
-            ("registry.terraform.io/a/b", "registry.opentofu.org/a/b");
+
+        let terraform_addr = "registry.terraform.io/a/b";
+        let tofu_addr = "registry.opentofu.org/a/b";
         for value in [None, Some(""), Some("1"), Some("false"), Some("00")] {
             assert_eq!(translate(Tool::Tofu, value, terraform_addr), tofu_addr, "{value:?}");
             assert_eq!(translate(Tool::Terraform, value, terraform_addr), terraform_addr);
         }
+
         assert_eq!(translate(Tool::Tofu, Some("0"), terraform_addr), terraform_addr);
         for other in ["example.com/a/b", tofu_addr] {
             assert_eq!(translate(Tool::Tofu, None, other), other);

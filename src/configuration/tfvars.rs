@@ -37,6 +37,7 @@ pub(crate) fn load_var_file(file: &Path, repository: &ReadRoot, inputs: &mut Mod
     if ResolvedPath::resolve(file).map_or(true, is_linked) {
         return load_tfvars_in_repository(file, repository, inputs);
     }
+
     let bytes = fs::read_capped(file, MAX_CONFIG_BYTES).map_err(|error| error.source.to_string());
     merge_values(file, bytes.and_then(|bytes| parse_values(file, bytes)), inputs);
 }
@@ -47,12 +48,16 @@ fn load_tfvars_in_repository(file: &Path, repository: &ReadRoot, inputs: &mut Mo
     let parsed = read.and_then(|LinkedFile { bytes, outside }| {
         let is_secret = outside.is_some() || (file.is_symlink() && is_state_file(&bytes));
         let mut values = parse_values(file, bytes)?;
-        for value in values.values_mut().filter(|_| is_secret) {
-            *value =
-                InputValue::restricted(ValueRestriction::ExternalFile { file: file.to_owned() });
+        if is_secret {
+            for value in values.values_mut() {
+                *value = InputValue::restricted(ValueRestriction::ExternalFile {
+                    file: file.to_owned(),
+                });
+            }
         }
         Ok(values)
     });
+
     merge_values(file, parsed, inputs);
 }
 
@@ -72,10 +77,12 @@ fn auto_tfvars_names(dir: &Path) -> Vec<OsString> {
     let Ok(entries) = std::fs::read_dir(dir) else {
         return Vec::new();
     };
+
     let names = entries.flatten().map(|entry| entry.file_name());
     let mut auto: Vec<OsString> =
         names.filter(|name| is_auto_tfvars(&name.to_string_lossy())).collect();
     auto.sort();
+
     let fixed = ["terraform.tfvars", "terraform.tfvars.json"];
     let fixed = fixed.iter().filter(|name| dir.join(name).is_file() || dir.join(name).is_symlink());
     fixed.map(OsString::from).chain(auto).collect()
@@ -90,10 +97,11 @@ fn parse_values(file: &Path, bytes: Vec<u8>) -> Result<BTreeMap<String, InputVal
     let is_json = file.extension().is_some_and(|extension| extension == "json");
     let text = if is_json { String::from_utf8(bytes).ok() } else { hcl::decode(bytes) };
     let values = parse_tfvars(&text.ok_or("it is not UTF-8 text")?, is_json)?;
+
     let name = file.file_name().unwrap_or_default().to_string_lossy();
     let with_file_name = |(variable, value)| match value {
         InputValue::Evaluated(value) => {
-            (variable, InputValue::Evaluated(value.map_err(|it| it.in_function(&name))))
+            (variable, InputValue::Evaluated(value.map_err(|error| error.in_function(&name))))
         }
         InputValue::Unparsed(_) => (variable, value),
     };
@@ -121,11 +129,13 @@ mod tests {
         ] {
             std::fs::write(dir.path().join(name), text).unwrap();
         }
+
         let mut inputs = inputs(dir.path());
         assert_eq!(inputs.variables["a"], InputValue::Evaluated(Ok("1".into())));
         assert_eq!(inputs.variables["b"], InputValue::Evaluated(Ok("3".into())));
         assert!(matches!(inputs.variables["c"], InputValue::Evaluated(Err(_))));
         assert_eq!(inputs.unknown_reason, None);
+
         let repository = ReadRoot::for_checkout(dir.path());
         load_var_file(&dir.path().join("other.tfvars"), &repository, &mut inputs);
         assert_eq!(inputs.variables["a"], InputValue::Evaluated(Ok("9".into())));
@@ -149,12 +159,14 @@ mod tests {
         symlink("../tokens.json", repository.join("link.json")).unwrap();
         symlink("..", repository.join("up")).unwrap();
         symlink("real/terraform.json", repository.join("near.json")).unwrap();
+
         let read = |name: &str| {
             let mut inputs = ModuleInputs::for_root();
             let read_root = ReadRoot::for_checkout(&repository);
             load_var_file(&repository.join(name), &read_root, &mut inputs);
             inputs.variables.get("a").cloned()
         };
+
         assert_eq!(read("ci.json"), Some(InputValue::Evaluated(Ok("1".into()))));
         for name in ["link.json", "up/tokens.json", "near.json"] {
             assert!(matches!(read(name), Some(InputValue::Evaluated(Err(_)))), "{name}");
@@ -173,6 +185,7 @@ mod tests {
             ] {
                 std::fs::write(dir.path().join(name), text).unwrap();
             }
+
             let inputs = inputs(dir.path());
             assert_eq!(inputs.variables.keys().collect::<Vec<_>>(), ["c"]);
             assert!(matches!(inputs.unknown_reason, Some(ValueRestriction::UnreadableFile { .. })));
@@ -189,6 +202,7 @@ mod tests {
         for name in ["tokens.tfvars.json", "root/terraform.tfstate", "root/other.tfvars.json"] {
             std::fs::write(dir.path().join(name), text).unwrap();
         }
+
         let link = root.join("terraform.tfvars.json");
         for (target, is_known) in [
             ("../tokens.tfvars.json", false),

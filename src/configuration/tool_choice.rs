@@ -27,13 +27,13 @@ const MAX_VERSION_FILE_BYTES: u64 = 1 << 16;
 /// The tool whose rules apply.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ToolChoice {
-    pub tool: Tool,
-    pub chosen_by: ChosenBy,
+    pub(crate) tool: Tool,
+    pub(crate) chosen_by: ChosenBy,
 }
 
 /// Where the choice of the tool comes from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum ChosenBy {
+pub(crate) enum ChosenBy {
     /// The user, with `--tool` or `PROVENDER_TOOL`.
     User,
     /// `tool` in the project file, which may be untrusted.
@@ -47,12 +47,11 @@ pub enum ChosenBy {
 impl ToolChoice {
     /// The user's choice.
     pub fn explicit(tool: Tool) -> Self {
-        let chosen_by = ChosenBy::User;
-        Self { tool, chosen_by }
+        Self { tool, chosen_by: ChosenBy::User }
     }
 
     /// The choice of the project file at `path`.
-    pub fn from_project_file(tool: Tool, path: &Path) -> Self {
+    pub(crate) fn from_project_file(tool: Tool, path: &Path) -> Self {
         tracing::info!("using `{tool}` because of `{}`", path.display());
         Self { tool, chosen_by: ChosenBy::ProjectFile }
     }
@@ -67,18 +66,20 @@ impl ToolChoice {
     }
 
     /// Detects the tool from `TG_TF_PATH`, the CLI configuration, or else the programs in `PATH`.
-    pub fn detect_on_machine(environment: &Environment, home: Option<&Path>) -> Self {
+    pub(crate) fn detect_on_machine(environment: &Environment, home: Option<&Path>) -> Self {
         let settings = tofu_only_config_file(environment, home)
             .map(|file| ToolHints::single(Tool::Tofu, &file));
         let program = environment.non_empty(environment::TG_TF_PATH);
-        let program = program.and_then(|it| ToolHints::from_program(it, environment::TG_TF_PATH));
+        let program =
+            program.and_then(|path| ToolHints::from_program(path, environment::TG_TF_PATH));
+
         let hints = program.or(settings).unwrap_or_else(|| installed_program_hints(environment));
         Self::from_hints(hints, "default")
             .unwrap_or(Self { tool: Tool::default(), chosen_by: ChosenBy::Default })
     }
 
     /// The choice for the root module in `dir`, if its repository has hints at a tool.
-    pub fn detect_in_repository(dir: &Path) -> Option<Self> {
+    pub(crate) fn detect_in_repository(dir: &Path) -> Option<Self> {
         let detectors = [configuration_hints, lock_file_hints, unit_hints, version_file_hints];
         let subject = format!("`{}`", dir.display());
         detectors.iter().find_map(|hints| Self::from_hints(hints(dir), &subject))
@@ -87,7 +88,7 @@ impl ToolChoice {
     /// The choice for the root module in `dir`. This choice is kept if the user or the project file
     /// made it, or if the repository has no hints at a tool.
     #[must_use]
-    pub fn for_root_module(self, dir: &Path) -> Self {
+    pub(crate) fn for_root_module(self, dir: &Path) -> Self {
         match self.chosen_by {
             ChosenBy::User | ChosenBy::ProjectFile => self,
             ChosenBy::Hints | ChosenBy::Default => {
@@ -104,22 +105,23 @@ impl ToolChoice {
 
     /// A note that the tool is only assumed. `None` if it was chosen or detected, or if `host` is
     /// not the tool's default registry.
-    pub fn default_tool_note(self, host: &Hostname) -> Option<String> {
+    pub(crate) fn default_tool_note(self, host: &Hostname) -> Option<String> {
+        let is_default_host = host.for_comparison() == self.tool.default_host();
+        if !is_default_host || self.chosen_by != ChosenBy::Default {
+            return None;
+        }
+
         let other = self.tool.other();
-        let matters = host.for_comparison() == self.tool.default_host();
-        (matters && self.chosen_by == ChosenBy::Default).then(|| {
-            format!(
-                "assuming `{}`; for `{other}`, use `--tool {other}` or set `PROVENDER_TOOL={other}`",
-                self.tool
-            )
-        })
+        Some(format!(
+            "assuming `{}`; for `{other}`, use `--tool {other}` or set `PROVENDER_TOOL={other}`",
+            self.tool
+        ))
     }
 
     fn from_hints(hints: ToolHints, subject: &str) -> Option<Self> {
         let (tool, hint) = hints.unanimous()?;
         tracing::info!("{subject}: using `{tool}` because of `{hint}`");
-        let chosen_by = ChosenBy::Hints;
-        Some(Self { tool, chosen_by })
+        Some(Self { tool, chosen_by: ChosenBy::Hints })
     }
 }
 
@@ -162,23 +164,27 @@ fn lock_file_hints(dir: &Path) -> ToolHints {
     let Ok(bytes) = fs::read_capped(&dir.join(LOCK_FILE_NAME), MAX_HCL_BYTES) else {
         return ToolHints::default();
     };
+
     let text = String::from_utf8_lossy(&bytes);
     let is_mentioned = |tool: &Tool| text.contains(&format!("\"{}/", tool.default_host()));
     let tools = match parse_header_tool(&text) {
         Some(tool) => vec![tool],
         None => Tool::ALL.into_iter().filter(is_mentioned).collect(),
     };
-    let hint = |tool| (tool, LOCK_FILE_NAME.to_owned());
-    tools.into_iter().map(hint).collect()
+    tools.into_iter().map(|tool| (tool, LOCK_FILE_NAME.to_owned())).collect()
 }
 
 /// The program that a Terragrunt unit runs.
 fn unit_hints(dir: &Path) -> ToolHints {
-    let program = unit_file(dir).and_then(|_| {
-        let top = find_repository_root(dir, None);
-        Unit::read_program(dir, &ReadRoot::for_checkout(top.as_deref().unwrap_or(dir)))
-    });
-    program.and_then(|it| ToolHints::from_program(&it, "terraform_binary")).unwrap_or_default()
+    if unit_file(dir).is_none() {
+        return ToolHints::default();
+    }
+
+    let top = find_repository_root(dir, None);
+    let repository = ReadRoot::for_checkout(top.as_deref().unwrap_or(dir));
+    Unit::read_program(dir, &repository)
+        .and_then(|program| ToolHints::from_program(&program, "terraform_binary"))
+        .unwrap_or_default()
 }
 
 /// Files that select tool versions, from the nearest directory that has any, up to the root of the
@@ -187,6 +193,7 @@ fn version_file_hints(dir: &Path) -> ToolHints {
     let top = find_repository_root(dir, None);
     let dir = fs::canonicalize(dir).unwrap_or_else(|_| dir.to_owned());
     let top = top.unwrap_or_else(|| dir.clone());
+
     let ancestors = dir.ancestors().take_while(|dir| dir.starts_with(&top));
     let mut hints = ancestors.map(version_file_hints_in_dir);
     hints.find(|hints| !hints.0.is_empty()).unwrap_or_default()
@@ -195,6 +202,7 @@ fn version_file_hints(dir: &Path) -> ToolHints {
 fn version_file_hints_in_dir(dir: &Path) -> ToolHints {
     let dedicated = [(Tool::Terraform, ".terraform-version"), (Tool::Tofu, ".opentofu-version")];
     let dedicated = dedicated.into_iter().filter(|(_, name)| dir.join(name).is_file());
+
     let shared = [".tool-versions", "mise.toml", ".mise.toml"];
     let shared = shared.into_iter().flat_map(|name| {
         let bytes = fs::read_capped(&dir.join(name), MAX_VERSION_FILE_BYTES);
@@ -202,6 +210,7 @@ fn version_file_hints_in_dir(dir: &Path) -> ToolHints {
         let tools: Vec<Tool> = text.lines().filter_map(parse_tool_line).collect();
         tools.into_iter().map(move |tool| (tool, name))
     });
+
     let hints = dedicated.chain(shared);
     hints.map(|(tool, name)| (tool, name.to_owned())).collect()
 }
@@ -210,9 +219,9 @@ fn version_file_hints_in_dir(dir: &Path) -> ToolHints {
 /// "1.9"`.
 fn parse_tool_line(line: &str) -> Option<Tool> {
     let line = line.trim_start_matches([' ', '[', '"']);
-    let end = |c: char| c.is_whitespace() || "=\"]".contains(c);
-    let name = line.split(end).next()?;
+    let name = line.split(|c: char| c.is_whitespace() || "=\"]".contains(c)).next()?;
     let name = name.strip_prefix("tools.").unwrap_or(name);
+
     match name.rsplit([':', '/']).next()? {
         "terraform" => Some(Tool::Terraform),
         "opentofu" => Some(Tool::Tofu),
@@ -243,6 +252,7 @@ mod tests {
             std::fs::create_dir_all(file.parent().unwrap()).unwrap();
             std::fs::write(file, text).unwrap();
         }
+
         let choice = ToolChoice::detect_in_repository(&dir.path().join("root"))?;
         Some(choice.tool)
     }
@@ -256,6 +266,7 @@ mod tests {
         let lock = format!("root/{LOCK}");
         let lock = lock.as_str();
         let unit = ("root/terragrunt.hcl", "include {\n path = \"../a.hcl\"\n}\n");
+
         for (files, expected) in [
             (vec![], None),
             (vec![unit, ("a.hcl", "terraform_binary = \"/bin/tofu\"")], Some(Tool::Tofu)),
@@ -296,6 +307,7 @@ mod tests {
             let pairs = pairs.map(|(name, value)| (name.to_owned(), value));
             ToolChoice::detect_on_machine(&pairs.into_iter().collect(), None)
         };
+
         for (programs, names) in [("one", vec!["tofu"]), ("both", vec!["tofu", "terraform"])] {
             std::fs::create_dir(home.join(programs)).unwrap();
             for name in names {
@@ -303,10 +315,12 @@ mod tests {
                 std::fs::write(home.join(programs).join(name), "").unwrap();
             }
         }
+
         assert_eq!(detect_with_path("one").tool, Tool::Tofu);
         assert_eq!(detect_with_path("none").chosen_by, ChosenBy::Default);
         let both = detect_with_path("both");
         assert_eq!((both.tool, both.chosen_by), (Tool::Terraform, ChosenBy::Default));
+
         let settings = if cfg!(windows) { return } else { ".tofurc" };
         std::fs::write(home.join(settings), "").unwrap();
         let choice = detect_with_path("both");

@@ -12,12 +12,12 @@ use crate::configuration::terragrunt::unit_file;
 use crate::fs::{self, WalkLimits};
 use crate::settings::find_repository_root;
 
-/// The directory of the unit whose working copy is the canonical `copy`. If that is outside its
-/// unit, the repository of `near` is searched. Blocks.
+/// Finds the directory of the unit that owns the working copy at the canonical path `copy`. If the
+/// copy is not inside a unit, searches the repository that contains `near`. Blocks.
 pub(crate) fn unit_of_working_copy(copy: &Path, near: Option<&Path>) -> Option<PathBuf> {
     let downloads = copy.ancestors().filter(|dir| dir.ends_with(DOWNLOAD_DIR));
     let owners = downloads.filter_map(Path::parent).filter(|dir| unit_file(dir).is_some());
-    // An inner one would be part of a downloaded source.
+    // Take the outermost unit: a nested unit would be part of a downloaded source.
     owners.last().map(Path::to_owned).or_else(|| find_by_hash(copy, near?))
 }
 
@@ -27,13 +27,15 @@ fn find_by_hash(copy: &Path, near: &Path) -> Option<PathBuf> {
         let hash = URL_SAFE_NO_PAD.encode(Sha1::digest(dir.as_os_str().as_encoded_bytes()));
         copy.iter().any(|name| name == hash.as_str())
     };
+
     let top = find_repository_root(near, None).or_else(|| fs::canonicalize(near).ok())?;
     if is_unit(&top) {
         return Some(top);
     }
+
     let mut entries = fs::walk_unsorted(&top, WalkLimits::default());
     while let Some(entry) = entries.next() {
-        // Terragrunt cannot read such a directory either.
+        // Skip unreadable directories, since Terragrunt cannot read them either.
         let Ok(entry) = entry else { continue };
         let name = entry.file_name().to_string_lossy();
         if name.starts_with('.') && name != GENERATED_UNITS_DIR {
@@ -42,5 +44,6 @@ fn find_by_hash(copy: &Path, near: &Path) -> Option<PathBuf> {
             return Some(entry.path().to_owned());
         }
     }
+
     None
 }

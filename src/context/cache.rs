@@ -12,7 +12,7 @@ use crate::settings::{Checkout, Environment, default_cache_dir, environment};
 pub(crate) struct RunCache {
     /// `None` with `--no-cache`, or without a home directory.
     dir: Option<PathBuf>,
-    /// Whether it is in the checkout. Some CI systems only keep files from there.
+    /// Whether the cache is in the checkout. Some CI systems only keep files from there.
     is_in_checkout: bool,
     /// Whether the user named the directory.
     is_explicit: bool,
@@ -32,14 +32,14 @@ impl RunCache {
     ) -> Result<Self, Diagnostic> {
         let variable = environment.non_empty(environment::PROVENDER_CACHE_DIR);
         let from_option = options.cache_dir.map(|path| dir.join(path));
-        let from_env = || variable.map(|path| working_dir.join(path));
-        let explicit = from_option.or_else(from_env);
+        let explicit = from_option.or_else(|| variable.map(|path| working_dir.join(path)));
         let is_explicit = explicit.is_some();
 
         let cache_dir = explicit.or_else(|| default_cache_dir(environment));
         let cache_dir = if options.no_cache { None } else { cache_dir };
         let is_in_checkout = cache_dir.as_ref().is_some_and(|dir| checkout.contains(dir));
-        // A pull request could bring a link of this name.
+
+        // A pull request could add a symlink at this path.
         let cache_dir = cache_dir.filter(|dir| !is_in_checkout || !dir.is_symlink());
 
         let link_mode = link_mode(options, environment)?;
@@ -70,8 +70,7 @@ impl RunCache {
     /// user named the directory. Containers often have no writable home directory.
     pub(crate) fn open_or_create(&self) -> Option<PackageCache> {
         let opened = self.writable.get_or_init(|| {
-            let opened = PackageCache::open(self.dir()?);
-            opened
+            PackageCache::open(self.dir()?)
                 .map(|cache| self.configure(cache))
                 .inspect_err(|error| {
                     let cause = std::error::Error::source(error);

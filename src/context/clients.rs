@@ -10,9 +10,8 @@ use crate::cache::PackageCache;
 use crate::configuration::plugin_dirs;
 use crate::context::credentials::CredentialsPaths;
 use crate::context::mirror_location::MirrorLocation;
-use crate::context::mirror_sources::Sources;
 use crate::context::options::not_a_directory;
-use crate::context::package_sources::PackageSources;
+use crate::context::package_sources::{PackageSources, Sources};
 use crate::context::purpose::{Purpose, SourceKind};
 use crate::context::run_context::RunContext;
 use crate::diagnostic::Diagnostic;
@@ -25,7 +24,7 @@ use crate::provider::{
     SignaturePolicy, UnlockedEntryPolicy,
 };
 use crate::report::Reporter;
-use crate::settings::{CliConfig, UnsupportedSetting, environment, home_dir, netrc_passwords};
+use crate::settings::{CliConfig, environment, home_dir, netrc_passwords};
 use crate::signature::{ExpiredKeyPolicy, GpgEnforcement};
 
 /// The clients that fetch providers and modules for one tool.
@@ -164,12 +163,14 @@ impl RunContext<'_> {
         if purpose == Purpose::VerifyRegistry {
             self.remove_checkout_host_blocks(&mut config);
         }
+
         for warning in &config.warnings {
             tracing::warn!("{warning}");
         }
-        let needed = |it: &&UnsupportedSetting| self.is_online() && kind.uses_setting(it.setting);
-        for setting in config.unsupported.iter().filter(needed) {
-            tracing::warn!("{setting} is not supported yet");
+        for setting in &config.unsupported {
+            if self.is_online() && kind.uses_setting(setting.setting) {
+                tracing::warn!("{setting} is not supported yet");
+            }
         }
 
         let credentials = CredentialsPaths::new(self).credentials(self.environment, &config);
@@ -220,7 +221,8 @@ impl RunContext<'_> {
 
     fn remove_checkout_host_blocks(&self, config: &mut CliConfig) {
         config.hosts.retain(|host, block| {
-            let is_in_checkout = self.settings.checkout.contains(&self.settings.working_dir.join(&block.location.file));
+            let file = self.settings.working_dir.join(&block.location.file);
+            let is_in_checkout = self.settings.checkout.contains(&file);
             if is_in_checkout {
                 tracing::warn!(
                     "ignoring the `host` block for `{host}` ({}), because a pull request could change it; move the file out of the checkout",
@@ -231,13 +233,14 @@ impl RunContext<'_> {
         });
     }
 
-    /// A relative path starts from `--chdir`, as with the tools.
+    /// The tools' plugin cache, if configured. A relative path starts from `--chdir`, as in the tools.
     fn plugin_cache(&self, config: &CliConfig, tool: Tool) -> Option<PluginCache> {
         let unlocked = if config.plugin_cache_may_break_dependency_lock_file {
             UnlockedEntryPolicy::Accept
         } else {
             UnlockedEntryPolicy::Reject
         };
+
         // Removes redundant components, because links will contain the path.
         let dir: PathBuf = self.dir.join(config.plugin_cache_dir.as_ref()?).components().collect();
         // Behind a link in the repository, entries are read but not written (promise 2).
@@ -247,6 +250,7 @@ impl RunContext<'_> {
             .find_untrusted_symlink(&dir)
             .and_then(Path::parent)
             .unwrap_or(&dir);
+
         Some(PluginCache::new(RootedPath::new(root).join_descendant(&dir), tool, unlocked))
     }
 }

@@ -1,4 +1,4 @@
-//! How a run reaches its user before it has a result.
+//! The interface through which a running command shows notes and progress.
 
 use crate::address::Tool;
 use crate::git::PromptTerminal;
@@ -6,13 +6,13 @@ use crate::report::Reporter;
 
 /// Shows notes and progress. Warnings go through `tracing::warn!`.
 pub(crate) trait Console: Send + Sync {
-    /// Shows a message that is worth a line in a normal run.
+    /// Shows a message at normal verbosity.
     fn note(&self, text: &str);
 
     /// Shows the progress of one step until the reporter is dropped.
     fn reporter(&self, tool: Tool, is_recursive: bool) -> Box<dyn Reporter>;
 
-    /// The terminal on which git may ask for passwords; `None` if nobody could answer.
+    /// The terminal on which git may ask for passwords; `None` if the run is not interactive.
     fn prompt_terminal(&self) -> Option<PromptTerminal>;
 
     /// Names the tool whose default host messages may leave out; `None` if the run has several.

@@ -40,9 +40,10 @@ impl RunContext<'_> {
             is_offline: !self.is_online(),
             ..ClientOptions::default()
         });
+
         client
             .context("cannot set up the HTTP client")
-            .map_err(|it| it.with_exit_code(ExitCode::Local))
+            .map_err(|error| error.with_exit_code(ExitCode::Local))
     }
 
     /// As in Go, the upper-case variable has precedence, and an invalid value means no proxy.
@@ -61,6 +62,7 @@ impl RunContext<'_> {
             }
             url
         };
+
         Proxies {
             https: proxy(environment::HTTPS_PROXY),
             http: proxy(environment::HTTP_PROXY),

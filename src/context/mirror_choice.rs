@@ -28,6 +28,7 @@ impl RunContext<'_> {
         if let Some(given) = given {
             return MirrorLocation::parse(given, &self.dir).map(Some);
         }
+
         let Some(Setting { value, origin }) = self.settings.configured_mirror(&self.project)?
         else {
             return Ok(None);
@@ -44,15 +45,16 @@ impl RunContext<'_> {
                 .error(format!("`{name}` names the mirror `{value}`, which is outside its repository, so it is only read"))
                 .hint(format!("to write there, name the mirror in the command or in `PROVENDER_MIRROR`, or pass `--config {file}`")));
         }
+
         Ok(Some(value))
     }
 
-    /// Whether a mirror replaces all other sources of `install`. A malformed one counts.
+    /// Whether a mirror replaces all other sources of `install`. Also true if its location is malformed.
     pub(crate) fn installs_from_mirror(&self) -> bool {
         matches!(self.source_kind(Purpose::Install), Ok(SourceKind::Mirror(..)) | Err(_))
     }
 
-    /// For commands that look for newer versions: says so if a setting limits them to a mirror.
+    /// Prints a note if a configured mirror limits the search for newer versions.
     pub(crate) fn note_configured_mirror(&self) {
         if self.settings.source.is_none() && self.installs_from_mirror() {
             self.note(
@@ -77,6 +79,7 @@ impl RunContext<'_> {
                     "remove `--from` to ask the registries, or name another mirror with `--to`",
                 ));
         }
+
         Ok(())
     }
 
@@ -111,6 +114,7 @@ impl RunContext<'_> {
         if self.may_write_beside(dir) {
             self.shared.temp.prefer_beside(&resolve(dir));
         }
+
         Ok(())
     }
 
@@ -137,6 +141,7 @@ impl RunContext<'_> {
 
         let root = find_repository_root(dir, home_dir(self.environment).as_deref());
         let root = root.unwrap_or_else(|| resolve(dir));
+
         let is_inside = |resolved: ResolvedPath| {
             let relative = resolved.target.strip_prefix(&root);
             relative.is_ok_and(|path| {

@@ -84,6 +84,7 @@ fn parse_http_url(text: &str) -> Result<Url, Diagnostic> {
     if !url.path().ends_with('/') {
         url.set_path(&format!("{}/", url.path()));
     }
+
     Ok(url)
 }
 

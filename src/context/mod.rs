@@ -2,7 +2,7 @@
 //!
 //! `settings` resolves `options`, variables and project files once, and `run_context` adds the
 //! state of the run to make a [`RunContext`]. `clients` has the one constructor of package sources.
-//! `purpose` decides which they are, and `package_sources` builds them from installation methods.
+//! `purpose` selects the kind of source, and `package_sources` builds it from installation methods.
 //!
 //! `http`, `credentials`, `signing` and `cache` build the parts that clients share. `mirror_choice`
 //! finds the mirror of a command, and `temp_dir` the directory for large temporary files.
@@ -17,7 +17,6 @@ mod credentials;
 mod http;
 mod mirror_choice;
 mod mirror_location;
-mod mirror_sources;
 mod options;
 mod package_sources;
 mod purpose;
@@ -32,10 +31,9 @@ pub(crate) use console::Console;
 pub(crate) use credentials::CredentialsPaths;
 pub(crate) use mirror_choice::{MirrorAccess, resolve_mirror};
 pub(crate) use mirror_location::MirrorLocation;
-pub(crate) use mirror_sources::{MirrorSourceFactory, Sources};
 pub(crate) use options::{Recursion, RunOptions, SourceArg, not_a_directory};
-pub(crate) use package_sources::{NetworkMode, PackageSources};
+pub(crate) use package_sources::{MirrorSourceFactory, PackageSources, Sources};
 pub(crate) use purpose::{Purpose, SourceKind};
 pub(crate) use remote_access::RemoteAccess;
 pub(crate) use run_context::RunContext;
-pub(crate) use settings::parse_platforms;
+pub(crate) use settings::{NetworkMode, parse_platforms};

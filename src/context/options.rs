@@ -1,4 +1,4 @@
-//! What the user asked for, before variables and project files are considered.
+//! The command-line options of a run, before variables and project files are considered.
 
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};

@@ -1,5 +1,6 @@
 //! Builds package sources from the CLI configuration, in the order of its installation methods.
 
+use std::any::Any;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -8,12 +9,13 @@ use url::Url;
 
 use crate::address::{ProviderAddr, RepositoryTemplate, Tool};
 use crate::context::mirror_location::MirrorLocation;
-use crate::context::mirror_sources::{MirrorSourceFactory, Sources};
 use crate::context::purpose::SourceKind;
 use crate::context::remote_access::RemoteAccess;
+use crate::context::settings::NetworkMode;
 use crate::credentials::Credentials;
 use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use crate::http::{Client, RetryPolicy};
+use crate::module::ModuleMirror;
 use crate::provider::{
     AcceptedLayouts, ChainedSource, HashTrust, NetworkMirrorSource, OciMirrorSource, OfflineSource,
     OriginPolicy, OriginSource, PackageSource, SourceChain, SourceFilter, SourceTrust,
@@ -29,18 +31,34 @@ use crate::signature::{
     ExpiredKeyPolicy, FilenamePolicy, GpgEnforcement, KnownSigners, RevokedKeys,
 };
 
-/// Whether a run may use the network.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum NetworkMode {
-    Online,
-    /// Set by `--offline`.
-    Offline,
+/// Where providers and modules come from.
+pub(crate) struct Sources {
+    pub(crate) providers: Box<dyn PackageSource>,
+    /// `None` if modules come from their origins.
+    pub(crate) modules: Option<Arc<dyn ModuleMirror>>,
+}
+
+/// Builds the sources that read mirrors, with the clients and signature rules of `sources`.
+/// The `mirror` module implements it, because only that module knows the format of a mirror.
+///
+/// It is [`Any`] so that commands that write a mirror can share the connections of the sources.
+pub(crate) trait MirrorSourceFactory: Any + Send + Sync {
+    /// The sources of the mirror at `location`, which is opened on first use.
+    fn mirror(
+        &self,
+        sources: &PackageSources,
+        location: &MirrorLocation,
+        layouts: AcceptedLayouts,
+    ) -> Sources;
+
+    /// A filesystem mirror. If it has a catalog, packages must match their entries.
+    fn directory(&self, sources: &PackageSources, dir: PathBuf) -> Box<dyn PackageSource>;
 }
 
 /// Builds provider sources from the CLI configuration and the clients of one tool.
 pub(crate) struct PackageSources {
     pub(super) kind: SourceKind,
-    /// Whether the settings that a server has handed out are ignored.
+    /// Whether client settings that were downloaded from `provender serve` are ignored.
     pub(super) bypasses_servers: bool,
     pub(crate) config: CliConfig,
     pub(crate) http: Client,
@@ -81,7 +99,7 @@ impl PackageSources {
         }
     }
 
-    /// Fails if `-plugin-dir` is malformed.
+    /// Builds the sources of this [`SourceKind`]. Fails if `-plugin-dir` is malformed.
     pub(super) fn build(&self) -> Result<Sources, Diagnostic> {
         let providers: Box<dyn PackageSource> = match (&self.kind, self.installation()) {
             (SourceKind::Registries, _) | (SourceKind::InstallationMethodsExcept(_), None) => {
@@ -98,6 +116,7 @@ impl PackageSources {
                 Box::new(self.configured_chain(block, Some(target)))
             }
         };
+
         Ok(Sources { providers, modules: None })
     }
 
@@ -116,13 +135,14 @@ impl PackageSources {
         if !plugin_dirs.is_empty() {
             return Ok(self.plugin_dir_chain(plugin_dirs));
         }
+
         match self.installation() {
             Some(block) => Ok(self.configured_chain(block, None)),
             None => Ok(self.implied_chain()),
         }
     }
 
-    /// The first block; the tools ignore the others.
+    /// The first `provider_installation` block; the tools ignore the others.
     pub(crate) fn installation(&self) -> Option<&ProviderInstallation> {
         self.config.provider_installations.first()
     }
@@ -136,21 +156,24 @@ impl PackageSources {
 
     /// Providers under development, with the directories of their plugins.
     pub(crate) fn dev_overrides(&self) -> BTreeMap<ProviderAddr, PathBuf> {
-        let block = self.installation();
-        block.map_or_else(BTreeMap::new, |block| block.dev_overrides.clone())
+        self.installation().map_or_else(BTreeMap::new, |block| block.dev_overrides.clone())
     }
 
     /// A client for module registries, unless offline.
     pub(crate) fn module_registry(&self) -> Option<ModuleRegistryClient> {
+        if self.network_mode == NetworkMode::Offline {
+            return None;
+        }
+
         let discovery = Arc::clone(&self.discovery);
-        let client = || ModuleRegistryClient::new(self.http.clone(), discovery, self.retry);
-        (self.network_mode == NetworkMode::Online).then(client)
+        Some(ModuleRegistryClient::new(self.http.clone(), discovery, self.retry))
     }
 
     fn registries(&self) -> Box<dyn PackageSource> {
         if self.network_mode == NetworkMode::Offline {
             return Box::new(OfflineSource::for_origin(self.tool, self.enforcement));
         }
+
         let discovery = Arc::clone(&self.discovery);
         let registry = ProviderRegistryClient::new(self.http.clone(), discovery, self.retry);
         let rules = OriginPolicy {
@@ -159,6 +182,7 @@ impl PackageSources {
             file_names: self.file_names,
             revoked_keys: self.revocations.clone(),
         };
+
         Box::new(OriginSource::new(registry, rules))
     }
 
@@ -166,6 +190,7 @@ impl PackageSources {
         if self.network_mode == NetworkMode::Offline {
             return Box::new(OfflineSource::for_network_mirror());
         }
+
         let credentials = Arc::clone(&self.credentials);
         let client = NetworkMirrorClient::new(self.http.clone(), url, credentials, self.retry);
         Box::new(NetworkMirrorSource::new(client, trust))
@@ -175,6 +200,7 @@ impl PackageSources {
         if self.network_mode == NetworkMode::Offline {
             return Box::new(OfflineSource::for_network_mirror());
         }
+
         Box::new(OciMirrorSource::new(self.remote.registry(&self.http), template.clone()))
     }
 
@@ -200,6 +226,7 @@ impl PackageSources {
             }
             _ => false,
         };
+
         let methods = block.methods.iter().filter(|method| !is_target(method));
         let links = methods.map(|method| self.chain_link(method)).collect();
         SourceChain::new(links, format!("`{}`", block.location))
@@ -218,11 +245,13 @@ impl PackageSources {
             }
             InstallationMethodKind::OciMirror { template } => self.oci_mirror(template),
         };
+
         let trust = if let InstallationMethodKind::FilesystemMirror { path } = &method.kind {
             self.dir_trust(&self.dir.join(path))
         } else {
             SourceTrust::Trusted
         };
+
         ChainedSource { name, filter: SourceFilter::Patterns(method.clone()), source, trust }
     }
 
@@ -233,6 +262,7 @@ impl PackageSources {
     /// `-plugin-dir` replaces all other methods (facts/providers 6.10).
     fn plugin_dir_chain(&self, dirs: &[PathBuf]) -> SourceChain {
         const VARIABLES: &str = "`TF_CLI_ARGS` or `TF_CLI_ARGS_init`";
+
         let link = |dir: &PathBuf| ChainedSource {
             name: format!("`-plugin-dir={}` in {VARIABLES}", dir.display()),
             filter: SourceFilter::PluginDir,
@@ -252,12 +282,14 @@ impl PackageSources {
             trust: self.dir_trust(dir),
         };
         let mut links: Vec<ChainedSource> = self.implied_dirs.iter().map(mirror).collect();
+
         links.push(ChainedSource {
             name: "the provider's registry".to_owned(),
             filter: SourceFilter::NotInLocalMirrors(self.implied_dirs.clone()),
             source: self.registries(),
             trust: SourceTrust::Trusted,
         });
+
         SourceChain::new(links, "the CLI configuration".to_owned())
     }
 }

@@ -26,7 +26,7 @@ pub(crate) enum Purpose<'a> {
     LockLikeTool,
     /// To compare installed files with their packages, which is rarely necessary.
     VerifyInstalled,
-    /// For `verify --registry`, which believes nothing in the checkout (promise 3).
+    /// For `verify --registry`, which trusts nothing in the checkout (promise 3).
     VerifyRegistry,
     /// To compare lock files with this mirror.
     VerifyMirror(&'a MirrorLocation),
@@ -55,8 +55,9 @@ pub(crate) enum SourceKind {
 }
 
 impl Purpose<'_> {
-    /// Chooses among the command line (`from`), the mirror that a variable or project file has `configured`, and the
-    /// default of this purpose. An invalid `configured` is an error only where it would be used.
+    /// Chooses among the command line (`from`), the mirror that a variable or project file has
+    /// `configured`, and the default of this purpose. An invalid `configured` is an error only where
+    /// it would be used.
     pub(super) fn source_kind(
         self,
         from: Option<&SourceOption>,
@@ -93,8 +94,8 @@ impl Purpose<'_> {
         })
     }
 
-    /// Whether to ignore the settings that a server has handed out. They may lead to the server of
-    /// the mirror that is written, which has only what is to be replaced.
+    /// Whether to ignore client settings that were downloaded from `provender serve`. They may point
+    /// to the server of the destination mirror, which has only the packages that are to be replaced.
     pub(super) fn bypasses_servers(self, kind: &SourceKind) -> bool {
         matches!(self, Self::Repair { .. } | Self::PublishOnRequest)
             && *kind == SourceKind::Registries

@@ -1,4 +1,4 @@
-//! What a run needs besides its HTTP client to reach buckets and OCI registries.
+//! The logins and the temporary directory that buckets and OCI registries need.
 
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
@@ -53,6 +53,7 @@ impl RemoteAccess {
                 CliConfig::load(self.tool, &self.environment, home.as_deref(), &self.working_dir);
             Arc::new(OciCredentialStore::new(config.oci, &self.environment))
         });
+
         OciClient::new(http.clone(), self.retry(), Arc::clone(logins))
     }
 

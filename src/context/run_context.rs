@@ -10,19 +10,19 @@ use crate::address::{Hostname, ModuleRequest, Platform, ProviderRequest, Tool};
 use crate::configuration::{ChosenBy, RootModule, ToolChoice};
 use crate::context::cache::RunCache;
 use crate::context::console::Console;
-use crate::context::mirror_sources::MirrorSourceFactory;
 use crate::context::options::{RunOptions, not_a_directory};
-use crate::context::package_sources::NetworkMode;
+use crate::context::package_sources::MirrorSourceFactory;
 use crate::context::remote_access::RemoteAccess;
-use crate::context::settings::Settings;
+use crate::context::settings::{NetworkMode, Settings};
 use crate::context::temp_dir::TempLocation;
-use crate::diagnostic::Diagnostic;
+use crate::diagnostic::{Diagnostic, UserDisplay};
+use crate::fs::TempDir;
 use crate::provider::{ReleasePolicy, SeenSigners};
 use crate::report::Reporter;
-use crate::settings::{CliConfig, Environment, ProjectSettings, home_dir};
+use crate::settings::{CliConfig, Environment, ProjectSettings, environment, home_dir};
 use crate::signature::RevokedKeys;
 
-/// A run as one directory and tool see it, and the factory for its clients and caches.
+/// The settings of a run for one directory and tool, and the factory for its clients and caches.
 #[derive(Clone)]
 pub(crate) struct RunContext<'e> {
     pub(crate) settings: Arc<Settings>,
@@ -42,7 +42,7 @@ pub(crate) struct RunContext<'e> {
 
 /// The state that all directories and tools of a run have in common.
 pub(crate) struct SharedState {
-    /// One for each distinct set of rules.
+    /// One policy for each distinct set of rules.
     policies: Mutex<Vec<Arc<ReleasePolicy>>>,
     /// The revoked keys that this run knows of.
     pub(super) revocations: RevokedKeys,
@@ -93,6 +93,7 @@ impl<'e> RunContext<'e> {
             dir,
             settings: Arc::new(settings),
         };
+
         context.announce_tools([choice.tool]);
         Ok(context)
     }
@@ -102,7 +103,7 @@ impl<'e> RunContext<'e> {
         self.console.reporter(self.tool, self.settings.is_recursive)
     }
 
-    /// Shows a message that is worth a line in a normal run.
+    /// Shows a message at normal verbosity.
     pub(crate) fn note(&self, text: &str) {
         self.console.note(text);
     }
@@ -148,17 +149,16 @@ impl<'e> RunContext<'e> {
         root.user_data_dir.take_if(|dir| {
             self.settings.checkout.find_untrusted_symlink(&dir.join("locks")).is_some()
         });
+
         let home = home_dir(self.environment);
-        let root = if self.settings.is_recursive {
-            root.with_search_root(&self.dir, home.as_deref())
-        } else {
-            root
-        };
-        let root = root
-            .with_denied_dirs(self.cache_dirs())
-            .with_variables(self.settings.variables.clone());
-        let root = root.with_allowed_env(self.settings.unit_environment.allowed_names());
-        root.with_detected_kind(&self.settings.unit_environment)
+        if self.settings.is_recursive {
+            root = root.with_search_root(&self.dir, home.as_deref());
+        }
+
+        root.with_denied_dirs(self.cache_dirs())
+            .with_variables(self.settings.variables.clone())
+            .with_allowed_env(self.settings.unit_environment.allowed_names())
+            .with_detected_kind(&self.settings.unit_environment)
     }
 
     /// The directories of the package cache and the plugin caches that are inside the checkout.
@@ -246,12 +246,30 @@ impl<'e> RunContext<'e> {
         )
     }
 
-    /// How long the other side of a connection may be silent.
+    /// How long a connection may deliver no data before it is closed.
     pub(crate) fn stall_timeout(&self) -> std::time::Duration {
         self.settings.retry.stall_timeout
     }
 
     pub(crate) fn is_online(&self) -> bool {
         self.settings.network_mode == NetworkMode::Online
+    }
+
+    /// The directory in which to create private temporary directories.
+    pub(crate) fn temp_dir(&self) -> PathBuf {
+        self.shared.temp.dir().to_owned()
+    }
+
+    /// Checks the temporary directory when a server starts. A failure is only a warning, because
+    /// providers need no temporary directory.
+    pub(crate) fn warn_if_temp_dir_is_unusable(&self) {
+        let Err(error) = TempDir::create_scratch_in(self.shared.temp.dir()) else { return };
+
+        let variable = if cfg!(windows) { environment::TEMP } else { environment::TMPDIR };
+        tracing::warn!(
+            "cannot write temporary files to `{}` ({}), so pulling modules and serving git repositories will fail; set `{variable}` to a writable directory outside the mirror",
+            self.shared.temp.dir().user_display(),
+            error.source.kind(),
+        );
     }
 }

@@ -11,7 +11,6 @@ use crate::address::{DirPattern, Platform, Tool};
 use crate::configuration::{ToolChoice, UnitEnvironment, VariableArg};
 use crate::context::mirror_location::MirrorLocation;
 use crate::context::options::{Recursion, RunOptions, SourceArg};
-use crate::context::package_sources::NetworkMode;
 use crate::diagnostic::{Diagnostic, ExitCode, ResultExt, UserDisplay};
 use crate::http::{AllowedHosts, ClientIdentity};
 use crate::settings::{
@@ -21,8 +20,16 @@ use crate::settings::{
 use crate::signature::{ExpiredKeyPolicy, FilenamePolicy};
 
 const DEFAULT_JOBS: usize = 24;
-/// More would only exhaust open files.
+/// More jobs would only exhaust the limit on open files.
 const MAX_JOBS: usize = 1000;
+
+/// Whether a run may use the network.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum NetworkMode {
+    Online,
+    /// Set by `--offline`.
+    Offline,
+}
 
 /// A value, and where it came from.
 #[derive(Debug, Clone)]
@@ -194,7 +201,7 @@ impl Settings {
         self.source.as_ref()?.mirror()
     }
 
-    /// The mirror of `PROVENDER_MIRROR`, or else that of `project`. Fails if it is malformed.
+    /// The mirror that `PROVENDER_MIRROR` or else `project` names. Fails if it is malformed.
     pub(super) fn configured_mirror(
         &self,
         project: &ProjectSettings,
@@ -223,7 +230,7 @@ impl Settings {
         Ok(self.default_tool.with_project(&project).for_root_module(dir))
     }
 
-    /// The minimum age that replaces that of the project files.
+    /// The value of `--min-age` or its variable, which overrides the project files.
     pub(crate) fn min_age(&self) -> Option<Duration> {
         self.min_age.as_ref().map(|setting| setting.value)
     }
@@ -276,6 +283,7 @@ fn is_recursive(options: &RunOptions<'_>, project: &ProjectSettings) -> Result<b
             .error("`--exclude` works only with `--recursive`")
             .hint("add `--recursive`, or remove `--exclude`"));
     }
+
     Ok(is_recursive)
 }
 
@@ -328,6 +336,7 @@ fn resolve_variables(
         }
         VariableArg::Value { .. } => Ok(variable.clone()),
     };
+
     variables.iter().map(resolve_path).collect()
 }
 
@@ -344,5 +353,6 @@ pub(crate) fn parse_platforms(texts: &[String]) -> Result<BTreeSet<Platform>, Di
     if texts.is_empty() {
         return Ok(BTreeSet::from([Platform::current()]));
     }
+
     Ok(texts.iter().map(|text| Platform::parse_argument(text)).collect::<Result<_, _>>()?)
 }

@@ -13,6 +13,7 @@ impl RunContext<'_> {
     pub(crate) fn signer_files(&self, keys_file: Option<&Path>) -> SignerFiles {
         let dir =
             user_data_dir(self.environment).filter(|dir| !self.settings.checkout.contains(dir));
+
         SignerFiles {
             remembered: dir.map(|dir| KnownSignersFile::in_dir(&dir)),
             named: keys_file.map(|file| KnownSignersFile::new(self.resolve_path(file))),
@@ -24,6 +25,7 @@ impl RunContext<'_> {
         let Some(file) = self.signer_files(None).remembered else {
             return;
         };
+
         let revoked = self.shared.revocations.fingerprints();
         let has_revoked = !revoked.is_empty();
         if let Err(error) = self.shared.signers.save(&file, revoked).await {

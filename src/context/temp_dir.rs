@@ -7,10 +7,8 @@
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
-use crate::context::run_context::RunContext;
-use crate::diagnostic::UserDisplay;
 use crate::fs::{TempDir, available_space, is_mount_point};
-use crate::settings::{Environment, environment, temp_dir};
+use crate::settings::{Environment, temp_dir};
 
 /// With fewer free bytes beside the mirror, the system's directory is used if it has more.
 const LOW_SPACE: u64 = 1 << 30;
@@ -33,7 +31,9 @@ impl TempLocation {
         }
     }
 
-    /// `mirror` is absolute, has no symlinks, and need not exist. The first mirror of a run counts.
+    /// Prefers the parent of `mirror` for temporary files. Only the first call has an effect.
+    ///
+    /// `mirror` is absolute, has no symlinks, and need not exist.
     pub(super) fn prefer_beside(&self, mirror: &Path) {
         self.mirror.get_or_init(|| mirror.to_owned());
     }
@@ -59,30 +59,12 @@ impl TempLocation {
         if (is_nearly_full || is_mount_point(mirror)) && is_writable(&self.system) {
             return None;
         }
+
         Some(parent.to_owned())
     }
 }
 
-/// Also removes what killed runs left in `dir`.
+/// Whether a temporary directory can be created in `dir`. Also removes leftovers of killed runs.
 fn is_writable(dir: &Path) -> bool {
     TempDir::create_scratch_in(dir).inspect_err(|error| tracing::info!("{error}")).is_ok()
-}
-
-impl RunContext<'_> {
-    /// The directory in which to create private temporary directories.
-    pub(crate) fn temp_dir(&self) -> PathBuf {
-        self.shared.temp.dir().to_owned()
-    }
-
-    /// For the start of a server. Only warns, because providers need no temporary directory.
-    pub(crate) fn warn_if_temp_dir_is_unusable(&self) {
-        let Err(error) = TempDir::create_scratch_in(self.shared.temp.dir()) else { return };
-
-        let variable = if cfg!(windows) { environment::TEMP } else { environment::TMPDIR };
-        tracing::warn!(
-            "cannot write temporary files to `{}` ({}), so pulling modules and serving git repositories will fail; set `{variable}` to a writable directory outside the mirror",
-            self.shared.temp.dir().user_display(),
-            error.source.kind(),
-        );
-    }
 }

@@ -44,6 +44,7 @@ pub(crate) fn read_token(host: &Hostname) -> Result<Option<Secret>, KeyringError
         Err(keyring::Error::NoEntry) => return Ok(None),
         Err(error) => return Err(KeyringError::Unavailable(error)),
     };
+
     let token = CredentialsResponse::parse_token(text.as_bytes()).unwrap_or_default();
     token.map(Some).ok_or_else(|| {
         ExitCode::Local
@@ -57,6 +58,7 @@ pub(crate) fn read_token(host: &Hostname) -> Result<Option<Secret>, KeyringError
 pub(crate) fn store_token(host: &Hostname, token: &Secret) -> Result<(), KeyringError> {
     let object = CredentialsResponse::new(Some(token)).render();
     let entry = entry(host)?;
+
     entry.set_password(&object).map_err(|error| {
         // Remove the old token, because it would be used as if it were the new one.
         let _ = entry.delete_credential();

@@ -32,6 +32,7 @@ impl KeyringHosts {
             Err(error) if error.source.kind() == io::ErrorKind::NotFound => Vec::new(),
             Err(error) => return Err(error),
         };
+
         let text = String::from_utf8_lossy(&bytes);
         let hosts = text.lines().map(Hostname::lenient_display);
         Ok(hosts.filter_map(|host| host.parse().ok()).collect())
@@ -53,15 +54,18 @@ impl KeyringHosts {
         if !change(&mut self.read()?) {
             return Ok(false);
         }
+
         let path = RootedPath::from_file(&self.path);
         fs::create_private_dir_all(path.unchecked().parent().unwrap_or(Path::new(".")))?;
         let _lock = FileLock::exclusive(&path.with_file_name("keyring-hosts.lock"), || {})?;
+
         let mut hosts = self.read()?;
         let is_changed = change(&mut hosts);
         if is_changed {
             let lines = hosts.iter().map(|host| format!("{}\n", host.for_comparison()));
             fs::write_atomically_private(&path, lines.collect::<String>().as_bytes())?;
         }
+
         Ok(is_changed)
     }
 }
@@ -75,12 +79,15 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let list = KeyringHosts::in_dir(&dir.path().join("new"));
         let host = |number| format!("bücher{number}.example:8443").parse().unwrap();
+
         std::thread::scope(|scope| {
             for number in 0..8 {
-                let (list, host) = (&list, host(number));
+                let list = &list;
+                let host = host(number);
                 scope.spawn(move || assert!(list.add(&host).unwrap()));
             }
         });
+
         assert!(!list.add(&host(3)).unwrap());
         assert!(list.remove(&host(3)).unwrap());
         assert!(!list.remove(&host(3)).unwrap());

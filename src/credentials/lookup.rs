@@ -16,7 +16,7 @@ use crate::settings::{CliConfig, Environment, SettingLocation};
 
 /// Where a token comes from. Displays as a phrase for messages.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum CredentialsSource {
+pub(crate) enum CredentialsSource {
     /// The name of an environment variable.
     Variable(String),
     /// A `credentials` block in a CLI configuration file, including `credentials.tfrc.json`.
@@ -40,14 +40,15 @@ impl fmt::Display for CredentialsSource {
 pub struct HostCredentials {
     /// The token without surrounding white space. It is not empty and is valid in a header.
     pub token: Secret,
-    pub source: CredentialsSource,
+    pub(crate) source: CredentialsSource,
 }
 
 /// The credentials of all hosts in one run of the program.
 #[derive(Debug, Clone, Default)]
 pub struct Credentials {
     entries: BTreeMap<Hostname, Entry>,
-    /// The file of each token that is not read, as in the tools, because `TF_CLI_CONFIG_FILE` is set.
+    /// By host, the file with a token that is ignored because `TF_CLI_CONFIG_FILE` is set. The
+    /// tools ignore these files, too.
     ignored_token_files: BTreeMap<Hostname, PathBuf>,
     helper: Option<CredentialsHelper>,
     cache: Arc<SingleFlightCache<Hostname, Option<HostCredentials>>>,
@@ -72,6 +73,7 @@ impl Credentials {
             let source = CredentialsSource::Variable(name.to_owned());
             Some((parse_token_variable(name)?, Entry { token: Some(Secret::new(value)), source }))
         });
+
         let ignored_token_files = config.ignored_token_files.clone();
         Self { entries: blocks.chain(variables).collect(), ignored_token_files, ..Self::default() }
     }
@@ -88,18 +90,19 @@ impl Credentials {
     ///
     /// If the helper fails, logs a warning and returns no token.
     pub async fn for_host(&self, host: &Hostname) -> Option<HostCredentials> {
-        let fetch = || self.look_up(host);
-        let cached = self.cache.get_or_init(host.clone(), fetch).await;
+        let cached = self.cache.get_or_init(host.clone(), || self.look_up(host)).await;
         cached.as_ref().clone()
     }
 
     async fn look_up(&self, host: &Hostname) -> Option<HostCredentials> {
         if let Some(Entry { token, source }) = self.entries.get(host) {
-            if token.as_ref().is_some_and(|it| it.expose().trim().contains(char::is_control)) {
+            if token.as_ref().is_some_and(|token| token.expose().trim().contains(char::is_control))
+            {
                 tracing::warn!("not using the token in {source}: it contains a control character");
             }
             return self.configured_token(host);
         }
+
         let result = self.query_helper(host).await;
         let credentials = result.unwrap_or_else(|error| {
             tracing::warn!("not using a token for `{host}`: {error}");
@@ -108,11 +111,12 @@ impl Credentials {
         if credentials.is_none() {
             self.warn_if_token_ignored(host);
         }
+
         credentials
     }
 
     /// Warns if a stored token for this host is not used.
-    pub fn warn_if_token_ignored(&self, host: &Hostname) {
+    pub(crate) fn warn_if_token_ignored(&self, host: &Hostname) {
         if let Some(reason) = self.ignored_token_reason(host) {
             tracing::warn!("{reason}");
         }
@@ -120,8 +124,11 @@ impl Credentials {
 
     /// Why a stored token for this host is not used, if there is one.
     fn ignored_token_reason(&self, host: &Hostname) -> Option<String> {
-        let file =
-            self.ignored_token_files.get(host).filter(|_| !self.entries.contains_key(host))?;
+        if self.entries.contains_key(host) {
+            return None;
+        }
+
+        let file = self.ignored_token_files.get(host)?;
         Some(format!(
             "the token for `{host}` in `{}` is not used, because `TF_CLI_CONFIG_FILE` is set",
             file.user_display()
@@ -129,22 +136,23 @@ impl Credentials {
     }
 
     /// Why stored tokens are not used, one reason for each host.
-    pub fn ignored_token_warnings(&self) -> impl Iterator<Item = String> {
+    pub(crate) fn ignored_token_warnings(&self) -> impl Iterator<Item = String> {
         self.ignored_token_files.keys().filter_map(|host| self.ignored_token_reason(host))
     }
 
     /// Runs the credentials helper, bypassing the cache, variables and files. `None` without a
     /// helper or a usable token.
-    pub async fn query_helper(
+    pub(crate) async fn query_helper(
         &self,
         host: &Hostname,
     ) -> Result<Option<HostCredentials>, Diagnostic> {
         let Some(helper) = &self.helper else {
             return Ok(None);
         };
+
         let token = helper.get(host).await?.as_ref().and_then(usable_token);
-        let source = || CredentialsSource::Helper(helper.name().to_owned());
-        Ok(token.map(|token| HostCredentials { token, source: source() }))
+        let source = CredentialsSource::Helper(helper.name().to_owned());
+        Ok(token.map(|token| HostCredentials { token, source }))
     }
 
     /// The token from a variable or file for exactly this host.
@@ -165,17 +173,21 @@ impl Credentials {
     }
 
     /// The hosts with an entry in variables or files, whether or not the token is usable.
-    pub fn hosts(&self) -> impl Iterator<Item = &Hostname> {
+    pub(crate) fn hosts(&self) -> impl Iterator<Item = &Hostname> {
         self.entries.keys()
     }
 
     /// The source that ends the search for this host without a usable token: an empty variable, or
     /// a block without a string `token`. Used in error messages after a host has refused a request.
-    pub fn source_without_usable_token(&self, host: &Hostname) -> Option<&CredentialsSource> {
-        self.entries
-            .get(host)
-            .filter(|_| self.configured_token(host).is_none())
-            .map(|entry| &entry.source)
+    pub(crate) fn source_without_usable_token(
+        &self,
+        host: &Hostname,
+    ) -> Option<&CredentialsSource> {
+        if self.configured_token(host).is_some() {
+            return None;
+        }
+
+        self.entries.get(host).map(|entry| &entry.source)
     }
 }
 
@@ -183,7 +195,11 @@ impl Credentials {
 /// if it is empty or not valid in a header, which would make every request fail (facts/login 2.7).
 pub(crate) fn usable_token(token: &Secret) -> Option<Secret> {
     let text = token.expose().trim();
-    (!text.is_empty() && !text.contains(char::is_control)).then(|| Secret::new(text))
+    if text.is_empty() || text.contains(char::is_control) {
+        return None;
+    }
+
+    Some(Secret::new(text))
 }
 
 #[cfg(test)]
@@ -209,6 +225,7 @@ mod tests {
     fn the_first_source_with_an_entry_ends_the_search() {
         let variable = ("TF_TOKEN_example_com", "variable");
         let empty = ("TF_TOKEN_example_com", "");
+
         for (variables, block, token, source) in [
             (vec![variable], Some("block"), Some("variable"), "environment variable"),
             (vec![], Some("block"), Some("block"), "`/h/.terraformrc:3`"),
@@ -221,8 +238,10 @@ mod tests {
             let credentials =
                 Credentials::new(&environment(&variables), &config("example.com", block));
             let host = "EXAMPLE.com:443".parse().unwrap();
+
             let actual = credentials.configured_token(&host);
             assert_eq!(actual.as_ref().map(|actual| actual.token.expose()), token);
+
             let description = match actual {
                 Some(actual) => actual.source.to_string(),
                 None => credentials.source_without_usable_token(&host).unwrap().to_string(),

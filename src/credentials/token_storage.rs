@@ -37,30 +37,33 @@ impl TokenStorage {
         {
             return Ok(Self::File(file.to_owned()));
         }
-        match config.credentials.get(host) {
-            Some(entry) if Some(entry.location.file.as_path()) != file => {
-                // Only the user may edit a configuration file.
-                let (location, file) = (&entry.location, entry.location.file.user_display());
-                if let Some(hint) = CliConfig::renewal_hint(&location.file) {
-                    let message =
-                        format!("the token for `{host}` is from a server's settings in `{file}`");
-                    return Err(ExitCode::Local
-                        .error(message)
-                        .hint(hint)
-                        .hint("to stop using the server, delete the file"));
-                }
 
+        if let Some(entry) = config.credentials.get(host)
+            && Some(entry.location.file.as_path()) != file
+        {
+            // Only the user may edit a configuration file.
+            let location = &entry.location;
+            let file = location.file.user_display();
+            if let Some(hint) = CliConfig::renewal_hint(&location.file) {
                 let message =
-                    format!("the credentials for `{host}` were added manually in `{location}`");
-                return Err(ExitCode::Local.error(message).hint(format!(
+                    format!("the token for `{host}` is from a server's settings in `{file}`");
+                return Err(ExitCode::Local
+                    .error(message)
+                    .hint(hint)
+                    .hint("to stop using the server, delete the file"));
+            }
+
+            let message =
+                format!("the credentials for `{host}` were added manually in `{location}`");
+            return Err(ExitCode::Local.error(message).hint(format!(
                     "remove the `credentials \"{host}\"` block from `{file}`, or put the new token there"
                 )));
-            }
-            Some(_) | None => {}
         }
+
         if let Some(helper) = helper {
             return Ok(Self::Helper(helper?));
         }
+
         let file = file.ok_or_else(Self::no_home)?;
         Ok(Self::File(file.to_owned()))
     }

@@ -3,8 +3,7 @@
 use crate::address::Hostname;
 use crate::settings::TF_TOKEN_PREFIX;
 
-/// The host that a variable is for, or `None` if the name is not that of a token variable with a
-/// valid host.
+/// The host that a variable is for, or `None` if it is not a token variable with a valid host.
 ///
 /// `__` stands for a hyphen, and any other `_` for a dot. The result is converted like a host name
 /// for display, so that punycode, which works in a POSIX shell, stands for the Unicode host name.
@@ -23,6 +22,7 @@ pub fn token_variable_name(host: &Hostname) -> Option<String> {
     if !name.bytes().all(is_allowed) {
         return None;
     }
+
     Some(format!("{TF_TOKEN_PREFIX}{}", name.replace('-', "__").replace('.', "_")))
 }
 
@@ -45,6 +45,7 @@ mod tests {
             let variable = token_variable_name(&host).unwrap();
             assert_eq!(parse_token_variable(&variable), Some(host), "{variable}");
         }
+
         assert_eq!(token_variable_name(&"localhost:8443".parse().unwrap()), None);
     }
 }

@@ -3,7 +3,7 @@
 use std::error::Error;
 
 /// The causes of an error, outermost first.
-pub fn causes<'e>(error: &'e dyn Error) -> impl Iterator<Item = &'e (dyn Error + 'static)> {
+pub(crate) fn causes<'e>(error: &'e dyn Error) -> impl Iterator<Item = &'e (dyn Error + 'static)> {
     std::iter::successors(error.source(), |cause| (**cause).source())
 }
 

@@ -11,18 +11,18 @@ use crate::diagnostic::value::Diagnostic;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Classification {
     /// The exit code if this is the only failure.
-    pub exit_code: ExitCode,
-    pub hints: Vec<Hint>,
+    pub(crate) exit_code: ExitCode,
+    pub(crate) hints: Vec<Hint>,
 }
 
 impl ExitCode {
     /// This exit code with one hint.
-    pub fn hint(self, hint: impl Into<Hint>) -> Classification {
+    pub(crate) fn hint(self, hint: impl Into<Hint>) -> Classification {
         self.hints([hint])
     }
 
     /// This exit code with any number of hints.
-    pub fn hints(self, hints: impl IntoIterator<Item: Into<Hint>>) -> Classification {
+    pub(crate) fn hints(self, hints: impl IntoIterator<Item: Into<Hint>>) -> Classification {
         Classification { exit_code: self, hints: hints.into_iter().map(Into::into).collect() }
     }
 }
@@ -49,8 +49,8 @@ pub trait Classify: Error {
         self.classify().hints
     }
 
-    /// Copies message, causes, exit code and hints. Override it to add a location, or to keep that
-    /// of a [`Diagnostic`] in a transparent variant.
+    /// Copies message, causes, exit code and hints. Override it to add a location, or to keep the
+    /// location of a [`Diagnostic`] in a transparent variant.
     fn to_diagnostic(&self) -> Diagnostic {
         let Classification { exit_code, hints } = self.classify();
         Diagnostic::from_error(exit_code, &self).with_hints(hints)
@@ -79,7 +79,7 @@ impl<E: Classify> Classify for Arc<E> {
 
 impl Diagnostic {
     /// Exit code and hints, for a typed error that wraps this one.
-    pub fn classify(&self) -> Classification {
+    pub(crate) fn classify(&self) -> Classification {
         self.exit_code().hints(self.hints())
     }
 }

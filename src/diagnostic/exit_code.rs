@@ -70,7 +70,7 @@ impl ExitCode {
     }
 
     /// The name in JSON reports, e.g. `not_found`.
-    pub fn kind(self) -> &'static str {
+    pub(crate) fn kind(self) -> &'static str {
         match self {
             Self::Local => "local",
             Self::Usage => "usage",
@@ -85,7 +85,7 @@ impl ExitCode {
 
     /// The exit code of a run with several failures: 10, 4, 12, 13, 11, 2, 1, in that order. An
     /// interruption comes first.
-    pub fn most_severe(codes: impl IntoIterator<Item = Self>) -> Option<Self> {
+    pub(crate) fn most_severe(codes: impl IntoIterator<Item = Self>) -> Option<Self> {
         const ORDER: [ExitCode; 8] = [
             ExitCode::Interrupted,
             ExitCode::Verification,
@@ -96,6 +96,7 @@ impl ExitCode {
             ExitCode::Usage,
             ExitCode::Local,
         ];
+
         let seen: Vec<Self> = codes.into_iter().collect();
         ORDER.into_iter().find(|code| seen.contains(code))
     }
@@ -116,6 +117,7 @@ mod tests {
     #[test]
     fn most_severe_follows_the_documented_order() {
         use ExitCode::{Authentication, Difference, Local, NotFound, Remote, Verification};
+
         assert_eq!(ExitCode::most_severe([]), None);
         assert_eq!(ExitCode::most_severe([Local, Difference, Remote]), Some(Remote));
         assert_eq!(ExitCode::most_severe([Remote, NotFound]), Some(NotFound));

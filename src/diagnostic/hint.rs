@@ -40,18 +40,18 @@ enum Part {
 
 /// A `provender` command that a hint suggests.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub struct CommandLine {
+pub(crate) struct CommandLine {
     /// E.g. `lock`.
-    pub subcommand: &'static str,
+    pub(crate) subcommand: &'static str,
     /// One word each, without the options that select root modules.
-    pub args: Vec<String>,
+    pub(crate) args: Vec<String>,
     /// The root modules that the command is for; `None` for the current directory.
-    pub roots: Option<RootOption>,
+    pub(crate) roots: Option<RootOption>,
 }
 
 /// The option that selects the root modules of a command.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub enum RootOption {
+pub(crate) enum RootOption {
     /// `-C DIR`
     Chdir(String),
     /// `--recursive`
@@ -60,7 +60,7 @@ pub enum RootOption {
 
 impl RootOption {
     /// Selects the root module in `dir`, or all of them if a shell would need quotes for `dir`.
-    pub fn for_dir(dir: &str) -> Self {
+    pub(crate) fn for_dir(dir: &str) -> Self {
         let is_plain = |c: char| c.is_ascii_alphanumeric() || "._/-".contains(c);
         if dir.starts_with('-') || !dir.chars().all(is_plain) {
             return Self::Recursive;
@@ -71,13 +71,13 @@ impl RootOption {
 
 impl CommandLine {
     /// A command without arguments.
-    pub fn new(subcommand: &'static str) -> Self {
+    pub(crate) fn new(subcommand: &'static str) -> Self {
         Self { subcommand, args: Vec::new(), roots: None }
     }
 
     /// Appends one word.
     #[must_use]
-    pub fn arg(mut self, word: &(impl ToString + ?Sized)) -> Self {
+    pub(crate) fn arg(mut self, word: &(impl ToString + ?Sized)) -> Self {
         self.args.push(word.to_string());
         self
     }
@@ -106,25 +106,25 @@ impl fmt::Display for CommandLine {
 impl Hint {
     /// Appends text.
     #[must_use]
-    pub fn text(self, text: impl fmt::Display) -> Self {
+    pub(crate) fn text(self, text: impl fmt::Display) -> Self {
         self.with(Part::Text(text.to_string()))
     }
 
     /// Appends a command.
     #[must_use]
-    pub fn command(self, command: CommandLine) -> Self {
+    pub(crate) fn command(self, command: CommandLine) -> Self {
         self.with(Part::Command(command))
     }
 
     /// Appends a clause after `; `.
     #[must_use]
-    pub fn and(self, clause: impl Into<Self>) -> Self {
+    pub(crate) fn and(self, clause: impl Into<Self>) -> Self {
         self.join("; ", clause.into())
     }
 
     /// Appends an alternative after `, or `.
     #[must_use]
-    pub fn or(self, clause: impl Into<Self>) -> Self {
+    pub(crate) fn or(self, clause: impl Into<Self>) -> Self {
         self.join(", or ", clause.into())
     }
 
@@ -139,7 +139,7 @@ impl Hint {
 
     /// Adds `option` to the commands that work on root modules.
     #[must_use]
-    pub fn for_roots(mut self, option: &RootOption) -> Self {
+    pub(crate) fn for_roots(mut self, option: &RootOption) -> Self {
         for part in &mut self.0 {
             if let Part::Command(command) = part
                 && command.works_on_roots()
@@ -191,6 +191,7 @@ mod tests {
             hint.for_roots(&RootOption::for_dir("live/a")),
             "`provender lock -C live/a --upgrade` `provender install a/b` `provender verify`"
         );
+
         let hint = hint!("run ", ["install"]).for_roots(&RootOption::for_dir("a b"));
         assert_eq!(hint, "run `provender install --recursive`");
     }

@@ -16,11 +16,12 @@ mod source_text;
 mod user_path;
 mod value;
 
-pub use causes::{causes, with_causes};
-pub use classify::{Classification, Classify};
+pub use causes::with_causes;
+pub(crate) use classify::Classification;
+pub use classify::Classify;
 pub use exit_code::ExitCode;
 pub(crate) use hint::{CommandLine, Hint, RootOption, hint};
-pub use problems::{Problem, Problems};
+pub(crate) use problems::{Problem, Problems};
 pub use source_text::Position;
 pub(crate) use source_text::{Snippet, SourceText};
 pub(crate) use user_path::{UserDisplay, UserPath, normalize_path, shorten_paths_in};

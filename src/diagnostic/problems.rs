@@ -12,16 +12,16 @@ pub struct Problems(pub(super) Vec<Problem>);
 
 /// One of [`Problems`].
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub struct Problem {
-    pub message: String,
+pub(crate) struct Problem {
+    pub(crate) message: String,
     /// The line to show below the message, if any.
-    pub snippet: Option<Snippet>,
+    pub(crate) snippet: Option<Snippet>,
 }
 
 impl Problems {
     /// Problems without snippets.
     #[cfg(test)]
-    pub fn from_messages(problems: &[impl ToString]) -> Self {
+    pub(crate) fn from_messages(problems: &[impl ToString]) -> Self {
         problems.iter().map(|problem| (problem.to_string(), None)).collect()
     }
 }

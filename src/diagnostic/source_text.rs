@@ -12,7 +12,9 @@ const LONG_LINE_BYTES: usize = 1000;
 /// A position in a text. Lines and columns are counted from 1, columns in characters.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Position {
+    /// 1 for the first line.
     pub line: usize,
+    /// 1 for the first character of the line. Counts characters, not bytes.
     pub column: usize,
 }
 
@@ -49,9 +51,13 @@ impl SourceText {
     pub(crate) fn position(&self, offset: usize) -> Position {
         let line = self.0.line_starts.partition_point(|start| *start <= offset);
         let start = self.0.line_starts[line - 1];
+
         let before =
             self.0.text.get(start..offset).filter(|before| before.len() <= LONG_LINE_BYTES);
-        Position { line, column: before.map_or(offset - start, |it| it.chars().count()) + 1 }
+        Position {
+            line,
+            column: before.map_or(offset - start, |before| before.chars().count()) + 1,
+        }
     }
 
     /// The line at `position`, for an error to show.
@@ -69,21 +75,23 @@ impl fmt::Debug for SourceText {
 
 /// The line of a file that an error shows below its message. Snippets compare by position only.
 #[derive(Debug, Clone)]
-pub struct Snippet {
+pub(crate) struct Snippet {
     source: SourceText,
     /// Where the marker goes.
-    pub position: Position,
+    pub(crate) position: Position,
 }
 
 impl Snippet {
     /// The line without its line break and with its secrets, and the marker's byte offset in it.
     /// `None` if the marker is too far into a long line.
-    pub fn unmasked_line(&self) -> Option<(&str, usize)> {
+    pub(crate) fn unmasked_line(&self) -> Option<(&str, usize)> {
         let IndexedText { text, line_starts } = &*self.source.0;
         let Position { line, column } = self.position;
+
         let start = *line_starts.get(line.checked_sub(1)?)?;
         let end = line_starts.get(line).copied().unwrap_or(text.len());
         let line = text[start..end].trim_end_matches(['\r', '\n']);
+
         let marked = line.char_indices().nth(column.saturating_sub(1).min(LONG_LINE_BYTES + 1));
         let offset = marked.map_or(line.len(), |(offset, _)| offset);
         (offset <= LONG_LINE_BYTES).then_some((line, offset))
@@ -133,6 +141,7 @@ mod tests {
     fn a_snippet_is_one_line_unless_the_marker_is_far_into_it() {
         let source = SourceText::new(format!("a\r\né=b\r\n{}", "x".repeat(2 * LONG_LINE_BYTES)));
         let snippet = |offset| source.snippet(source.position(offset));
+
         assert_eq!(snippet(5).unmasked_line(), Some(("é=b", 2)));
         assert_eq!(snippet(1).unmasked_line(), Some(("a", 1)));
         assert_eq!(snippet(2 * LONG_LINE_BYTES).unmasked_line(), None);

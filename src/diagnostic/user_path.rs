@@ -36,7 +36,7 @@ pub(crate) struct UserPath<'p> {
 
 impl fmt::Display for UserPath<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // Every path starts with the root directory.
+        // Do not shorten paths relative to `/`, which contains every path.
         let base = self.base.filter(|base| base.parent().is_some());
         let Some(relative) = base.and_then(|base| self.path.strip_prefix(base).ok()) else {
             return self.path.display().fmt(f);
@@ -70,6 +70,7 @@ pub(crate) fn normalize_path(path: &Path) -> PathBuf {
             | Component::Prefix(_) => normalized.push(component),
         }
     }
+
     if normalized.as_os_str().is_empty() {
         normalized.push(".");
     }
@@ -112,8 +113,8 @@ mod tests {
 
     #[test]
     fn url_given_as_a_path_loses_its_password() {
-        let shown = show("/w/https://me:hunter2@h.test/a", Some("/w"));
+        let displayed = show("/w/https://me:hunter2@h.test/a", Some("/w"));
 
-        assert_eq!(shown, "https://***@h.test/a");
+        assert_eq!(displayed, "https://***@h.test/a");
     }
 }

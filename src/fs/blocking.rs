@@ -69,8 +69,8 @@ pub(crate) fn core_count() -> usize {
     *COUNT
 }
 
-/// The number of packages that are unpacked or hashed at once. A few more than processors, since
-/// some wait for the disk.
+/// Limits how many packages are unpacked or hashed at once: one per core, but at least four,
+/// because some of the work waits for the disk.
 static CPU_PERMITS: LazyLock<Semaphore> = LazyLock::new(|| Semaphore::new(core_count().max(4)));
 
 /// Like [`run_blocking`], but with limited concurrency, for unpacking and hashing packages. This

@@ -11,15 +11,18 @@ pub(crate) fn is_case_insensitive(dir: &Path) -> bool {
     let Ok(real) = crate::fs::canonicalize(dir) else {
         return false;
     };
-    let other_case = |name: &str| -> String { name.chars().map(swap_case).collect() };
+
     let mut names = real.ancestors().filter_map(|dir| {
         let name = dir.file_name()?.to_str()?;
-        Some((dir.parent()?, other_case(name))).filter(|(_, other)| other != name)
+        let parent = dir.parent()?;
+        let swapped: String = name.chars().map(swap_case).collect();
+        (swapped != name).then_some((parent, swapped))
     });
-    names.next().is_some_and(|(parent, other)| {
+
+    names.next().is_some_and(|(parent, swapped)| {
         // If a directory with exactly that name exists, it is a different one.
-        parent.join(&other).exists()
-            && !file_names(parent).is_ok_and(|names| names.contains(&other))
+        parent.join(&swapped).exists()
+            && !file_names(parent).is_ok_and(|names| names.contains(&swapped))
     })
 }
 

@@ -35,23 +35,27 @@ impl ChunkReader {
         if self.unread.is_empty() {
             return Ok(None);
         }
-        let (mut buffer, offset) = (self.buffer(), self.unread.start);
+
+        let mut buffer = self.buffer();
+        let offset = self.unread.start;
         match system::read_cached(&self.file, &mut buffer, offset) {
             Some(len) => buffer.truncate(len),
             None => buffer = read_blocking(Arc::clone(&self.file), buffer, offset).await?,
         }
+
         self.unread.start += buffer.len() as u64;
         let chunk = buffer.freeze();
         self.returned.push_back(chunk.clone());
-        Ok(Some(chunk).filter(|it| !it.is_empty()))
+        Ok(if chunk.is_empty() { None } else { Some(chunk) })
     }
 
     /// A buffer with the length of the next chunk.
     fn buffer(&mut self) -> BytesMut {
         let is_free = self.returned.front().is_some_and(Bytes::is_unique);
         let takes_oldest = is_free || self.returned.len() == MAX_BUFFERS;
-        let oldest = takes_oldest.then(|| self.returned.pop_front()).flatten();
-        let mut buffer = oldest.and_then(|it| it.try_into_mut().ok()).unwrap_or_default();
+        let oldest = if takes_oldest { self.returned.pop_front() } else { None };
+        let mut buffer = oldest.and_then(|chunk| chunk.try_into_mut().ok()).unwrap_or_default();
+
         let unread = usize::try_from(self.unread.end - self.unread.start).unwrap_or(CHUNK_LEN);
         buffer.resize(unread.min(CHUNK_LEN), 0);
         buffer
@@ -75,10 +79,11 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn chunks_are_the_range_whether_they_are_kept_or_dropped() {
+    async fn reusing_buffers_does_not_corrupt_chunks() {
         let bytes: Vec<u8> = (0..=250).cycle().take(9 * CHUNK_LEN).collect();
         let mut file = tempfile::tempfile().unwrap();
         file.write_all(&bytes).unwrap();
+
         for (start, end) in [(0, 0), (7, 8 * CHUNK_LEN + 9), (CHUNK_LEN - 1, 20 * CHUNK_LEN)] {
             let mut reader = ChunkReader::new(file.try_clone().unwrap(), start as u64..end as u64);
             let mut chunks = Vec::new();
@@ -86,6 +91,7 @@ mod tests {
                 let is_kept = chunks.len() % 4 == 1;
                 chunks.push(if is_kept { chunk } else { Bytes::copy_from_slice(&chunk) });
             }
+
             assert!(chunks.concat() == bytes[start..end.min(bytes.len())], "{start}..{end}");
         }
     }

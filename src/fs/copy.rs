@@ -44,6 +44,7 @@ pub(crate) fn copy_into(from: &Path, to: &TempFile) -> Result<(), DiskError> {
     if system::share_blocks(source.get_ref(), to.file()) {
         return Ok(());
     }
+
     let copied = io::copy(&mut source, &mut to.file());
     copied.map_err(DiskError::wrap("copy to", to.path()))?;
     Ok(())
@@ -61,7 +62,9 @@ mod tests {
         let from = RootedPath::new(root.path()).join("from");
         std::fs::write(from.unchecked(), vec![7; ReadBuffer::DEFAULT_SIZE + 1]).unwrap();
         let temp = TempFile::create_beside(&RootedPath::new(root.path()).join("to")).unwrap();
+
         let (digest, size) = copy_hashed(from.unchecked(), temp.file()).unwrap();
+
         assert_eq!(size, ReadBuffer::DEFAULT_SIZE as u64 + 1);
         assert_eq!(digest, crate::fs::digest::sha256_file(from.unchecked()).unwrap());
         assert_eq!(digest, crate::fs::digest::sha256_file(temp.path()).unwrap());
@@ -71,6 +74,7 @@ mod tests {
     fn names_the_missing_source() {
         let root = tempfile::tempdir().unwrap();
         let temp = TempFile::create_beside(&RootedPath::new(root.path()).join("to")).unwrap();
+
         let error = copy_hashed(&root.path().join("none"), temp.file()).unwrap_err();
         assert_eq!(error.path, root.path().join("none"));
     }
@@ -81,6 +85,7 @@ mod tests {
         let from = RootedPath::new(root.path()).join("from");
         std::fs::write(from.unchecked(), "bytes").unwrap();
         let temp = TempFile::create_beside(&RootedPath::new(root.path()).join("to")).unwrap();
+
         copy_into(from.unchecked(), &temp).unwrap();
         assert_eq!(std::fs::read(temp.path()).unwrap(), b"bytes");
     }

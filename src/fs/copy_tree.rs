@@ -40,7 +40,7 @@ impl fmt::Display for CopyMethod {
 /// as the umask allows.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct CopyOptions {
-    /// The methods to try for files, in this order. One that fails is not tried for later files.
+    /// The methods to try, in this order. A method that fails is not tried for later files.
     methods: &'static [CopyMethod],
     symlinks: Symlinks,
     /// Whether names that start with a dot are left out.
@@ -99,6 +99,7 @@ pub(crate) fn copy_tree(
         }
         Symlinks::Refuse | Symlinks::Preserve => from.to_owned(),
     };
+
     Copier { from: &from, options, hasher: None, open_dirs: None }.run(to)
 }
 
@@ -124,6 +125,7 @@ impl Copier<'_> {
     fn run(mut self, to: &RootedPath) -> Result<CopyMethod, DiskError> {
         let to = to.checked()?;
         let limits = if self.hasher.is_some() { TreeHasher::LIMITS } else { WalkLimits::default() };
+
         let mut entries = walk(self.from, limits);
         while let Some(entry) = entries.next().transpose()? {
             if self.options.skip_hidden && entry.file_name().as_encoded_bytes().starts_with(b".") {
@@ -132,17 +134,22 @@ impl Copier<'_> {
                 self.copy_entry(&entry, &to.join(entry.relative_path()))?;
             }
         }
+
         Ok(self.options.methods.first().copied().unwrap_or(CopyMethod::Copy))
     }
 
     fn copy_entry(&mut self, entry: &DirEntry, to: &Path) -> Result<(), DiskError> {
-        let (from, kind) = (entry.path(), entry.file_type());
+        let from = entry.path();
+        let kind = entry.file_type();
+
+        // The hasher copies regular files while it reads them.
         if let Some(hasher) = &mut self.hasher {
             hasher.add(entry, Some(to))?;
             if kind.is_file() {
                 return Ok(());
             }
         }
+
         if kind.is_file() {
             return self.copy_regular_file(from, to);
         }
@@ -153,6 +160,7 @@ impl Copier<'_> {
             };
             return created.map_err(DiskError::wrap("create the directory", to));
         }
+
         let copy_error = DiskError::wrap("copy", from);
         match self.options.symlinks {
             Symlinks::Preserve if kind.is_symlink() => copy_link(from, to),
@@ -181,8 +189,10 @@ impl Copier<'_> {
             if is_done {
                 return Ok(());
             }
+
             self.options.methods = rest;
         }
+
         copy_file(from, to)
     }
 
@@ -226,32 +236,40 @@ mod tests {
         fs::create_dir_all(from.join("d/empty")).unwrap();
         fs::write(from.join("d/file"), "bytes").unwrap();
         fs::set_permissions(from.join("d/file"), fs::Permissions::from_mode(0o755)).unwrap();
+
         let plain = CopyOptions::new(&[CopyMethod::Copy], Symlinks::Refuse);
         for options in [CopyOptions::REFLINKED, CopyOptions::HARD_LINKED, plain] {
-            let [to, again] = [(); 2].map(|()| tempfile::tempdir().unwrap());
-            let (to, again) = (to.path(), again.path());
+            let to_dir = tempfile::tempdir().unwrap();
+            let to = to_dir.path();
+
             assert!(
                 options.methods.contains(&copy_tree(from, &RootedPath::new(to), options).unwrap())
             );
             assert_eq!(fs::read(to.join("d/file")).unwrap(), b"bytes", "{options:?}");
             assert_eq!(to.join("d/file").metadata().unwrap().mode() & 0o777, 0o755);
             assert!(to.join("d/empty").is_dir());
+
             symlink("d/file", to.join("link")).unwrap();
-            assert!(copy_tree(to, &RootedPath::new(again), options).is_err());
+            let again = tempfile::tempdir().unwrap();
+            assert!(copy_tree(to, &RootedPath::new(again.path()), options).is_err());
         }
     }
 
     #[test]
     fn resolved_copy_replaces_links_with_their_targets() {
         let root = tempfile::tempdir().unwrap();
-        let (from, to) = (root.path().join("from"), root.path().join("to"));
+        let from = root.path().join("from");
+        let to = root.path().join("to");
         fs::create_dir_all(from.join("d")).unwrap();
         fs::write(from.join("d/file"), "bytes").unwrap();
         symlink("d/file", from.join("link")).unwrap();
         fs::create_dir(&to).unwrap();
+
         copy_tree(&from, &RootedPath::new(&to), CopyOptions::RESOLVED).unwrap();
+
         assert_eq!(fs::read(to.join("d/file")).unwrap(), b"bytes");
         assert!(!to.join("link").is_symlink() && to.join("link").is_file());
+
         for target in ["d", "../to/d/file"] {
             fs::remove_file(from.join("link")).unwrap();
             symlink(target, from.join("link")).unwrap();
@@ -264,14 +282,17 @@ mod tests {
     }
 
     #[test]
-    fn copies_are_files_of_their_own_with_the_same_modes() {
+    fn copies_are_not_hard_links_and_keep_their_modes() {
         let root = tempfile::tempdir().unwrap();
-        let (from, to) = (root.path().join("from"), root.path().join("to"));
+        let from = root.path().join("from");
+        let to = root.path().join("to");
         fs::create_dir_all(from.join("d")).unwrap();
         fs::write(from.join("d/file"), "bytes").unwrap();
         fs::set_permissions(from.join("d/file"), fs::Permissions::from_mode(0o755)).unwrap();
         fs::create_dir(&to).unwrap();
+
         copy_tree(&from, &RootedPath::new(&to), CopyOptions::RESOLVED).unwrap();
+
         let copy = to.join("d/file").metadata().unwrap();
         assert_eq!(fs::read(to.join("d/file")).unwrap(), b"bytes");
         assert_eq!((copy.nlink(), copy.mode() & 0o777), (1, 0o755));
@@ -280,7 +301,8 @@ mod tests {
     #[test]
     fn names_with_a_dot_are_left_out_and_links_stay_links() {
         let root = tempfile::tempdir().unwrap();
-        let (from, to) = (root.path().join("from"), root.path().join("to"));
+        let from = root.path().join("from");
+        let to = root.path().join("to");
         fs::create_dir_all(from.join(".git")).unwrap();
         fs::create_dir_all(from.join("d")).unwrap();
         fs::create_dir(&to).unwrap();
@@ -290,7 +312,9 @@ mod tests {
         fs::set_permissions(from.join("d"), fs::Permissions::from_mode(0o700)).unwrap();
         symlink("d/x.sh", from.join("l")).unwrap();
         symlink("/nowhere", from.join("broken")).unwrap();
+
         copy_tree(&from, &RootedPath::new(&to), CopyOptions::VISIBLE).unwrap();
+
         let mut names: Vec<String> = crate::fs::list::file_names(&to).unwrap();
         names.sort();
         assert_eq!(names, ["broken", "d", "l"]);
@@ -305,6 +329,7 @@ mod tests {
         fs::write(from.path().join("file"), "").unwrap();
         symlink(outside.path(), root.path().join("link")).unwrap();
         let to = RootedPath::new(root.path()).join("link");
+
         copy_tree(from.path(), &to, CopyOptions::REFLINKED).unwrap_err();
         assert_eq!(fs::read_dir(outside.path()).unwrap().count(), 0);
     }
@@ -317,6 +342,7 @@ mod tests {
             fs::create_dir(dir).unwrap();
         }
         fs::write(from.join("file"), "good").unwrap();
+
         copy_tree(&from, &RootedPath::new(&to), CopyOptions::REFLINKED).unwrap();
         fs::write(to.join("file"), "evil").unwrap();
         assert_eq!(fs::read(from.join("file")).unwrap(), b"good");

@@ -27,7 +27,9 @@ pub(crate) fn detach_subtree(tree: &Path, subtree: &RootedPath) -> Result<(), Di
     let canonicalize = |dir: &Path| {
         crate::fs::canonicalize(dir).map_err(DiskError::wrap("read the directory", dir))
     };
-    let (tree, subtree) = (canonicalize(tree)?, canonicalize(subtree.checked()?)?);
+    let tree = canonicalize(tree)?;
+    let subtree = canonicalize(subtree.checked()?)?;
+
     let mut detacher =
         Detacher { tree: &tree, subtree: &subtree, copies: 0, bytes: 0, dir_stack: Vec::new() };
     detacher.detach_dir(&subtree)
@@ -61,6 +63,7 @@ impl Detacher<'_> {
         if stays_in(self.subtree) {
             return Ok(());
         }
+
         let Ok(target) = crate::fs::canonicalize(link) else {
             return if stays_in(self.tree) { Ok(()) } else { Err(self.link_error(link)) };
         };
@@ -68,6 +71,7 @@ impl Detacher<'_> {
         if !target.starts_with(self.tree) || dir.starts_with(&target) {
             return Err(self.link_error(link));
         }
+
         fs::remove_file(link).map_err(DiskError::wrap("remove the link", link))?;
         self.copy(target, link, link)
     }
@@ -80,12 +84,15 @@ impl Detacher<'_> {
             fs::copy(&from, to).map_err(DiskError::wrap("copy to", to))?;
             return Ok(());
         }
+
         if !from.is_dir() || self.dir_stack.contains(&from) {
             return Err(self.link_error(link));
         }
+
         fs::create_dir(to).map_err(DiskError::wrap("create the directory", to))?;
         let children = list_dir(&from)?;
         self.dir_stack.push(from);
+
         for entry in children {
             // Skips broken links.
             let Ok(target) = crate::fs::canonicalize(&entry) else {
@@ -98,6 +105,7 @@ impl Detacher<'_> {
             let name = entry.file_name().unwrap_or_default();
             self.copy(target, &to.join(name), link)?;
         }
+
         self.dir_stack.pop();
         Ok(())
     }
@@ -105,6 +113,7 @@ impl Detacher<'_> {
     fn add_to_totals(&mut self, copies: usize, bytes: u64) -> Result<(), Diagnostic> {
         self.copies += copies;
         self.bytes = self.bytes.saturating_add(bytes);
+
         if self.copies > MAX_COPIES || self.bytes > MAX_BYTES {
             return Err(ExitCode::Verification.error(format!(
                 "copying the targets of its links would exceed {MAX_COPIES} files or {} GiB",
@@ -163,6 +172,7 @@ mod tests {
         for (name, text) in links {
             symlink(text, deep.join(name)).unwrap();
         }
+
         let result = detach_subtree(root.path(), &RootedPath::new(root.path()).join("part"));
         (root, result)
     }
@@ -182,6 +192,7 @@ mod tests {
             ("nothing_above", "../../none"),
         ]);
         result.unwrap();
+
         let deep = root.path().join("part/deep");
         let read = |name: &str| fs::read_to_string(deep.join(name)).unwrap();
         for (name, text) in [
@@ -193,6 +204,7 @@ mod tests {
             assert!(!deep.join(name).is_symlink(), "{name}");
             assert_eq!(read(name), text);
         }
+
         for (name, text) in [("own", "../own"), ("nothing", "none")] {
             assert_eq!(fs::read_link(deep.join(name)).unwrap(), Path::new(text));
         }
@@ -220,6 +232,7 @@ mod tests {
         let large = fs::File::create(root.path().join("other/large")).unwrap();
         large.set_len(MAX_BYTES + 1).unwrap();
         symlink("../other/large", root.path().join("part/l")).unwrap();
+
         let result = detach_subtree(root.path(), &RootedPath::new(root.path()).join("part"));
         assert!(result.unwrap_err().to_string().contains("would exceed"));
     }
@@ -231,6 +244,7 @@ mod tests {
             symlink("none", root.path().join(format!("other/{number}"))).unwrap();
             symlink("../other", root.path().join(format!("part/{number}"))).unwrap();
         }
+
         let result = detach_subtree(root.path(), &RootedPath::new(root.path()).join("part"));
         assert!(result.unwrap_err().to_string().contains("would exceed"));
     }
@@ -240,6 +254,7 @@ mod tests {
         let (root, _) = detach_fixture(&[]);
         symlink("..", root.path().join("other/more/up")).unwrap();
         symlink("../other", root.path().join("part/l")).unwrap();
+
         let result = detach_subtree(root.path(), &RootedPath::new(root.path()).join("part"));
         assert!(result.unwrap_err().to_string().starts_with("the link"));
     }

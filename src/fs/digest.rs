@@ -24,6 +24,7 @@ fn open_package(path: &Path) -> io::Result<io::Take<File>> {
         let text = format!("it is larger than {} GiB", MAX_PACKAGE_SIZE >> 30);
         return Err(io::Error::new(io::ErrorKind::FileTooLarge, text));
     }
+
     Ok(file)
 }
 
@@ -41,6 +42,7 @@ pub(super) fn hash_package(path: &Path, mut copy: impl Write) -> io::Result<(Sha
             hasher.update(chunk);
             copy.write_all(chunk)
         })?;
+
     Ok((Sha256Digest(hasher.finalize().into()), size))
 }
 
@@ -54,14 +56,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn digest_is_that_of_the_whole_file() {
+    fn sha256_file_hashes_all_bytes_and_refuses_oversized_files() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("f");
         let bytes = vec![7; ReadBuffer::DEFAULT_SIZE + 1];
         std::fs::write(&path, &bytes).unwrap();
+
         let expected = Sha256Digest(Sha256Hasher::digest(&bytes).into());
         assert_eq!(sha256_file(&path).unwrap(), expected);
         assert!(sha256_file(&dir.path().join("absent")).is_err());
+
         let sparse = File::create(dir.path().join("sparse")).unwrap();
         sparse.set_len(MAX_PACKAGE_SIZE + 1).unwrap();
         let error = sha256_file(&dir.path().join("sparse")).unwrap_err();

@@ -50,7 +50,7 @@ fn remove(path: &Path) -> io::Result<()> {
 /// A directory that is being filled. Dropping it removes it; [`TempDir::persist`] moves it into
 /// place.
 #[derive(Debug)]
-pub struct TempDir {
+pub(crate) struct TempDir {
     path: RootedPath,
     inner: tempfile::TempDir,
     /// Prevents other processes from treating the directory as a leftover. Has no file where
@@ -60,26 +60,17 @@ pub struct TempDir {
 
 impl TempDir {
     /// Creates an empty directory next to `target`. Creates missing parents.
-    pub fn create_beside(target: &RootedPath) -> Result<Self, DiskError> {
+    pub(crate) fn create_beside(target: &RootedPath) -> Result<Self, DiskError> {
         target.create_parents()?;
         Self::create(&temp_builder(), parent_or_current_dir(target.unchecked()))
     }
 
     /// Creates an empty directory in `dir` that only its owner can access (mode 0700), for secrets.
-    pub fn create_private_in(dir: &RootedPath) -> Result<Self, DiskError> {
+    pub(crate) fn create_private_in(dir: &RootedPath) -> Result<Self, DiskError> {
         create_dir_all(dir)?;
         let mut builder = temp_builder();
         system::set_private_dir_mode(&mut builder);
         Self::create(&builder, dir.unchecked())
-    }
-
-    /// Like [`Self::create_private_in`], and removes what killed runs left in `dir`.
-    pub(crate) fn create_scratch_in(dir: &Path) -> Result<Self, DiskError> {
-        let dir = RootedPath::new(dir);
-        if let Err(error) = super::remove_stale_temps(&dir) {
-            tracing::info!("{error}");
-        }
-        Self::create_private_in(&dir)
     }
 
     fn create(builder: &tempfile::Builder<'_, '_>, dir: &Path) -> Result<Self, DiskError> {
@@ -94,14 +85,14 @@ impl TempDir {
     }
 
     /// The path until the directory is moved into place.
-    pub fn path(&self) -> &RootedPath {
+    pub(crate) fn path(&self) -> &RootedPath {
         &self.path
     }
 
-    /// Moves the directory to `target`, which it replaces like [`move_dir`]. Syncs nothing: the
+    /// Moves the directory to `target`, which it replaces like [`move_dir_unsynced`]. The
     /// files inside are not synced either.
-    pub fn persist(self, target: &RootedPath) -> Result<(), DiskError> {
-        move_dir(&self.path, target)?;
+    pub(crate) fn persist(self, target: &RootedPath) -> Result<(), DiskError> {
+        move_dir_unsynced(&self.path, target)?;
         // The directory has been moved, so there is nothing to remove.
         let _ = self.inner.keep();
         Ok(())
@@ -114,6 +105,7 @@ fn lock_dir(path: &Path, marker: &mut InUseMarker) -> Result<Option<FileLock>, D
     if !cfg!(unix) {
         return Ok(Some(FileLock::from_locked_file(None)));
     }
+
     let dir = match File::open(path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         opened => opened.map_err(DiskError::wrap("open", path))?,
@@ -126,8 +118,8 @@ fn lock_dir(path: &Path, marker: &mut InUseMarker) -> Result<Option<FileLock>, D
 /// Both must be on the same file system. If the system can swap two names, `to` exists at all
 /// times. Otherwise the old directory is moved aside first, and restored if the move fails. What
 /// was at `to` is removed, but not the target of a link. The files inside are not synced.
-pub(crate) fn rename_dir(from: &RootedPath, to: &RootedPath) -> Result<(), DiskError> {
-    move_dir(from, to)?;
+pub(crate) fn move_dir_synced(from: &RootedPath, to: &RootedPath) -> Result<(), DiskError> {
+    move_dir_unsynced(from, to)?;
     let dir = parent_or_current_dir(to.unchecked());
     system::sync_dir(dir).map_err(DiskError::wrap("sync the directory", dir))
 }
@@ -136,20 +128,22 @@ pub(crate) fn rename_dir(from: &RootedPath, to: &RootedPath) -> Result<(), DiskE
 pub(crate) fn move_creating_parents(from: &RootedPath, to: &RootedPath) -> Result<(), DiskError> {
     from.check_no_symlink_parents()?;
     to.create_parents()?;
-    rename_dir(from, to)
+    move_dir_synced(from, to)
 }
 
-/// Like [`rename_dir`], but without syncing, for callers that move many directories and sync once.
-pub(crate) fn move_dir(from: &RootedPath, to: &RootedPath) -> Result<(), DiskError> {
+/// Like [`move_dir_synced`], for callers that move many directories and sync once.
+pub(crate) fn move_dir_unsynced(from: &RootedPath, to: &RootedPath) -> Result<(), DiskError> {
     // The path of a root may contain symlinks.
     if from.parent_dir().is_some() {
         from.check_no_symlink_parents()?;
     }
     to.check_no_symlink_parents()?;
+
     let from = from.unchecked();
     if rename_if_absent(from, to.unchecked())? {
         return Ok(());
     }
+
     match replace(from, to) {
         Err(error) if error.source.kind() == io::ErrorKind::CrossesDevices => {
             remove_and_rename(from, to)
@@ -166,9 +160,11 @@ fn remove_and_rename(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
     let staging = TempDir::create_beside(to)?;
     // Creating the temporary directory has checked for links.
     let to = to.unchecked();
+
     let new = staging.path().unchecked().join("new");
     // If `from` really is on another file system, this fails before anything is removed.
     fs::rename(from, &new).map_err(DiskError::wrap("replace", to))?;
+
     if !to.is_symlink() && to.is_dir() {
         let marker = to.join(INCOMPLETE_MARKER);
         fs::create_dir_all(&marker).map_err(DiskError::wrap("create", &marker))?;
@@ -179,6 +175,7 @@ fn remove_and_rename(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
             }
         }
     }
+
     remove_all(to)?;
     fs::rename(&new, to).map_err(DiskError::wrap("replace", to))
 }
@@ -203,6 +200,7 @@ fn rename_if_absent(from: &Path, to: &Path) -> Result<bool, DiskError> {
     if !is_absent() {
         return Ok(false);
     }
+
     match fs::rename(from, to) {
         Ok(()) => Ok(true),
         // Another process was faster.
@@ -215,8 +213,10 @@ fn rename_in_two_steps(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
     let backup = TempDir::create_beside(to)?;
     // Creating the temporary directory has checked for links.
     let to = to.unchecked();
+
     let old = backup.path().unchecked().join("old");
     fs::rename(to, &old).map_err(DiskError::wrap("move aside", to))?;
+
     if let Err(error) = fs::rename(from, to) {
         // Restore the old state. If that fails as well, report only the first error.
         if fs::rename(&old, to).is_err() {
@@ -229,6 +229,7 @@ fn rename_in_two_steps(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
         }
         return Err(DiskError::wrap("replace", to)(error));
     }
+
     remove_all(backup.path().unchecked())
 }
 
@@ -239,7 +240,7 @@ mod tests {
     type Replace = fn(&RootedPath, &RootedPath) -> Result<(), DiskError>;
 
     const REPLACEMENTS: [Replace; 3] = [
-        rename_dir,
+        move_dir_synced,
         |from, to| rename_in_two_steps(from.unchecked(), to),
         |from, to| remove_and_rename(from.unchecked(), to),
     ];
@@ -256,7 +257,9 @@ mod tests {
         let target = RootedPath::new(root.path()).join("target");
         let temp = TempDir::create_beside(&target).unwrap();
         fs::write(temp.path().join("new").unchecked(), "").unwrap();
+
         temp.persist(&target).unwrap();
+
         assert!(target.join("new").unchecked().is_file());
         assert_eq!(fs::read_dir(root.path()).unwrap().count(), 1);
     }
@@ -265,13 +268,13 @@ mod tests {
     fn replaces_a_whole_directory() {
         for replace in REPLACEMENTS {
             let root = tempfile::tempdir().unwrap();
-            let (from, target) = (
-                RootedPath::new(root.path()).join("from"),
-                RootedPath::new(root.path()).join("target"),
-            );
+            let from = RootedPath::new(root.path()).join("from");
+            let target = RootedPath::new(root.path()).join("target");
             create_dir_with_file(&target, "old");
             create_dir_with_file(&from, "new");
+
             replace(&from, &target).unwrap();
+
             assert!(
                 target.join("new").unchecked().is_file()
                     && !target.join("old").unchecked().exists()
@@ -290,14 +293,17 @@ mod tests {
                 let from = RootedPath::new(root.path()).join(format!("from-{thread}"));
                 create_dir_with_file(&from, "new");
                 barrier.wait();
-                rename_dir(&from, &RootedPath::new(root.path()).join(format!("to-{round}"))).err()
+                move_dir_synced(&from, &RootedPath::new(root.path()).join(format!("to-{round}")))
+                    .err()
             };
             (0..200).filter_map(rename).collect::<Vec<_>>()
         };
+
         let failed: Vec<_> = std::thread::scope(|scope| {
             let threads = [0, 1, 2, 3].map(|thread| scope.spawn(move || rename_many(thread)));
             threads.into_iter().flat_map(|thread| thread.join().unwrap()).collect()
         });
+
         assert!(failed.is_empty(), "{failed:?}");
         assert_eq!(fs::read_dir(root.path()).unwrap().count(), 200);
     }
@@ -307,22 +313,24 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let target = RootedPath::new(root.path()).join("target");
         create_dir_with_file(&target, "old");
+
         rename_in_two_steps(RootedPath::new(root.path()).join("none").unchecked(), &target)
             .unwrap_err();
         assert!(target.join("old").unchecked().is_file());
-        rename_dir(&RootedPath::new(root.path()).join("none"), &target).unwrap_err();
+
+        move_dir_synced(&RootedPath::new(root.path()).join("none"), &target).unwrap_err();
         assert!(target.join("old").unchecked().is_file());
     }
 
     #[test]
-    fn removing_what_is_missing_is_fine() {
+    fn removing_a_missing_path_succeeds() {
         let root = tempfile::tempdir().unwrap();
         remove_dir_all(&RootedPath::new(root.path()).join("none")).unwrap();
     }
 
     #[cfg(unix)]
     #[test]
-    fn a_private_directory_is_closed_to_others() {
+    fn private_directory_has_mode_0700() {
         use std::os::unix::fs::PermissionsExt;
 
         let root = tempfile::tempdir().unwrap();
@@ -333,32 +341,32 @@ mod tests {
 
     #[cfg(unix)]
     #[test]
-    fn removes_a_link_and_not_what_it_points_to() {
+    fn removing_a_symlink_keeps_its_target() {
         let root = tempfile::tempdir().unwrap();
-        let (link, outside) = (
-            RootedPath::new(root.path()).join("link"),
-            RootedPath::new(root.path()).join("outside"),
-        );
+        let link = RootedPath::new(root.path()).join("link");
+        let outside = RootedPath::new(root.path()).join("outside");
         create_dir_with_file(&outside, "theirs");
         std::os::unix::fs::symlink(outside.unchecked(), link.unchecked()).unwrap();
+
         remove_dir_all(&link).unwrap();
+
         assert!(link.unchecked().symlink_metadata().is_err());
         assert!(outside.join("theirs").unchecked().is_file());
     }
 
     #[cfg(unix)]
     #[test]
-    fn replaces_a_link_and_not_what_it_points_to() {
+    fn replacing_a_symlink_keeps_its_target() {
         for replace in REPLACEMENTS {
             let root = tempfile::tempdir().unwrap();
-            let (link, outside) = (
-                RootedPath::new(root.path()).join("link"),
-                RootedPath::new(root.path()).join("outside"),
-            );
+            let link = RootedPath::new(root.path()).join("link");
+            let outside = RootedPath::new(root.path()).join("outside");
             create_dir_with_file(&outside, "theirs");
             create_dir_with_file(&RootedPath::new(root.path()).join("from"), "new");
             std::os::unix::fs::symlink(outside.unchecked(), link.unchecked()).unwrap();
+
             replace(&RootedPath::new(root.path()).join("from"), &link).unwrap();
+
             assert!(
                 link.unchecked().symlink_metadata().unwrap().is_dir()
                     && link.join("new").unchecked().is_file()

@@ -11,29 +11,29 @@ use crate::fs::system;
 #[error("cannot {action} `{}`", path.user_display())]
 pub struct DiskError {
     /// A verb that fits before the path, such as `read` or `create the directory`.
-    pub action: &'static str,
-    pub path: PathBuf,
-    pub source: io::Error,
+    pub(crate) action: &'static str,
+    pub(crate) path: PathBuf,
+    pub(crate) source: io::Error,
 }
 
 impl DiskError {
     /// Returns a closure that adds `action` and `path` to an I/O error.
-    pub fn wrap(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Self {
+    pub(crate) fn wrap(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Self {
         move |source| Self { action, path: path.to_owned(), source }
     }
 
     /// Whether a walk exceeded its `WalkLimits`.
-    pub fn is_over_limit(&self) -> bool {
+    pub(crate) fn is_over_limit(&self) -> bool {
         matches!(self.source.get_ref(), Some(cause) if cause.is::<WalkLimitError>())
     }
 
     /// Whether the disk or this user's quota is used up.
-    pub fn is_disk_full(&self) -> bool {
+    pub(crate) fn is_disk_full(&self) -> bool {
         matches!(self.source.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
     }
 
     /// Whether this user has no permission, or the file system is read-only.
-    pub fn is_access_denied(&self) -> bool {
+    pub(crate) fn is_access_denied(&self) -> bool {
         let kind = self.source.kind();
         kind == io::ErrorKind::PermissionDenied || kind == io::ErrorKind::ReadOnlyFilesystem
     }
@@ -43,9 +43,9 @@ impl DiskError {
 #[derive(Debug, thiserror::Error)]
 #[error("{message}")]
 pub(crate) struct RemoteIoError {
-    pub message: String,
+    pub(crate) message: String,
     /// Replaces the exit code and hints of a local I/O error.
-    pub classification: Classification,
+    pub(crate) classification: Classification,
 }
 
 /// A symbolic link among the components of a path. Writing through it would break promise 2.
@@ -97,6 +97,7 @@ pub(crate) fn io_error_hint(source: &io::Error) -> Option<&'static str> {
             "a file exists where a directory is needed; move the file, or choose another directory",
         );
     }
+
     if let Some(cause) = source.get_ref()
         && cause.is::<SymlinkInPathError>()
     {
@@ -107,6 +108,7 @@ pub(crate) fn io_error_hint(source: &io::Error) -> Option<&'static str> {
     if system::is_too_many_open_files(source) {
         return Some("raise the limit with `ulimit -n 4096`, or use a lower `--jobs`");
     }
+
     None
 }
 
@@ -137,6 +139,7 @@ mod tests {
             (io::ErrorKind::NotADirectory, Some("a file exists where")),
             (io::ErrorKind::NotFound, None),
         ];
+
         for (kind, expected) in cases {
             let hints = read_error(io::Error::from(kind)).hints();
             assert_eq!(hints.len(), usize::from(expected.is_some()), "{kind:?}");

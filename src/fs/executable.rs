@@ -15,6 +15,10 @@ pub(crate) fn is_executable(path: &Path) -> Result<bool, DiskError> {
 }
 
 /// Makes the file at `path` executable for everyone who can read it.
+///
+/// # Errors
+///
+/// Fails if the path has a symlink below its root, or the mode cannot be changed.
 pub fn make_executable(path: &RootedPath) -> Result<(), DiskError> {
     let path = path.checked()?;
     system::make_executable(path).map_err(DiskError::wrap("set the executable bit of", path))
@@ -43,6 +47,7 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let file = RootedPath::new(root.path()).join("plugin");
         fs::write(file.unchecked(), "").unwrap();
+
         for (before, after) in [(0o644, 0o755), (0o600, 0o700), (0o640, 0o750)] {
             fs::set_permissions(file.unchecked(), Permissions::from_mode(before)).unwrap();
             assert!(!is_executable(file.unchecked()).unwrap());
@@ -50,6 +55,7 @@ mod tests {
             assert_eq!(file.unchecked().metadata().unwrap().permissions().mode() & 0o777, after);
             assert!(is_executable(file.unchecked()).unwrap());
         }
+
         is_executable(&root.path().join("none")).unwrap_err();
     }
 }

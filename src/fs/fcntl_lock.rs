@@ -33,10 +33,16 @@ impl FcntlLock {
     /// Locks the file at `path` and creates it if it is missing; `None` if another process or
     /// thread holds the lock. If the file system does not support locks, this logs a warning and
     /// the lock counts as held.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the file cannot be opened or created, or the system reports another error while
+    /// locking it.
     pub fn try_exclusive(path: &RootedPath) -> Result<Option<Self>, DiskError> {
         let Some(claim) = PathClaim::try_new(path.unchecked()) else {
             return Ok(None);
         };
+
         let file = open_lock_file(path)?;
         let locked = interpret_try_lock(system::try_fcntl_lock(&file), path.unchecked())?;
         Ok(locked.map(|is_locked| Self { _file: is_locked.then_some(file), _claim: claim }))
@@ -55,6 +61,7 @@ impl PathClaim {
             (Ok(dir), Some(name)) => dir.join(name),
             _ => path.to_owned(),
         };
+
         let is_first = claimed_paths().insert(name.clone());
         is_first.then(|| Self(name))
     }
@@ -78,9 +85,11 @@ mod tests {
     fn second_lock_is_refused_until_the_first_is_dropped() {
         let root = tempfile::tempdir().unwrap();
         let path = RootedPath::new(root.path()).join("lock");
+
         let lock = FcntlLock::try_exclusive(&path).unwrap().unwrap();
         let alias = RootedPath::new(root.path()).join(".").join("lock");
         assert!(FcntlLock::try_exclusive(&alias).unwrap().is_none());
+
         drop(lock);
         assert!(FcntlLock::try_exclusive(&alias).unwrap().is_some());
         assert!(path.unchecked().is_file());
@@ -97,7 +106,7 @@ mod tests {
 
     #[cfg(target_os = "linux")]
     #[test]
-    fn lock_is_of_the_kind_that_other_programs_take() {
+    fn lock_is_a_posix_advisory_write_lock() {
         use std::os::unix::fs::MetadataExt;
 
         let root = tempfile::tempdir().unwrap();
@@ -113,11 +122,14 @@ mod tests {
             let kind = file_locks.map(|words| words.skip(1).take(3).collect::<Vec<_>>().join(" "));
             kind.collect()
         };
+
         let lock = FcntlLock::try_exclusive(&path).unwrap().unwrap();
         assert_eq!(kinds(inode()), ["POSIX ADVISORY WRITE"]);
+
         // A second attempt must not release the first lock.
         assert!(FcntlLock::try_exclusive(&path).unwrap().is_none());
         assert_eq!(kinds(inode()), ["POSIX ADVISORY WRITE"]);
+
         drop(lock);
         assert_eq!(kinds(inode()), [""; 0]);
     }

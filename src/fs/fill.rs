@@ -39,6 +39,7 @@ pub(crate) fn fill_dir(staged: &TempDir, from: &RootedPath, dir: &Path) -> Resul
         let parent = parent_or_current_dir(dir);
         return system::sync_dir(parent).map_err(DiskError::wrap("sync the directory", parent));
     }
+
     let read_error = || DiskError::wrap("read the directory", from);
     for entry in fs::read_dir(from).map_err(read_error())? {
         let name = entry.map_err(read_error())?.file_name();
@@ -47,8 +48,10 @@ pub(crate) fn fill_dir(staged: &TempDir, from: &RootedPath, dir: &Path) -> Resul
             let error = std::io::Error::from(ErrorKind::AlreadyExists);
             return Err(DiskError::wrap("move to", &target)(error));
         }
+
         fs::rename(from.join(name), &target).map_err(DiskError::wrap("move to", &target))?;
     }
+
     system::sync_dir(dir).map_err(DiskError::wrap("sync the directory", dir))
 }
 
@@ -63,12 +66,15 @@ mod tests {
             fs::create_dir(root.path().join("empty")).unwrap();
             let dir = root.path().join(name);
             assert!(is_empty_or_missing(&dir).unwrap());
+
             let staged = create_staging_dir(&dir).unwrap();
             let from = staged.path().join("from");
             fs::create_dir_all(from.join("d").unchecked()).unwrap();
             fs::write(from.join("d/file").unchecked(), "").unwrap();
+
             fill_dir(&staged, &from, &dir).unwrap();
             drop(staged);
+
             assert!(dir.join("d/file").is_file());
             assert_eq!(fs::read_dir(&dir).unwrap().count(), 1);
             assert!(!is_empty_or_missing(&dir).unwrap());
@@ -86,6 +92,7 @@ mod tests {
             fs::write(from.join("file").unchecked(), "ours").unwrap();
             fs::create_dir_all(&dir).unwrap();
             fs::write(dir.join("file"), "theirs").unwrap();
+
             assert!(fill_dir(&staged, &from, &dir).is_err(), "{exists}");
             assert_eq!(fs::read(dir.join("file")).unwrap(), b"theirs");
         }
@@ -97,6 +104,7 @@ mod tests {
         let file = root.path().join("file");
         fs::write(&file, "").unwrap();
         assert!(!is_empty_or_missing(&file).unwrap());
+
         #[cfg(unix)]
         {
             let link = root.path().join("link");

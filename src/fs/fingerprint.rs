@@ -13,6 +13,7 @@ use crate::fs::error::{DiskError, not_regular_file_error};
 use crate::fs::resolved_path::to_slash_string;
 use crate::fs::rooted_path::RootedPath;
 use crate::fs::system;
+use crate::fs::system_types::Identity;
 use crate::fs::walk::{WalkLimits, walk};
 
 /// How far files are dated back, so that later changes cannot fall into the same tick of a coarse
@@ -26,42 +27,31 @@ const CLOCK_TICK: Duration = Duration::from_millis(20);
 /// The size, times and inode of a regular file. Files with the same fingerprint have the same
 /// content. With `changed_ns`, this is true even if a program has set the other times.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct FileFingerprint {
+pub(crate) struct FileFingerprint {
     /// In bytes.
-    pub size: u64,
+    pub(crate) size: u64,
     /// When the content last changed, in nanoseconds since 1970.
-    pub mtime_ns: i64,
+    pub(crate) mtime_ns: i64,
     /// The inode number, or on Windows the time of creation.
-    pub inode: u64,
+    pub(crate) inode: u64,
     /// The permissions, which all hard links share; 0 if the system has none.
-    pub mode: u32,
+    pub(crate) mode: u32,
     /// When anything about the file last changed, including its names, in nanoseconds since 1970.
     /// Programs cannot set this time. 0 if the system has none, and for a file with several hard
     /// links: each new link would change it.
     #[serde(default)]
-    pub changed_ns: i64,
-}
-
-/// The numbers that identify a file and its state; 0 where the system has none.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Identity {
-    /// The number of the file on its file system.
-    pub(super) inode: u64,
-    pub(super) mode: u32,
-    /// When anything about the file last changed, in nanoseconds since 1970; 0 if it has several
-    /// hard links.
-    pub(super) changed_ns: i64,
+    pub(crate) changed_ns: i64,
 }
 
 impl FileFingerprint {
     /// The fingerprint of the file at `path`. Does not follow links.
-    pub fn read(path: &Path) -> Result<Self, DiskError> {
+    pub(crate) fn read(path: &Path) -> Result<Self, DiskError> {
         let read_metadata = || Self::from_metadata(&fs::symlink_metadata(path)?);
         read_metadata().map_err(DiskError::wrap("access", path))
     }
 
     /// Whether the file is old enough that a later change must have another fingerprint.
-    pub fn is_reliable(&self) -> bool {
+    pub(crate) fn is_reliable(&self) -> bool {
         self.inode != 0 && self.age().is_ok_and(|age| age >= CLOCK_TICK)
     }
 
@@ -76,9 +66,11 @@ impl FileFingerprint {
         if !metadata.is_file() {
             return Err(not_regular_file_error());
         }
+
         let age = metadata.modified()?.duration_since(UNIX_EPOCH);
         let nanos = age.map_or(0, |age| age.as_nanos());
         let Identity { inode, mode, changed_ns } = system::identity(metadata);
+
         Ok(Self {
             size: metadata.len(),
             mtime_ns: i64::try_from(nanos).unwrap_or(i64::MAX),
@@ -101,6 +93,7 @@ pub(crate) fn fingerprint_files(
                 .insert(path_key(entry.relative_path()), FileFingerprint::read(entry.path())?);
         }
     }
+
     Ok(fingerprints)
 }
 
@@ -113,6 +106,7 @@ pub(crate) fn list_dirs_recursively(dir: &Path) -> Result<BTreeSet<String>, Disk
             dirs.insert(path_key(entry.relative_path()));
         }
     }
+
     Ok(dirs)
 }
 
@@ -127,6 +121,7 @@ pub(crate) fn backdate_and_fingerprint(
     dir: &RootedPath,
 ) -> Result<BTreeMap<String, FileFingerprint>, DiskError> {
     let dir = dir.checked()?;
+
     let time = SystemTime::now() - BACKDATE_BY;
     for entry in walk(dir, WalkLimits::default()) {
         let entry = entry?;
@@ -134,6 +129,7 @@ pub(crate) fn backdate_and_fingerprint(
             set_modified(entry.path(), time).unwrap_or_else(|error| log_failure(&error));
         }
     }
+
     fingerprint_files(dir)
 }
 
@@ -157,11 +153,14 @@ fn set_modified(path: &Path, time: SystemTime) -> Result<(), DiskError> {
     set().map_err(DiskError::wrap("set the time of", path))
 }
 
-/// A relative path as text. One that is not UTF-8 is escaped, after a `/` that no other starts
-/// with.
+/// A relative path as text. A path that is not UTF-8 is escaped and prefixed with `/`, so that it
+/// cannot collide with another relative path.
 fn path_key(name: &Path) -> String {
-    let escaped = || format!("/{}", name.as_os_str().as_encoded_bytes().escape_ascii());
-    name.to_str().map_or_else(escaped, |_| to_slash_string(name))
+    if name.to_str().is_some() {
+        to_slash_string(name)
+    } else {
+        format!("/{}", name.as_os_str().as_encoded_bytes().escape_ascii())
+    }
 }
 
 #[cfg(test)]
@@ -174,11 +173,14 @@ mod tests {
         let path = root.path().join("d/file");
         fs::create_dir(root.path().join("d")).unwrap();
         fs::write(&path, "old").unwrap();
+
         let before = backdate_and_fingerprint(&RootedPath::new(root.path())).unwrap();
         assert_eq!(before.keys().collect::<Vec<_>>(), ["d/file"]);
         assert_eq!(fingerprint_files(root.path()).unwrap(), before);
+
         fs::write(&path, "new").unwrap();
         assert_ne!(fingerprint_files(root.path()).unwrap(), before);
+
         let before = backdate_and_fingerprint(&RootedPath::new(root.path())).unwrap();
         fs::write(root.path().join("more"), "").unwrap();
         assert_ne!(fingerprint_files(root.path()).unwrap(), before);
@@ -190,12 +192,15 @@ mod tests {
         use std::os::unix::fs::PermissionsExt;
 
         let root = tempfile::tempdir().unwrap();
-        let (path, link) = (root.path().join("file"), root.path().join("link"));
+        let path = root.path().join("file");
+        let link = root.path().join("link");
         fs::write(&path, "old").unwrap();
         fs::hard_link(&path, &link).unwrap();
+
         let before = backdate_and_fingerprint(&RootedPath::new(root.path())).unwrap();
         fs::write(&link, "new").unwrap();
         assert_ne!(FileFingerprint::read(&path).unwrap(), before["file"]);
+
         let before = backdate_and_fingerprint(&RootedPath::new(root.path())).unwrap();
         fs::set_permissions(&link, fs::Permissions::from_mode(0o755)).unwrap();
         assert_ne!(FileFingerprint::read(&path).unwrap(), before["file"]);
@@ -209,6 +214,7 @@ mod tests {
         fs::write(&path, "old").unwrap();
         let before = backdate_and_fingerprint(&RootedPath::new(root.path())).unwrap()["file"];
         let time = fs::metadata(&path).unwrap().modified().unwrap();
+
         let is_detected = || {
             fs::write(&path, "new").unwrap();
             set_modified(&path, time).unwrap();
@@ -216,6 +222,7 @@ mod tests {
             assert_eq!(edited.mtime_ns, before.mtime_ns);
             edited != before
         };
+
         // An edit may fall into the clock tick in which the fingerprint was taken.
         assert!((0..1_000_000).any(|_| is_detected()));
     }
@@ -227,6 +234,7 @@ mod tests {
         fs::write(root.path().join("file"), "").unwrap();
         let link = root.path().join("link");
         std::os::unix::fs::symlink("file", &link).unwrap();
+
         assert!(FileFingerprint::read(&link).is_err());
         assert!(fingerprint_files(root.path()).is_err());
     }

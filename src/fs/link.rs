@@ -2,12 +2,12 @@
 
 use std::path::Path;
 
-use crate::fs::directory::{TempDir, move_dir};
+use crate::fs::directory::{TempDir, move_dir_unsynced};
 use crate::fs::error::DiskError;
 use crate::fs::rooted_path::RootedPath;
 
 /// Creates the symbolic link `link` to the directory `target`, and replaces what is there like
-/// [`move_dir`]. Creates missing parents of `link`.
+/// [`move_dir_unsynced`]. Creates missing parents of `link`.
 pub(crate) fn link_dir(target: &Path, link: &RootedPath) -> Result<(), DiskError> {
     // If the process is killed, the link in our temporary directory is found and removed later.
     let staging = TempDir::create_beside(link)?;
@@ -15,7 +15,8 @@ pub(crate) fn link_dir(target: &Path, link: &RootedPath) -> Result<(), DiskError
     staged
         .symlink_to_dir(target)
         .map_err(|error| DiskError { path: link.unchecked().to_owned(), ..error })?;
-    move_dir(&staged, link)
+
+    move_dir_unsynced(&staged, link)
 }
 
 #[cfg(all(test, unix))]
@@ -25,7 +26,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn replaces_whatever_is_there_and_leaves_nothing_else() {
+    fn link_dir_replaces_a_directory_or_link_without_leftovers() {
         let root = tempfile::tempdir().unwrap();
         let [old, new, link] =
             ["old", "new", "in/link"].map(|name| RootedPath::new(root.path()).join(name));
@@ -33,6 +34,7 @@ mod tests {
             fs::create_dir_all(dir.unchecked()).unwrap();
             fs::write(dir.join("file").unchecked(), "theirs").unwrap();
         }
+
         for target in [&old, &new] {
             link_dir(target.unchecked(), &link).unwrap();
             assert_eq!(fs::read_link(link.unchecked()).unwrap(), target.unchecked());
@@ -41,16 +43,19 @@ mod tests {
                 1
             );
         }
+
         assert!(old.join("file").unchecked().is_file() && new.join("file").unchecked().is_file());
     }
 
     #[test]
-    fn failure_leaves_what_is_there() {
+    fn failed_link_keeps_the_existing_directory() {
         let root = tempfile::tempdir().unwrap();
         let link = RootedPath::new(root.path()).join("link");
         fs::create_dir(link.unchecked()).unwrap();
+
         // No system accepts a NUL byte in a path.
         link_dir(Path::new("a\0b"), &link).unwrap_err();
+
         assert!(link.unchecked().is_dir());
         assert_eq!(fs::read_dir(root.path()).unwrap().count(), 1);
     }

@@ -11,10 +11,12 @@ pub(crate) fn link_program(program: &Path, link: &Path) -> Result<(), DiskError>
     if is_current(program, link) {
         return Ok(());
     }
-    let result = replace(program, link);
-    let result =
-        result.or_else(|error| if is_current(program, link) { Ok(()) } else { Err(error) });
-    result.map_err(DiskError::wrap("create", link))
+
+    match replace(program, link) {
+        // Another process has created the same link in the meantime.
+        Err(_) if is_current(program, link) => Ok(()),
+        result => result.map_err(DiskError::wrap("create", link)),
+    }
 }
 
 #[cfg(unix)]
@@ -38,7 +40,7 @@ fn replace(program: &Path, link: &Path) -> io::Result<()> {
 #[cfg(not(unix))]
 fn is_current(program: &Path, link: &Path) -> bool {
     let digest = |path: &Path| crate::fs::sha256_file(path).ok();
-    digest(link).is_some_and(|it| Some(it) == digest(program))
+    digest(link).is_some_and(|link_digest| Some(link_digest) == digest(program))
 }
 
 #[cfg(not(unix))]

@@ -25,6 +25,7 @@ pub(crate) fn sorted_entries(dir: &Path) -> Result<Vec<(String, PathBuf)>, DiskE
         let entry = entry.map_err(read_error())?;
         entries.push((entry.file_name().to_string_lossy().into_owned(), entry.path()));
     }
+
     entries.sort_unstable();
     Ok(entries)
 }
@@ -38,6 +39,7 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         fs::write(root.path().join("a"), "").unwrap();
         assert_eq!(file_names(root.path()).unwrap(), ["a"]);
+
         let missing = root.path().join("none");
         assert_eq!(file_names(&missing).unwrap_err().path, missing);
     }

@@ -26,18 +26,18 @@ impl FileLock {
     /// program (`cancel_lock_waits`).
     ///
     /// If the file system does not support locks, this logs a warning and the lock counts as held.
-    pub fn exclusive(path: &RootedPath, on_wait: impl FnOnce()) -> Result<Self, DiskError> {
+    pub(crate) fn exclusive(path: &RootedPath, on_wait: impl FnOnce()) -> Result<Self, DiskError> {
         Self::acquire(open_lock_file(path)?, File::try_lock, path, on_wait)
     }
 
     /// Like [`FileLock::exclusive`], but other processes can hold a shared lock at the same time.
-    pub fn shared(path: &RootedPath, on_wait: impl FnOnce()) -> Result<Self, DiskError> {
+    pub(crate) fn shared(path: &RootedPath, on_wait: impl FnOnce()) -> Result<Self, DiskError> {
         Self::acquire(open_lock_file(path)?, File::try_lock_shared, path, on_wait)
     }
 
-    /// Like [`FileLock::exclusive`], but writes nothing. Nobody holds a lock on a missing file, so
-    /// that one counts as held.
-    pub fn exclusive_read_only(
+    /// Like [`FileLock::exclusive`], but writes nothing. If the file is missing, no other process
+    /// can hold the lock, so this succeeds without one.
+    pub(crate) fn exclusive_read_only(
         path: &RootedPath,
         on_wait: impl FnOnce(),
     ) -> Result<Self, DiskError> {
@@ -62,6 +62,7 @@ impl FileLock {
             if IS_CANCELLED.load(Ordering::Relaxed) {
                 break;
             }
+
             if attempt == POLLS_BEFORE_NOTICE
                 && let Some(on_wait) = on_wait.take()
             {
@@ -69,11 +70,12 @@ impl FileLock {
             }
             thread::sleep(POLL_INTERVAL);
         }
+
         Err(DiskError::wrap("lock", path.unchecked())(io::ErrorKind::Interrupted.into()))
     }
 
     /// Like [`FileLock::exclusive`], but returns `None` instead of waiting.
-    pub fn try_exclusive(path: &RootedPath) -> Result<Option<Self>, DiskError> {
+    pub(crate) fn try_exclusive(path: &RootedPath) -> Result<Option<Self>, DiskError> {
         let file = open_lock_file(path)?;
         Ok(interpret_try_lock(file.try_lock(), path.unchecked())?
             .map(|is_locked| Self { _file: is_locked.then_some(file) }))
@@ -92,7 +94,8 @@ pub(super) struct InUseMarker {
 }
 
 impl InUseMarker {
-    /// After this many lost races, the file is used without a lock: anyone who can read it can win.
+    /// After this many lost races, the file is used without a lock. Otherwise, any user who can read
+    /// the directory could block this process forever by locking each new file first.
     pub(super) const MAX_ATTEMPTS: usize = 10;
 
     /// Locks the file; `false` if another process is deleting it as stale. On file systems
@@ -120,6 +123,7 @@ static IS_CANCELLED: AtomicBool = AtomicBool::new(false);
 /// Opens a lock file and creates it if it is missing. Does not follow links.
 pub(super) fn open_lock_file(path: &RootedPath) -> Result<File, DiskError> {
     path.check_no_symlink_parents()?;
+
     let mut options = OpenOptions::new();
     options.read(true).write(true).create(true).truncate(false);
     system::set_no_follow(&mut options);
@@ -161,8 +165,10 @@ mod tests {
     fn second_lock_is_refused_until_the_first_is_dropped() {
         let root = tempfile::tempdir().unwrap();
         let path = RootedPath::new(root.path()).join("lock");
+
         let lock = FileLock::exclusive(&path, || panic!("nobody else holds it")).unwrap();
         assert!(FileLock::try_exclusive(&path).unwrap().is_none());
+
         drop(lock);
         assert!(FileLock::try_exclusive(&path).unwrap().is_some());
     }
@@ -173,6 +179,7 @@ mod tests {
         let path = RootedPath::new(root.path()).join("lock");
         let lock = FileLock::exclusive(&path, || ()).unwrap();
         let (sender, receiver) = mpsc::channel();
+
         std::thread::scope(|scope| {
             let waiter =
                 scope.spawn(|| FileLock::exclusive(&path, move || sender.send(()).unwrap()));

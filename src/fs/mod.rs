@@ -2,7 +2,8 @@
 //!
 //! Write through a [`RootedPath`] (`write`, `temp`, `directory`), and read untrusted directories
 //! through a [`ReadRoot`]. `walk` and `copy_tree` are the directory walk and the tree copy.
-//! `unix` and `windows` have the code that differs between operating systems; one of them is `system`.
+//! `unix` and `windows` have the code that differs between operating systems. `system` is an alias
+//! for the one that is compiled.
 //!
 //! File operations block; async callers use `run_blocking`.
 //!
@@ -19,8 +20,8 @@
 //! | a symbolic link in place of a directory to delete | `remove_dir_all` removes the link, never its target |
 //! | endlessly nested directories exhaust the stack | `walk` does not recurse, and limits the depth |
 //! | a link in a downloaded tree points outside | `detach_subtree` refuses it, and [`ReadRoot`] does not read it |
-//! | a file too large for memory | `read_capped` stops at its cap |
-//! | a symbolic link with the name of a partial download | [`TempFile::resume_beside`] compares file and name after opening, and writes to its own file instead |
+//! | a file too large for memory | `read_capped` stops at its size limit |
+//! | a symbolic link with the name of a partial download | `TempFile::resume_beside` compares file and name after opening, and writes to its own file instead |
 //! | a pipe with the name of a temporary file blocks the clean-up | `remove_stale_temps` opens only regular files and directories |
 
 mod blocking;
@@ -53,6 +54,7 @@ mod rooted_path;
 mod safe_path;
 mod space;
 mod stale;
+mod system_types;
 mod temp;
 mod temp_name;
 mod tree_digest;
@@ -79,8 +81,8 @@ pub(crate) use copy_tree::{CopyMethod, CopyOptions, copy_tree, copy_tree_hashed}
 pub(crate) use detach::detach_subtree;
 pub(crate) use digest::{sha256_file, sha256_path_text};
 pub(crate) use directory::{
-    TempDir, create_dir_all, is_incomplete, move_creating_parents, move_dir, remove_dir_all,
-    rename_dir,
+    TempDir, create_dir_all, is_incomplete, move_creating_parents, move_dir_synced,
+    move_dir_unsynced, remove_dir_all,
 };
 pub(crate) use error::{DiskError, RemoteIoError, io_error_hint};
 pub use executable::make_executable;
@@ -94,9 +96,8 @@ pub(crate) use fingerprint::{
 pub(crate) use link::link_dir;
 pub(crate) use link_program::link_program;
 pub(crate) use list::file_names;
-pub use local_copy::LocalCopy;
-pub use lock::FileLock;
-pub(crate) use lock::cancel_lock_waits;
+pub(crate) use local_copy::LocalCopy;
+pub(crate) use lock::{FileLock, cancel_lock_waits};
 pub(crate) use normalize::{normalize_path, relative_path};
 pub(crate) use partial::{parse_partial_name, partial_name};
 pub(crate) use private_dir::{create_private_dir_all, is_world_writable};

@@ -34,7 +34,10 @@ impl TempFile {
     /// Opens the partial download with this digest next to `target`, or an empty file. If it is
     /// dropped before it is moved into place, it is kept for the next run, unless the complete file
     /// is small or [`discard`](TempFile::discard) was called.
-    pub fn resume_beside(target: &RootedPath, digest: Sha256Digest) -> Result<Self, DiskError> {
+    pub(crate) fn resume_beside(
+        target: &RootedPath,
+        digest: Sha256Digest,
+    ) -> Result<Self, DiskError> {
         match Self::try_resume_beside(target, digest)? {
             Some(file) => Ok(file),
             None => Self::create_beside(target),
@@ -43,11 +46,12 @@ impl TempFile {
 
     /// Like [`Self::resume_beside`], but returns `None` if another process is writing to the same
     /// file.
-    pub fn try_resume_beside(
+    pub(crate) fn try_resume_beside(
         target: &RootedPath,
         digest: Sha256Digest,
     ) -> Result<Option<Self>, DiskError> {
         target.create_parents()?;
+
         let path = parent_or_current_dir(target.unchecked()).join(partial_name(digest));
         match open_and_lock(&path).map_err(DiskError::wrap("open", &path))? {
             LockOutcome::Locked(file) => Self::from_partial(file, path).map(Some),
@@ -61,6 +65,7 @@ impl TempFile {
             .map_err(DiskError::wrap("open", &path))?;
         let mut inner = NamedTempFile::from_parts(file, temp_path);
         inner.disable_cleanup(true);
+
         let has_content = inner.as_file().metadata().is_ok_and(|metadata| metadata.len() > 0);
         Ok(Self::new(inner, Some(PartialFileGuard::new(path, has_content))))
     }
@@ -82,6 +87,7 @@ fn open_and_lock(path: &Path) -> io::Result<LockOutcome> {
     options.read(true).write(true).create_new(true);
     system::set_world_readable(&mut options);
     system::deny_other_writers(&mut options);
+
     let file = match options.open(path) {
         Err(error) if error.kind() == io::ErrorKind::AlreadyExists => match reopen(path) {
             Ok(Some(file)) => file,
@@ -93,6 +99,7 @@ fn open_and_lock(path: &Path) -> io::Result<LockOutcome> {
         },
         result => result?,
     };
+
     Ok(match system::try_lock_temp(&file) {
         // Before the file was locked, its writer may have moved it into place.
         Ok(()) if !system::is_same_file(&file, path) => LockOutcome::Busy,
@@ -108,6 +115,7 @@ fn reopen(path: &Path) -> io::Result<Option<File>> {
     if !path.symlink_metadata()?.is_file() {
         return Ok(None);
     }
+
     let mut options = OpenOptions::new();
     system::deny_other_writers(options.read(true).write(true));
     match options.open(path) {
@@ -140,10 +148,13 @@ mod tests {
     fn large_partial_file_is_kept_and_resumed() {
         let root = tempfile::tempdir().unwrap();
         let large = vec![1; 1 << 20];
+
         open_partial(&root).write_all(&large).unwrap();
         assert_eq!(count_entries(&root), 1);
+
         let resumed = open_partial(&root);
         assert_eq!(fs::read(resumed.path()).unwrap(), large);
+
         resumed.persist(&RootedPath::new(root.path()).join("target")).unwrap();
         assert_eq!(
             fs::read(RootedPath::new(root.path()).join("target").unchecked()).unwrap(),
@@ -157,6 +168,7 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         open_partial(&root).write_all(b"small").unwrap();
         assert_eq!(count_entries(&root), 0);
+
         let mut file = open_partial(&root);
         file.write_all(&vec![1; 1 << 20]).unwrap();
         file.discard();
@@ -170,6 +182,7 @@ mod tests {
         file.set_total_size(MIN_RESUMABLE_SIZE);
         file.write_all(b"small").unwrap();
         drop(file);
+
         // The next run may fail before it knows the size.
         drop(open_partial(&root));
         assert_eq!(fs::read(open_partial(&root).path()).unwrap(), b"small");
@@ -178,8 +191,10 @@ mod tests {
     #[test]
     fn partial_file_in_use_is_not_shared() {
         let root = tempfile::tempdir().unwrap();
-        let (first, second) = (open_partial(&root), open_partial(&root));
+        let first = open_partial(&root);
+        let second = open_partial(&root);
         assert_ne!(first.path(), second.path());
+
         drop((first, second));
         assert_eq!(count_entries(&root), 0);
     }
@@ -188,19 +203,22 @@ mod tests {
     fn partial_file_may_be_removed_concurrently() {
         let root = tempfile::tempdir().unwrap();
         let target = RootedPath::new(root.path()).join("target");
+
         let claim =
             || (0..2000).for_each(|_| drop(TempFile::try_resume_beside(&target, DIGEST).unwrap()));
         std::thread::scope(|scope| (0..4).for_each(|_| drop(scope.spawn(claim))));
+
         assert_eq!(count_entries(&root), 0);
     }
 
     #[test]
-    fn link_with_the_name_of_a_part_is_not_written_through() {
+    fn symlink_named_like_a_partial_file_is_not_followed() {
         let root = tempfile::tempdir().unwrap();
         let path = open_partial(&root).path().to_owned();
         let other = RootedPath::new(root.path()).join("other");
         fs::write(other.unchecked(), "precious").unwrap();
         std::os::unix::fs::symlink(other.unchecked(), &path).unwrap();
+
         assert_ne!(open_partial(&root).path(), path);
         assert_eq!(fs::read(other.unchecked()).unwrap(), b"precious");
     }

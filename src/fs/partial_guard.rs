@@ -41,6 +41,7 @@ impl Drop for PartialFileGuard {
         if self.path.as_os_str().is_empty() {
             return;
         }
+
         let size = self.path.symlink_metadata().map_or(0, |metadata| metadata.len());
         let total_size = self.total_size.load(Ordering::Relaxed).max(size);
         if self.should_keep && size > 0 && total_size >= MIN_RESUMABLE_SIZE {

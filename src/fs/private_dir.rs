@@ -44,8 +44,10 @@ mod tests {
         let shared = root.path().join("shared");
         std::fs::create_dir(&shared).unwrap();
         let before = mode(&shared);
+
         create_private_dir_all(&shared.join("a/b")).unwrap();
         create_private_dir_all(&shared.join("a/b")).unwrap();
+
         assert_eq!(mode(&shared), before);
         assert_eq!((mode(&shared.join("a")), mode(&shared.join("a/b"))), (0o700, 0o700));
     }

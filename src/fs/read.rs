@@ -55,6 +55,7 @@ pub(super) fn read(path: &Path, max_size: u64) -> io::Result<Vec<u8>> {
             format!("the file is larger than {max_size} bytes"),
         ));
     }
+
     Ok(bytes)
 }
 
@@ -70,19 +71,22 @@ mod tests {
         use crate::fs::rooted_path::RootedPath;
         use crate::fs::temp::TempFile;
 
-        let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let from = tempfile::tempdir().unwrap();
+        let to = tempfile::tempdir().unwrap();
         let link = from.path().join("link");
         std::os::unix::fs::symlink("/proc/version", &link).unwrap();
         let copy = TempFile::create_beside(&RootedPath::new(to.path()).join("a")).unwrap();
+
         assert_eq!(copy_hashed(&link, copy.file()).unwrap(), (sha256_file(&link).unwrap(), 0));
         assert_eq!(read_capped(&link, 1).unwrap(), b"");
     }
 
     #[test]
-    fn refuses_file_larger_than_the_cap() {
+    fn file_above_the_size_limit_is_refused() {
         let root = tempfile::tempdir().unwrap();
         let path = root.path().join("file");
         std::fs::write(&path, "12345").unwrap();
+
         assert_eq!(read_capped(&path, 5).unwrap(), b"12345");
         let error = read_capped(&path, 4).unwrap_err();
         assert_eq!(error.source.to_string(), "the file is larger than 4 bytes");
@@ -96,8 +100,10 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let path = root.path().join("pipe");
         mknodat(CWD, &path, FileType::Fifo, Mode::RUSR | Mode::WUSR, 0).unwrap();
+
         let error = read_capped(&path, 4).unwrap_err();
         assert_eq!(error.source.to_string(), "it is a pipe or device, not a file");
+
         assert_eq!(read_capped(Path::new("/dev/null"), 4).unwrap(), b"");
         assert!(!is_system_path(Path::new("/dev/shm/.git")));
     }
@@ -108,6 +114,7 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let link = root.path().join("link");
         std::os::unix::fs::symlink("/proc/version", &link).unwrap();
+
         assert_eq!(read_capped(&link, 999).unwrap(), b"");
         assert_ne!(read_capped(Path::new("/proc/version"), 999).unwrap(), b"");
     }

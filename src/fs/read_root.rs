@@ -16,8 +16,8 @@ use crate::fs::system::canonicalize;
 pub struct ReadRoot {
     /// With all links resolved.
     dir: PathBuf,
-    /// More directories with internal data, or relative names of such directories. Those that do
-    /// not exist yet may appear during the run.
+    /// Directories with internal data besides [`DENIED_DIRS`]: absolute paths, or relative names
+    /// that match at any depth. They need not exist yet.
     denied: Vec<PathBuf>,
     /// The package of a module, with all links resolved. The tools may use a copy of it at another
     /// path.
@@ -32,11 +32,11 @@ pub struct ReadRoot {
 
 /// The content of a file that was read through symlinks, which may lead outside the root.
 #[derive(Debug)]
-pub struct LinkedFile {
-    pub bytes: Vec<u8>,
+pub(crate) struct LinkedFile {
+    pub(crate) bytes: Vec<u8>,
     /// Why the file is not part of the checkout. Its values must then enter no request and no
     /// message.
-    pub outside: Option<ReadRootError>,
+    pub(crate) outside: Option<ReadRootError>,
 }
 
 /// Directories in which other programs and this one keep internal data, such as the packages of
@@ -54,7 +54,7 @@ const MANIFEST: &str = "modules.json";
 
 /// Why a [`ReadRoot`] does not read a path.
 #[derive(Debug, thiserror::Error)]
-pub enum ReadRootError {
+pub(crate) enum ReadRootError {
     #[error("it points to `{}`, outside `{}`", target.user_display(), read_root.user_display())]
     Outside { target: PathBuf, read_root: PathBuf },
     #[error("it points to `{}`, which may contain secrets", target.user_display())]
@@ -82,43 +82,44 @@ impl ReadRoot {
 
     /// A root for the user's own files. [`Self::read_following_links`] follows its symlinks
     /// anywhere.
-    pub fn for_checkout(dir: &Path) -> Self {
+    pub(crate) fn for_checkout(dir: &Path) -> Self {
         Self { is_checkout: true, ..Self::new(dir) }
     }
 
     /// Marks the root as a directory outside the repository that a configuration refers to.
     #[must_use]
-    pub fn external(self) -> Self {
+    pub(crate) fn external(self) -> Self {
         Self { is_external: true, ..self }
     }
 
-    /// The same root, in which the files at these paths from [`Self::resolve`] have other texts.
+    /// The same root, but reading a path in `texts` returns its text instead of the file. The paths
+    /// must come from [`Self::resolve`].
     #[must_use]
     pub(crate) fn with_overlay(self, texts: BTreeMap<PathBuf, String>) -> Self {
         Self { overlay: (!texts.is_empty()).then(|| Arc::new(texts)), ..self }
     }
 
-    /// Whether errors may show lines of the file at `path`, which is inside. A link may lead to a
-    /// file of another kind, such as one with the values of variables (promise 5).
-    pub fn may_quote(&self, path: &Path) -> bool {
+    /// Whether errors may quote lines of the file at `path`, which must be inside the root. A
+    /// symlink is never quoted, because it may lead to a file with secret variables (promise 5).
+    pub(crate) fn may_quote(&self, path: &Path) -> bool {
         !self.is_external && !path.is_symlink()
     }
 
     /// The same root for downloaded files in it, whose symlinks must not lead outside.
     #[must_use]
-    pub fn into_confined(self) -> Self {
+    pub(crate) fn into_confined(self) -> Self {
         Self { is_checkout: false, ..self }
     }
 
     /// A root for a module's package. Its symlinks must not leave it, even to come back.
-    pub fn for_package(dir: &Path) -> Self {
+    pub(crate) fn for_package(dir: &Path) -> Self {
         let plain = Self::new(dir);
         Self { package: Some(plain.dir.clone()), ..plain }
     }
 
     /// The same root, confined, for a module in the package of `other`. Unchanged for `None`.
     #[must_use]
-    pub fn with_package_from(self, other: Option<&Self>) -> Self {
+    pub(crate) fn with_package_from(self, other: Option<&Self>) -> Self {
         match other {
             Some(other) => Self { package: other.package.clone(), ..self.into_confined() },
             None => self,
@@ -127,10 +128,11 @@ impl ReadRoot {
 
     /// Whether resolving `path` passes through a hidden name in the package. The tools leave these
     /// out of copies.
-    pub fn has_hidden_component(&self, path: &Path) -> bool {
+    pub(crate) fn has_hidden_component(&self, path: &Path) -> bool {
         let Some(package) = &self.package else {
             return false;
         };
+
         ResolvedPath::resolve(path).map_or(true, |ResolvedPath { target, intermediate, links }| {
             let steps = intermediate.iter().chain(&links).chain([&target]);
             let mut names = steps.filter_map(|step| step.strip_prefix(package).ok()).flatten();
@@ -144,6 +146,7 @@ impl ReadRoot {
         let Some(package) = &self.package else {
             return Ok(());
         };
+
         for link in links.iter().filter(|link| link.starts_with(package)) {
             let ResolvedPath { target, intermediate, .. } = ResolvedPath::resolve(link)?;
             let is_below = |step: &PathBuf| step != package && step.starts_with(package);
@@ -151,48 +154,53 @@ impl ReadRoot {
                 return Err(ReadRootError::LeavesPackage { package: package.clone() });
             }
         }
+
         Ok(())
     }
 
     /// The directory, with all symlinks resolved.
-    pub fn dir(&self) -> &Path {
+    pub(crate) fn dir(&self) -> &Path {
         &self.dir
     }
 
     /// Denies access to more directories. A relative path matches at any depth.
     #[must_use]
-    pub fn with_denied(mut self, denied: impl IntoIterator<Item = PathBuf>) -> Self {
+    pub(crate) fn with_denied(mut self, denied: impl IntoIterator<Item = PathBuf>) -> Self {
         self.denied.extend(denied);
         self
     }
 
     /// Replaces the denied directories with those of `other`.
     #[must_use]
-    pub fn with_denied_from(self, other: Self) -> Self {
+    pub(crate) fn with_denied_from(self, other: Self) -> Self {
         Self { denied: other.denied, ..self }
     }
 
     /// Whether a path from [`Self::resolve`] is in a directory with internal data.
-    pub fn is_denied(&self, target: &Path) -> bool {
+    pub(crate) fn is_denied(&self, target: &Path) -> bool {
         !self.denied_ancestors(target).is_empty()
     }
 
-    /// The directories with internal data that contain `target`, and how deep in them the packages
-    /// are. An attacker can make any directory look like one of these, so one must not hide
-    /// another.
+    /// The directories with internal data that contain `target`, each with the depth at which it
+    /// keeps packages. Returns all of them: an attacker can make any directory look like a data
+    /// directory, and that must not hide a real one.
     fn denied_ancestors<'t>(&self, target: &'t Path) -> Vec<(&'t Path, usize)> {
         let is_denied_path = self.denied_path_matcher();
-        let depth = |dir: &Path| match () {
-            () if is_denied_path(dir) || is_data_or_cache_dir(dir) => Some(2),
-            () if dir.join(MANIFEST).is_file() => Some(1),
-            () => None,
-        };
-        self.ancestors_inside(target).filter_map(|dir| Some((dir, depth(dir)?))).collect()
+
+        let mut denied = Vec::new();
+        for dir in self.ancestors_inside(target) {
+            if is_denied_path(dir) || is_data_or_cache_dir(dir) {
+                denied.push((dir, 2));
+            } else if dir.join(MANIFEST).is_file() {
+                denied.push((dir, 1));
+            }
+        }
+        denied
     }
 
     /// Whether a path from [`Self::resolve`] is in a directory whose packages `install` may
     /// replace.
-    pub fn is_replaceable(&self, target: &Path) -> bool {
+    pub(crate) fn is_replaceable(&self, target: &Path) -> bool {
         let is_denied_path = self.denied_path_matcher();
         self.ancestors_inside(target).any(is_denied_path)
     }
@@ -205,21 +213,24 @@ impl ReadRoot {
     /// Recognises denied directories by their paths.
     fn denied_path_matcher(&self) -> impl Fn(&Path) -> bool {
         let denied_paths = self.denied.iter().filter(|denied| denied.is_absolute());
-        let denied_paths: Vec<PathBuf> =
-            denied_paths.filter_map(|it| Some(ResolvedPath::resolve(it).ok()?.target)).collect();
+        let denied_paths: Vec<PathBuf> = denied_paths
+            .filter_map(|path| Some(ResolvedPath::resolve(path).ok()?.target))
+            .collect();
+
         let names = self.denied.iter().filter(|denied| denied.is_relative());
         let names = DENIED_DIRS.iter().map(Path::new).chain(names.map(|name| &**name));
         let names: Vec<PathBuf> = names.map(to_lowercase).collect();
+
         move |dir| {
             let text = to_lowercase(dir);
             denied_paths.iter().any(|resolved_path| resolved_path == dir)
-                || names.iter().any(|it| text.ends_with(it))
+                || names.iter().any(|name| text.ends_with(name))
         }
     }
 
     /// Whether the text of `path`, relative to `base`, stays inside. If so, only a link can lead
     /// outside.
-    pub fn contains_lexically(&self, base: &Path, path: &str) -> bool {
+    pub(crate) fn contains_lexically(&self, base: &Path, path: &str) -> bool {
         let mut resolved_path = Self::new(base).dir;
         for part in Path::new(path).components() {
             match part {
@@ -232,17 +243,18 @@ impl ReadRoot {
                 }
             }
         }
+
         resolved_path.starts_with(&self.dir)
     }
 
     /// The part of `path` below the root. `path` must come from [`Self::resolve`].
-    pub fn relative_path<'p>(&self, path: &'p Path) -> &'p Path {
+    pub(crate) fn relative_path<'p>(&self, path: &'p Path) -> &'p Path {
         path.strip_prefix(&self.dir).unwrap_or(path)
     }
 
     /// Follows all links in `path`. Fails if the target is outside, or if a link leads to a state
     /// file or to a directory with internal data.
-    pub fn resolve(&self, path: &Path) -> Result<PathBuf, ReadRootError> {
+    pub(crate) fn resolve(&self, path: &Path) -> Result<PathBuf, ReadRootError> {
         let ResolvedPath { target, links, .. } = ResolvedPath::resolve(path)?;
 
         // Only a link or `..` can lead into a package that the path does not name.
@@ -261,6 +273,7 @@ impl ReadRoot {
         if is_state_file(&target) && !is_state_file(path) && path.is_symlink() {
             return Err(ReadRootError::Denied { target });
         }
+
         path.metadata()?;
         Ok(target)
     }
@@ -271,20 +284,22 @@ impl ReadRoot {
         let Ok(path) = std::path::absolute(path) else {
             return false;
         };
+
         let is_denied = |dir: &&Path| {
             let parent = dir.parent().and_then(|parent| canonicalize(parent).ok());
-            parent.is_some_and(|it| it.join(dir.file_name().unwrap_or_default()) == denied)
+            parent.is_some_and(|parent| parent.join(dir.file_name().unwrap_or_default()) == denied)
         };
         let Some(denied_dir) = path.ancestors().find(is_denied) else {
             return false;
         };
+
         let relative = path.strip_prefix(denied_dir).unwrap_or(denied_dir);
         let package = denied.join(relative.components().take(depth).collect::<PathBuf>());
         resolved_path.starts_with(package)
     }
 
     /// Reads a file of at most `max_size` bytes. Fails if `path` leads outside.
-    pub fn read_capped(&self, path: &Path, max_size: u64) -> Result<Vec<u8>, ReadRootError> {
+    pub(crate) fn read_capped(&self, path: &Path, max_size: u64) -> Result<Vec<u8>, ReadRootError> {
         let path = self.resolve(path)?;
         match self.overlay.as_ref().and_then(|texts| texts.get(&path)) {
             Some(text) => Ok(text.clone().into_bytes()),
@@ -294,7 +309,7 @@ impl ReadRoot {
 
     /// Like [`Self::read_capped`], but follows the links of a checkout to any file, as the tools
     /// do.
-    pub fn read_following_links(
+    pub(crate) fn read_following_links(
         &self,
         path: &Path,
         max_size: u64,
@@ -310,7 +325,7 @@ impl ReadRoot {
     }
 }
 
-/// Whether a directory has the name or the tag of one with data or a cache.
+/// Whether `dir` looks like a data directory of the tools, a cache directory or a git directory.
 fn is_data_or_cache_dir(dir: &Path) -> bool {
     let name = dir.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
     let is_git_dir = || dir.join("HEAD").is_file() && dir.join("objects").is_dir();
@@ -339,9 +354,11 @@ mod tests {
         for file in ["beside", "package/file"] {
             fs::write(dir.path().join(file), "").unwrap();
         }
+
         let repository = ReadRoot::new(dir.path());
         let module_root =
             repository.clone().with_package_from(Some(&ReadRoot::for_package(&package)));
+
         for (name, text, stays) in [
             ("in", "../file", true),
             ("out", "../../beside", false),
@@ -365,15 +382,17 @@ mod tests {
         symlink("a/file", inside.join("near")).unwrap();
         symlink("../secret", inside.join("far")).unwrap();
         symlink("..", inside.join("up")).unwrap();
-        // Its name starts with that of the root.
+        // The name of this sibling starts with the name of the root.
         fs::create_dir(dir.path().join("inside-out")).unwrap();
         symlink("../inside-out", inside.join("beside")).unwrap();
+
         let read_root = ReadRoot::new(&inside);
         assert_eq!(read_root.read_capped(&inside.join("near"), 9).unwrap(), b"in");
         for name in ["far", "up", "up/secret", "beside"] {
             let error = read_root.read_capped(&inside.join(name), 9).unwrap_err();
             assert!(matches!(error, ReadRootError::Outside { .. }), "{name}: {error}");
         }
+
         assert!(read_root.read_following_links(&inside.join("far"), 9).is_err());
         let outside_file =
             ReadRoot::for_checkout(&inside).read_following_links(&inside.join("far"), 9).unwrap();
@@ -391,11 +410,13 @@ mod tests {
             fs::create_dir_all(root.join(module)).unwrap();
             fs::write(root.join(module).join("x.tf"), "").unwrap();
         }
+
         let read_root =
             ReadRoot::new(&root).with_denied([PathBuf::from("data"), root.join("cache")]);
         fs::create_dir_all(root.join("cache/x")).unwrap();
         fs::create_dir_all(root.join("other-cache/x")).unwrap();
         fs::write(root.join("other-cache").join(CACHE_TAG), "").unwrap();
+
         for (link, target) in [
             ("b/l1", "../a/.terraform/modules/p/x.tf"),
             ("b/l2", "../a/data/modules/p/x.tf"),
@@ -414,6 +435,7 @@ mod tests {
             let error = read_root.resolve(&root.join(link)).unwrap_err();
             assert!(matches!(error, ReadRootError::Denied { .. }), "{link}: {error}");
         }
+
         assert!(read_root.resolve(&root.join("b/l6/modules/p/x.tf")).is_err());
         read_root.resolve(&root.join("b/.terraform/modules/q/x.tf")).unwrap();
     }
@@ -428,6 +450,7 @@ mod tests {
         }
         fs::write(root.join("x/a/b/one/data/modules").join(MANIFEST), "").unwrap();
         let read_root = ReadRoot::new(&root);
+
         for tag in [None, Some(CACHE_TAG), Some(MANIFEST)] {
             for (number, data) in [".terraform", "data"].into_iter().enumerate() {
                 if let Some(tag) = tag {

@@ -17,12 +17,12 @@ const MAX_STEPS: usize = 1000;
 /// A path with its symlinks resolved. Parts that do not exist are taken as they are written.
 #[derive(Debug, Default)]
 pub(crate) struct ResolvedPath {
-    pub target: PathBuf,
+    pub(crate) target: PathBuf,
     /// The paths that symlinks pass through before the target: other symlinks, and directories that
     /// `..` leaves again.
-    pub intermediate: Vec<PathBuf>,
+    pub(crate) intermediate: Vec<PathBuf>,
     /// All links that are followed.
-    pub links: Vec<PathBuf>,
+    pub(crate) links: Vec<PathBuf>,
 }
 
 impl ResolvedPath {
@@ -37,7 +37,7 @@ impl ResolvedPath {
             Ok(target) if target == path => Ok(Self { target, ..Self::default() }),
             Ok(_) | Err(_) => {
                 let resolution = Self::resolve_stepwise(Path::new(""), &path)?;
-                // The system's own spelling.
+                // Canonicalize again, to spell the target as the system does.
                 Ok(Self {
                     target: canonicalize(&resolution.target).unwrap_or(resolution.target),
                     ..resolution
@@ -48,7 +48,8 @@ impl ResolvedPath {
 
     /// A relative `path` starts at `base`, and stays relative until a link is absolute.
     fn resolve_stepwise(base: &Path, path: &Path) -> io::Result<Self> {
-        let (mut resolution, mut steps) = (Self::default(), 0);
+        let mut resolution = Self::default();
+        let mut steps = 0;
         for part in path.components() {
             let mut rest = resolution.step(base, part.as_ref())?;
             while let Some(part) = rest.pop() {
@@ -56,6 +57,7 @@ impl ResolvedPath {
                 if steps > MAX_STEPS {
                     return Err(io::Error::other("its links form a loop, or are too long"));
                 }
+
                 if is_parent(&part) {
                     resolution.intermediate.push(resolution.target.clone());
                 }
@@ -66,6 +68,7 @@ impl ResolvedPath {
                 rest.extend(link_parts);
             }
         }
+
         Ok(resolution)
     }
 
@@ -83,6 +86,7 @@ impl ResolvedPath {
             }
             return Ok(Vec::new());
         }
+
         let next: PathBuf = self.target.join(part).components().collect();
         match base.join(&next).read_link() {
             Ok(_) if next.starts_with("/proc") => {
@@ -92,7 +96,7 @@ impl ResolvedPath {
                 self.links.push(next);
                 Ok(text.components().rev().map(|part| part.as_os_str().into()).collect())
             }
-            // The system follows links that are too deep to be read by their full path.
+            // The path is too long to inspect. It may still be a link that the system would follow.
             Err(error) if error.kind() == io::ErrorKind::InvalidFilename => Err(error),
             Err(_) => {
                 self.target = next;
@@ -128,10 +132,11 @@ pub(crate) fn resolve_links(base: &Path, path: &str) -> io::Result<String> {
     }
 
     let target = to_slash_string(&ResolvedPath::resolve_stepwise(base, Path::new(path))?.target);
-    // Text cannot hold every name, and may then be the name of another file.
+    // A name that is not UTF-8 changes when it becomes text, and may then name another file.
     if crate::fs::canonicalize(base.join(&target))? != crate::fs::canonicalize(base.join(path))? {
         return Err(io::ErrorKind::InvalidFilename.into());
     }
+
     Ok(if target.is_empty() { ".".to_owned() } else { target })
 }
 
@@ -154,7 +159,9 @@ mod tests {
         symlink("a/../second", root.join("first")).unwrap();
         symlink("./missing", root.join("second")).unwrap();
         symlink("loop", root.join("loop")).unwrap();
+
         let resolution = ResolvedPath::resolve(&root.join("first/x")).unwrap();
+
         assert_eq!(resolution.target, root.join("missing/x"));
         assert_eq!(resolution.intermediate, [root.join("a"), root.join("second")]);
         assert!(real_path(&root.join("first")).is_err());
@@ -180,10 +187,12 @@ mod tests {
         for (name, look_alike, expected) in
             [(&b"a\\b"[..], "a/b", Some("a\\b")), (b"c\xff", "c\u{fffd}", None)]
         {
-            let (name, link) = (std::ffi::OsStr::from_bytes(name), dir.path().join("link"));
+            let name = std::ffi::OsStr::from_bytes(name);
+            let link = dir.path().join("link");
             std::fs::create_dir(dir.path().join(name)).unwrap();
             std::fs::create_dir_all(dir.path().join(look_alike)).unwrap();
             symlink(name, &link).unwrap();
+
             assert_eq!(resolve_links(dir.path(), "link").ok().as_deref(), expected);
             std::fs::remove_file(link).unwrap();
         }
@@ -199,6 +208,7 @@ mod tests {
         symlink(dir.path().join("far"), base.join("out")).unwrap();
         symlink("loop", base.join("loop")).unwrap();
         let far = dir.path().join("far").to_string_lossy().into_owned();
+
         for (path, expected) in [
             ("a//b/", "a/b"),
             (".", "."),
@@ -209,6 +219,7 @@ mod tests {
         ] {
             assert_eq!(resolve_links(&base, path).unwrap(), expected, "{path}");
         }
+
         assert!(resolve_links(&base, "loop").is_err());
         assert!(resolve_links(&base, "nope").is_err());
     }

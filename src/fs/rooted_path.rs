@@ -41,8 +41,9 @@ impl RootedPath {
         Self { path: root.clone(), root, inherits_access: false }
     }
 
-    /// Makes the directories, temporary files and lock files that the superuser creates through this
-    /// path as accessible as its root directory. Otherwise, `sudo` would lock out that one's owner.
+    /// Makes the directories, temporary files and lock files that the superuser creates through
+    /// this path as accessible as its root directory. Otherwise, a run with `sudo` would lock out
+    /// the owner of the root directory.
     #[must_use]
     pub(crate) fn inheriting_access(self) -> Self {
         Self { inherits_access: true, ..self }
@@ -63,7 +64,7 @@ impl RootedPath {
     }
 
     /// Creates a path from a file that the user specified. Its directory becomes the root.
-    pub fn from_file(file: &Path) -> Self {
+    pub(crate) fn from_file(file: &Path) -> Self {
         match (file.parent(), file.file_name()) {
             (Some(dir), Some(name)) => Self::new(dir).join(name),
             _ => Self::new(file),
@@ -86,75 +87,78 @@ impl RootedPath {
     }
 
     /// The trusted directory.
-    pub fn root(&self) -> &Path {
+    pub(crate) fn root(&self) -> &Path {
         &self.root
     }
 
     /// The plain path, without any check for links. Use it for reading that may follow links as the
     /// tools do, for arguments of git, and for messages. Write through it only right after a check.
-    pub fn unchecked(&self) -> &Path {
+    pub(crate) fn unchecked(&self) -> &Path {
         &self.path
     }
 
     /// The plain path, for writing to it or below it right away. Fails if any component below the
     /// root is a link.
-    pub fn checked(&self) -> Result<&Path, DiskError> {
+    pub(crate) fn checked(&self) -> Result<&Path, DiskError> {
         self.check_no_symlinks()?;
         Ok(&self.path)
     }
 
     /// The whole path, for logs.
-    pub fn display(&self) -> Display<'_> {
+    pub(crate) fn display(&self) -> Display<'_> {
         self.path.display()
     }
 
     /// The last component, unless it is `..`.
-    pub fn file_name(&self) -> Option<&OsStr> {
+    pub(crate) fn file_name(&self) -> Option<&OsStr> {
         self.path.file_name()
     }
 
     /// Creates a file that does not exist yet, in a directory that does. Fails if a parent below
     /// the root is a link.
-    pub fn create_new(&self) -> Result<File, DiskError> {
+    pub(crate) fn create_new(&self) -> Result<File, DiskError> {
         self.check_no_symlink_parents()?;
         File::create_new(&self.path).map_err(DiskError::wrap("create", &self.path))
     }
 
     /// Creates or overwrites a file in a private directory; unlike `write_atomically`, in place and
     /// without syncing. Fails if any component below the root is a link.
-    pub fn write(&self, bytes: impl AsRef<[u8]>) -> Result<(), DiskError> {
+    #[cfg(all(test, unix))]
+    pub(crate) fn write(&self, bytes: impl AsRef<[u8]>) -> Result<(), DiskError> {
         fs::write(self.checked()?, bytes).map_err(DiskError::wrap("write", &self.path))
     }
 
     /// Creates a symbolic link to the directory `target`, in a directory that exists. Fails if a
     /// parent below the root is a link.
-    pub fn symlink_to_dir(&self, target: &Path) -> Result<(), DiskError> {
+    pub(crate) fn symlink_to_dir(&self, target: &Path) -> Result<(), DiskError> {
         self.check_no_symlink_parents()?;
         system::symlink_dir(target, &self.path)
             .map_err(DiskError::wrap("create a link at", &self.path))
     }
 
     /// Removes an empty directory. Fails if any component below the root is a link.
-    pub fn remove_empty_dir(&self) -> Result<(), DiskError> {
+    pub(crate) fn remove_empty_dir(&self) -> Result<(), DiskError> {
         fs::remove_dir(self.checked()?).map_err(DiskError::wrap("remove", &self.path))
     }
 
     /// Replaces the last component.
     #[must_use]
-    pub fn with_file_name(&self, name: impl AsRef<OsStr>) -> Self {
+    pub(crate) fn with_file_name(&self, name: impl AsRef<OsStr>) -> Self {
         self.with_path(self.path.with_file_name(name))
     }
 
     /// The parent directory; `None` for the root.
-    pub fn parent_dir(&self) -> Option<Self> {
-        let is_root = self.path == self.root;
-        let path = self.path.parent().filter(|_| !is_root)?.to_owned();
-        Some(self.with_path(path))
+    pub(crate) fn parent_dir(&self) -> Option<Self> {
+        if self.path == self.root {
+            return None;
+        }
+
+        Some(self.with_path(self.path.parent()?.to_owned()))
     }
 
     /// Fails if there is a link or `..` between the root and the path. Does not check the last
     /// component.
-    pub fn check_no_symlink_parents(&self) -> Result<(), DiskError> {
+    pub(crate) fn check_no_symlink_parents(&self) -> Result<(), DiskError> {
         for dir in self.intermediate_dirs()? {
             // Nothing can be below a missing directory.
             if !exists_as_non_symlink(&dir)? {
@@ -165,19 +169,19 @@ impl RootedPath {
     }
 
     /// Whether the path exists. Fails if it or a parent below the root is a link.
-    pub fn checked_exists(&self) -> Result<bool, DiskError> {
+    pub(crate) fn checked_exists(&self) -> Result<bool, DiskError> {
         self.check_no_symlink_parents()?;
         exists_as_non_symlink(&self.path)
     }
 
     /// Whether the path exists, and neither it nor a parent below the root is a link. A link's
     /// target could be exchanged later.
-    pub fn exists_without_links(&self) -> bool {
-        self.checked_exists().is_ok_and(|it| it)
+    pub(crate) fn exists_without_links(&self) -> bool {
+        matches!(self.checked_exists(), Ok(true))
     }
 
     /// Fails if any component below the root is a link or `..`. The root itself may be a link.
-    pub fn check_no_symlinks(&self) -> Result<(), DiskError> {
+    pub(crate) fn check_no_symlinks(&self) -> Result<(), DiskError> {
         if self.path != self.root {
             self.checked_exists()?;
         }
@@ -197,6 +201,7 @@ impl RootedPath {
         if self.path == self.root {
             return self.create_root();
         }
+
         self.create_parents()?;
         self.create_dir_if_missing(&self.path)
     }
@@ -215,6 +220,7 @@ impl RootedPath {
             let error = io::Error::other("it leads out of its directory");
             return Err(DiskError::wrap("use", &self.path)(error));
         }
+
         let ancestors = self.path.ancestors().skip(1);
         let mut dirs: Vec<_> =
             ancestors.take_while(|dir| *dir != self.root).map(Path::to_owned).collect();
@@ -259,9 +265,11 @@ mod tests {
         let root = RootedPath::new(dir.path().join("root/."));
         let file = root.join("a/b/file");
         file.check_no_symlink_parents().unwrap();
+
         file.create_parents().unwrap();
         file.create_parents().unwrap();
         assert!(dir.path().join("root/a/b").is_dir() && !file.unchecked().exists());
+
         file.create_all().unwrap();
         assert!(file.unchecked().is_dir());
     }
@@ -274,6 +282,7 @@ mod tests {
             assert!(root.join(relative).check_no_symlink_parents().is_err(), "{relative}");
             assert!(root.join(relative).create_parents().is_err(), "{relative}");
         }
+
         assert!(root.join("/etc/x").unchecked().starts_with(root.unchecked()));
     }
 
@@ -282,10 +291,12 @@ mod tests {
     fn planted_symlinks_are_not_followed() {
         use std::os::unix::fs::symlink;
 
-        let [dir, outside] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+        let dir = tempfile::tempdir().unwrap();
+        let outside = tempfile::tempdir().unwrap();
         symlink(outside.path(), dir.path().join("link")).unwrap();
         symlink("nowhere", dir.path().join("broken")).unwrap();
         let root = RootedPath::new(dir.path());
+
         for relative in ["link/file", "link/sub/file", "broken/file"] {
             let path = root.join(relative);
             let checks =
@@ -301,7 +312,9 @@ mod tests {
                 assert!(error.source.to_string().contains("symbolic link"), "{relative}");
             }
         }
+
         assert_eq!(fs::read_dir(outside.path()).unwrap().count(), 0);
+
         // The link itself may be replaced, and links in the root's own path are the user's.
         root.join("link").check_no_symlink_parents().unwrap();
         RootedPath::new(dir.path().join("link")).join("a/b").create_all().unwrap();

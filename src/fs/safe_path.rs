@@ -46,12 +46,12 @@ pub struct SafePathError {
 
 impl SafePath {
     /// The maximum length of a name in bytes.
-    pub const MAX_LEN: usize = 1024;
+    pub(crate) const MAX_LEN: usize = 1024;
     /// The maximum number of components.
-    pub const MAX_DEPTH: usize = 100;
+    pub(crate) const MAX_DEPTH: usize = 100;
 
     /// The path of an archive's entry. An absolute name counts as relative, and `./` is the root.
-    pub fn from_entry(name: &[u8]) -> Result<Self, UnsafePathReason> {
+    pub(crate) fn from_entry(name: &[u8]) -> Result<Self, UnsafePathReason> {
         if name.contains(&0) || name.contains(&b'\n') {
             return Err(UnsafePathReason::ControlCharacter);
         }
@@ -59,11 +59,13 @@ impl SafePath {
         if name.split(|byte| matches!(byte, b'/' | b'\\')).any(|part| part == b"..") {
             return Err(UnsafePathReason::Traversal);
         }
+
         let parts = name.split(|byte| *byte == b'/' || (cfg!(windows) && *byte == b'\\'));
         let parts: Vec<&[u8]> = parts.filter(|part| !matches!(*part, b"" | b".")).collect();
         if name.len() > Self::MAX_LEN || parts.len() > Self::MAX_DEPTH {
             return Err(UnsafePathReason::TooLong);
         }
+
         let is_reserved = |part: &&[u8]| {
             system::name_from_bytes(part)
                 .is_none_or(|name| system::is_special_name(&name.to_string_lossy()))
@@ -71,16 +73,17 @@ impl SafePath {
         if parts.iter().any(is_reserved) {
             return Err(UnsafePathReason::Reserved);
         }
+
         Ok(Self(parts.join(&b'/')))
     }
 
     /// The components, separated by `/`.
-    pub fn as_bytes(&self) -> &[u8] {
+    pub(crate) fn as_bytes(&self) -> &[u8] {
         &self.0
     }
 
     /// Whether the path has no components. Only [`Self::from_entry`] returns such a path.
-    pub fn is_root(&self) -> bool {
+    pub(crate) fn is_root(&self) -> bool {
         self.0.is_empty()
     }
 
@@ -96,12 +99,13 @@ impl SafePath {
 impl FromStr for SafePath {
     type Err = SafePathError;
 
-    /// Like [`Self::from_entry`], but refuses absolute paths and the root.
+    /// Like `from_entry`, but refuses absolute paths and the root.
     fn from_str(text: &str) -> Result<Self, SafePathError> {
         let error = |reason| SafePathError { text: text.to_owned(), reason };
         if text.starts_with(['/', '\\']) || has_drive(text) {
             return Err(error(UnsafePathReason::Absolute));
         }
+
         let path = Self::from_entry(text.as_bytes()).map_err(error)?;
         if path.is_root() { Err(error(UnsafePathReason::Empty)) } else { Ok(path) }
     }

@@ -5,7 +5,7 @@ use std::io;
 use std::path::Path;
 use std::time::Duration;
 
-use crate::fs::directory::remove_dir_all;
+use crate::fs::directory::{TempDir, remove_dir_all};
 use crate::fs::error::DiskError;
 use crate::fs::list::file_names;
 use crate::fs::lock::FileLock;
@@ -19,6 +19,18 @@ const PARTIAL_MAX_AGE: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 /// Where locks do not work, older files count as leftovers.
 const UNLOCKED_MAX_AGE: Duration = Duration::from_secs(24 * 60 * 60);
 
+impl TempDir {
+    /// Like [`Self::create_private_in`], and removes what killed runs left in `dir`.
+    pub(crate) fn create_scratch_in(dir: &Path) -> Result<Self, DiskError> {
+        let dir = RootedPath::new(dir);
+        if let Err(error) = remove_stale_temps(&dir) {
+            tracing::info!("{error}");
+        }
+
+        Self::create_private_in(&dir)
+    }
+}
+
 /// Removes the temporary files and directories in `dir` that no process uses, and returns their
 /// number.
 ///
@@ -26,8 +38,9 @@ const UNLOCKED_MAX_AGE: Duration = Duration::from_secs(24 * 60 * 60);
 /// counts as in use for a day. Partial downloads are kept for a week, so that another run can
 /// continue them. Leftovers that cannot be removed are only logged.
 pub(crate) fn remove_stale_temps(dir: &RootedPath) -> Result<usize, DiskError> {
-    let mut removed = 0;
     dir.check_no_symlink_parents()?;
+
+    let mut removed = 0;
     for entry in fs::read_dir(dir.unchecked())
         .map_err(DiskError::wrap("read the directory", dir.unchecked()))?
     {
@@ -36,22 +49,23 @@ pub(crate) fn remove_stale_temps(dir: &RootedPath) -> Result<usize, DiskError> {
         let Some(_lock) = min_stale_age(&entry).and_then(|age| claim_if_stale(&entry, age)) else {
             continue;
         };
+
         match remove_dir_all(&dir.join(entry.file_name())) {
             Ok(()) => removed += 1,
             Err(error) => tracing::info!("{error}: {}", error.source),
         }
     }
+
     Ok(removed)
 }
 
 /// Like [`remove_stale_temps`], but also searches the directories below `dir`, up to `levels`
 /// levels.
 pub(crate) fn remove_stale_temps_below(dir: &RootedPath, levels: usize) -> Result<(), DiskError> {
-    let is_directory =
-        |path: &Path| path.symlink_metadata().is_ok_and(|metadata| metadata.is_dir());
-    if levels == 0 || !is_directory(dir.unchecked()) {
+    if levels == 0 || !dir.unchecked().symlink_metadata().is_ok_and(|metadata| metadata.is_dir()) {
         return Ok(());
     }
+
     remove_stale_temps(dir)?;
     for name in file_names(dir.unchecked())? {
         if !name.starts_with(TEMP_PREFIX) {
@@ -80,6 +94,7 @@ fn claim_if_stale(entry: &DirEntry, age: Duration) -> Option<FileLock> {
     if !is_file_or_dir || !is_older_than(&metadata, age) {
         return None;
     }
+
     match lock(&entry.path()) {
         Ok(file) => Some(FileLock::from_locked_file(Some(file))),
         Err(TryLockError::WouldBlock) => None,
@@ -96,6 +111,7 @@ fn lock(path: &Path) -> Result<File, TryLockError> {
         Err(error) if system::is_sharing_violation(&error) => Err(TryLockError::WouldBlock),
         opened => opened.map_err(TryLockError::Error),
     }?;
+
     system::try_lock_temp(&file)?;
     Ok(file)
 }
@@ -110,7 +126,6 @@ mod tests {
     use std::time::SystemTime;
 
     use super::*;
-    use crate::fs::directory::TempDir;
     use crate::fs::temp::TempFile;
 
     fn backdate(path: &Path, age: Duration) {
@@ -128,6 +143,7 @@ mod tests {
         });
         backdate(&paths[0], PARTIAL_MAX_AGE / 2);
         backdate(&paths[1], 2 * PARTIAL_MAX_AGE);
+
         assert_eq!(remove_stale_temps(&RootedPath::new(root.path())).unwrap(), 1);
         assert!(paths[0].exists() && !paths[1].exists());
     }
@@ -144,8 +160,10 @@ mod tests {
         fs::create_dir(path("below")).unwrap();
         fs::write(path("below/.provender-left.tmp"), "").unwrap();
         let dir = RootedPath::new(root.path());
+
         assert_eq!(remove_stale_temps(&dir).unwrap(), 2);
         assert!(others.iter().all(|path| path.exists()));
+
         remove_stale_temps_below(&dir, 1).unwrap();
         assert!(path("below/.provender-left.tmp").exists());
         remove_stale_temps_below(&dir, 2).unwrap();
@@ -157,6 +175,7 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let file = TempFile::create_beside(&RootedPath::new(root.path()).join("file")).unwrap();
         let dir = TempDir::create_beside(&RootedPath::new(root.path()).join("dir")).unwrap();
+
         assert_eq!(remove_stale_temps(&RootedPath::new(root.path())).unwrap(), 0);
         assert!(file.path().exists() && dir.path().unchecked().exists());
     }
@@ -171,6 +190,7 @@ mod tests {
             link.unchecked(),
         )
         .unwrap();
+
         assert_eq!(remove_stale_temps(&RootedPath::new(root.path())).unwrap(), 0);
     }
 
@@ -185,6 +205,7 @@ mod tests {
         let past = Timespec { tv_sec: 0, tv_nsec: 0 };
         let times = Timestamps { last_access: past, last_modification: past };
         utimensat(CWD, pipe.unchecked(), &times, rustix::fs::AtFlags::empty()).unwrap();
+
         assert_eq!(remove_stale_temps(&RootedPath::new(root.path())).unwrap(), 0);
     }
 }

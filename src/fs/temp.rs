@@ -15,18 +15,10 @@ use crate::fs::normalize::parent_or_current_dir;
 use crate::fs::partial_guard::PartialFileGuard;
 use crate::fs::rooted_path::RootedPath;
 use crate::fs::system;
+use crate::fs::system_types::ReadableBy;
 use crate::fs::temp_name::temp_builder;
 
-/// Who can read a new file.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum ReadableBy {
-    /// Everyone whom the umask allows: mode 0644.
-    All,
-    /// Only the owner: mode 0600.
-    Owner,
-}
-
-/// A file that is being written. Dropping it removes it; [`TempFile::persist`] moves it into place.
+/// A file that is being written. Dropping it removes it; `TempFile::persist` moves it into place.
 ///
 /// The file is locked as long as this value exists. This is how `remove_stale_temps` in another
 /// process distinguishes a file in use from a leftover.
@@ -42,6 +34,10 @@ pub struct TempFile {
 impl TempFile {
     /// Creates an empty file next to `target` that everyone can read (mode 0644). Creates missing
     /// parents.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a parent directory or the file cannot be created.
     pub fn create_beside(target: &RootedPath) -> Result<Self, DiskError> {
         target.create_parents()?;
 
@@ -52,8 +48,9 @@ impl TempFile {
 
     /// Like [`Self::create_beside`], but only this user can read the file until it is moved into
     /// place.
-    pub fn create_hidden_beside(target: &RootedPath) -> Result<Self, DiskError> {
+    pub(crate) fn create_hidden_beside(target: &RootedPath) -> Result<Self, DiskError> {
         target.create_parents()?;
+
         let dir = target.parent_dir();
         let private_dir = TempDir::create_private_in(dir.as_ref().unwrap_or(target))?;
         let file = Self::create_beside(&private_dir.path().join("file"))?;
@@ -61,7 +58,7 @@ impl TempFile {
     }
 
     /// Creates an empty file next to `target` that only its owner can read (mode 0600).
-    pub fn create_private_beside(target: &RootedPath) -> Result<Self, DiskError> {
+    pub(crate) fn create_private_beside(target: &RootedPath) -> Result<Self, DiskError> {
         target.check_no_symlink_parents()?;
         Self::create(parent_or_current_dir(target.unchecked()), ReadableBy::Owner)
     }
@@ -69,6 +66,7 @@ impl TempFile {
     fn create(dir: &Path, readable_by: ReadableBy) -> Result<Self, DiskError> {
         let mut builder = temp_builder();
         system::set_mode(&mut builder, readable_by);
+
         let mut marker = InUseMarker::default();
         loop {
             let created = builder.tempfile_in(system::extended_length(dir));
@@ -84,7 +82,7 @@ impl TempFile {
     }
 
     /// Removes the file, even if a later run could continue it.
-    pub fn discard(mut self) {
+    pub(crate) fn discard(mut self) {
         if let Some(partial_guard) = &mut self.partial_guard {
             partial_guard.discard();
         }
@@ -92,7 +90,7 @@ impl TempFile {
 
     /// Sets the size of the complete file in bytes. A partial download is only kept if that is at
     /// least 1 MiB.
-    pub fn set_total_size(&self, size: u64) {
+    pub(crate) fn set_total_size(&self, size: u64) {
         if let Some(partial_guard) = &self.partial_guard {
             partial_guard.set_total_size(size);
         }
@@ -103,32 +101,34 @@ impl TempFile {
         self.inner.path()
     }
 
-    pub fn file(&self) -> &File {
+    pub(crate) fn file(&self) -> &File {
         self.inner.as_file()
     }
 
     /// Starts to write the contents to disk in the background, so that [`Self::persist`] has less
     /// to wait for.
-    pub fn start_sync(&self) {
+    pub(crate) fn start_sync(&self) {
         let path = self.path().to_owned();
-        // Opened again, because the system reports a failed write once for each time that a file is
-        // open, and `persist` has to see it.
+        // The system reports a failed write only once per open file. Syncing a separately opened
+        // file leaves the error for `persist` to see.
         spawn_blocking(move || File::open(path).and_then(|file| file.sync_data()));
     }
 
     /// Syncs the file to disk, then renames it to `target` and replaces what is there.
     ///
     /// After a failure, the target is unchanged and the temporary file is removed.
-    pub fn persist(self, target: &RootedPath) -> Result<(), DiskError> {
+    pub(crate) fn persist(self, target: &RootedPath) -> Result<(), DiskError> {
         Self::persist_all(vec![(self, target)])
     }
 
     /// Like [`Self::persist`], but returns `false` and removes the file if `target` is a regular
     /// file. That is one atomic step on all file systems with exclusive renames or hard links.
-    pub fn persist_new(mut self, target: &RootedPath) -> Result<bool, DiskError> {
-        let (path, dir) = (target.unchecked(), parent_or_current_dir(target.unchecked()));
+    pub(crate) fn persist_new(mut self, target: &RootedPath) -> Result<bool, DiskError> {
+        let path = target.unchecked();
+        let dir = parent_or_current_dir(path);
         target.check_no_symlink_parents()?;
         self.file().sync_all().map_err(DiskError::wrap("write", path))?;
+
         if let Err(failure) = self.inner.persist_noclobber(system::extended_length(path)) {
             self.inner = failure.file;
             if path.is_file() && !path.is_symlink() {
@@ -137,6 +137,7 @@ impl TempFile {
             }
             return self.persist(target).map(|()| true);
         }
+
         if let Some(partial_guard) = self.partial_guard {
             partial_guard.disarm();
         }
@@ -158,6 +159,7 @@ impl TempFile {
             target.check_no_symlink_parents()?;
             file.file().sync_all().map_err(DiskError::wrap("write", target.unchecked()))?;
         }
+
         let dirs: BTreeSet<&Path> =
             files.iter().map(|(_, target)| parent_or_current_dir(target.unchecked())).collect();
         for (file, target) in files {
@@ -168,6 +170,7 @@ impl TempFile {
                 partial_guard.disarm();
             }
         }
+
         dirs.iter().try_for_each(|dir| {
             system::sync_dir(dir).map_err(DiskError::wrap("sync the directory", dir))
         })
@@ -194,11 +197,14 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let target = RootedPath::new(root.path()).join("target");
         std::fs::write(target.unchecked(), "old").unwrap();
+
         let mut temp = TempFile::create_beside(&target).unwrap();
         let name = temp.path().file_name().unwrap().to_str().unwrap().to_owned();
         assert!(name.starts_with(TEMP_PREFIX) && name.ends_with(TEMP_SUFFIX), "{name}");
+
         temp.write_all(b"new").unwrap();
         assert_eq!(std::fs::read(target.unchecked()).unwrap(), b"old");
+
         temp.persist(&target).unwrap();
         assert_eq!(std::fs::read(target.unchecked()).unwrap(), b"new");
         assert_eq!(std::fs::read_dir(root.path()).unwrap().count(), 1);
@@ -208,7 +214,9 @@ mod tests {
     fn attempts_are_limited_if_others_lock_first() {
         let locked = NamedTempFile::new().unwrap();
         locked.as_file().lock().unwrap();
-        let (reopened, mut marker) = (locked.reopen().unwrap(), InUseMarker::default());
+        let reopened = locked.reopen().unwrap();
+        let mut marker = InUseMarker::default();
+
         let attempts = (1..100).find(|_| marker.mark(&reopened, locked.path()));
         assert_eq!(attempts, Some(InUseMarker::MAX_ATTEMPTS));
     }
@@ -233,6 +241,7 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let target = RootedPath::new(root.path()).join("target");
         assert!(is_temp_file(TempFile::create_beside(&target).unwrap().path()));
+
         for (name, is_temp) in [
             (".provender-0a1b.part", true),
             (".provender-x.html", false),
@@ -243,6 +252,7 @@ mod tests {
             std::fs::write(root.path().join(name), "").unwrap();
             assert_eq!(is_temp_file(&root.path().join(name)), is_temp, "{name}");
         }
+
         let dir = root.path().join(".provender-dir.tmp");
         std::fs::create_dir(&dir).unwrap();
         assert!(!is_temp_file(&dir));

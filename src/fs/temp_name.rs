@@ -25,12 +25,12 @@ pub(crate) fn is_temp_file(path: &Path) -> bool {
         && path.symlink_metadata().is_ok_and(|metadata| metadata.is_file())
 }
 
-/// Whether `name` is that of a temporary file or a partial download.
+/// Whether `name` follows the naming scheme of temporary files or partial downloads.
 pub(crate) fn is_temp_name(name: &str) -> bool {
-    let rest = name.strip_prefix(TEMP_PREFIX);
-    let stem = rest.and_then(|rest| {
-        let part = rest.strip_suffix(PART_SUFFIX);
-        part.or_else(|| rest.strip_suffix(TEMP_SUFFIX))
-    });
+    let Some(rest) = name.strip_prefix(TEMP_PREFIX) else {
+        return false;
+    };
+
+    let stem = rest.strip_suffix(PART_SUFFIX).or_else(|| rest.strip_suffix(TEMP_SUFFIX));
     stem.is_some_and(|stem| stem.chars().all(|c| c.is_ascii_alphanumeric()))
 }

@@ -22,9 +22,9 @@ use crate::hash::{Sha256Digest, Sha256Hasher};
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct TreeDigest {
     /// Identifies the tree.
-    pub digest: Sha256Digest,
+    pub(crate) digest: Sha256Digest,
     /// The total size of all files in bytes.
-    pub bytes: u64,
+    pub(crate) bytes: u64,
 }
 
 /// Hashes the tree below `dir`. Fails for pipes and devices, and beyond 8 GiB or 256 levels.
@@ -56,9 +56,11 @@ impl TreeHasher {
     /// Hashes the next entry. A regular file is also written to `copy`, so that it is read only
     /// once.
     pub(super) fn add(&mut self, entry: &DirEntry, copy: Option<&Path>) -> Result<(), DiskError> {
-        let (path, kind) = (entry.path(), entry.file_type());
         self.close_dirs(entry.depth());
         self.add_text(entry.file_name().as_encoded_bytes());
+
+        let path = entry.path();
+        let kind = entry.file_type();
         if kind.is_symlink() {
             let target = fs::read_link(path).map_err(DiskError::wrap("read the link", path))?;
             self.hasher.update(b"l");
@@ -71,6 +73,7 @@ impl TreeHasher {
         } else {
             return Err(DiskError::wrap("read", path)(unsupported_file_type_error()));
         }
+
         Ok(())
     }
 
@@ -93,21 +96,26 @@ impl TreeHasher {
     }
 
     fn add_file(&mut self, entry: &DirEntry, copy: Option<&Path>) -> Result<(), DiskError> {
-        let (path, metadata) = (entry.path(), metadata(entry)?);
+        let path = entry.path();
+        let metadata = metadata(entry)?;
         if self.bytes.saturating_add(metadata.len()) > MAX_PACKAGE_SIZE {
             let text = format!("the files exceed {} GiB in total", MAX_PACKAGE_SIZE >> 30);
             return Err(DiskError::wrap("read", path)(io::Error::other(text)));
         }
+
         let source = open_file(path).map_err(DiskError::wrap("open", path))?;
         let create = |to| system::create_like(&metadata, to).map_err(DiskError::wrap("create", to));
         let mut copy = copy.map(create).transpose()?;
-        let (mut content, mut action) = (Sha256Hasher::new(), "read");
+
+        let mut content = Sha256Hasher::new();
+        let mut action = "read";
         let read = self.buffer.for_each_chunk(source, |chunk| {
             content.update(chunk);
             let written = copy.as_mut().map_or(Ok(()), |copy| copy.write_all(chunk));
             written.inspect_err(|_| action = "write a copy of")
         });
         self.bytes += read.map_err(DiskError::wrap(action, path))?;
+
         let is_executable = system::identity(&metadata).mode & 0o100 != 0;
         self.hasher.update(if is_executable { b"x" } else { b"f" });
         self.hasher.update(content.finalize());
@@ -133,10 +141,13 @@ mod tests {
     #[test]
     fn a_copy_has_everything_and_the_same_digest() {
         let root = tempfile::tempdir().unwrap();
-        let (from, to) = (root.path().join("from"), root.path().join("to"));
+        let from = root.path().join("from");
+        let to = root.path().join("to");
         create_tree(&from);
         fs::create_dir(&to).unwrap();
+
         let content = crate::fs::copy_tree::copy_tree_hashed(&from, &RootedPath::new(&to)).unwrap();
+
         assert_eq!(content.bytes, 4);
         assert_eq!(hash_tree(&from).unwrap(), content);
         assert_eq!(hash_tree(&to).unwrap(), content);
@@ -183,10 +194,12 @@ mod tests {
                 symlink("/elsewhere", root.join("link")).unwrap();
             }),
         ];
+
         for (what, change) in changes {
             let root = tempfile::tempdir().unwrap();
             create_tree(root.path());
             let before = hash_tree(root.path()).unwrap();
+
             change(root.path());
             assert_ne!(hash_tree(root.path()).unwrap().digest, before.digest, "{what}");
         }
@@ -203,6 +216,7 @@ mod tests {
             }
             hash_tree(root.path()).unwrap().digest
         };
+
         assert_ne!(digest(["a/b", "a/c"]), digest(["a/b", "c"]));
     }
 }

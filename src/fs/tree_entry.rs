@@ -10,10 +10,10 @@ use crate::fs::rooted_path::RootedPath;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct TreeEntry {
     /// Has replacement characters if it is not Unicode.
-    pub name: String,
+    pub(crate) name: String,
     /// Relative to the root.
-    pub path: PathBuf,
-    pub kind: TreeEntryKind,
+    pub(crate) path: PathBuf,
+    pub(crate) kind: TreeEntryKind,
 }
 
 /// The type of an entry, without following symlinks.
@@ -63,6 +63,7 @@ pub(crate) fn dir_entries(root: &RootedPath, dir: &Path) -> Result<Vec<TreeEntry
     if dir != *root && !dir.checked_exists()? {
         return Ok(Vec::new());
     }
+
     let entry = |(name, path): (String, PathBuf)| {
         let kind = read_entry_kind(&path)?;
         let path = path.strip_prefix(root.unchecked()).unwrap_or(&path).to_owned();
@@ -71,7 +72,7 @@ pub(crate) fn dir_entries(root: &RootedPath, dir: &Path) -> Result<Vec<TreeEntry
     Ok(sorted_entries(dir.unchecked())?.into_iter().filter_map(entry).collect())
 }
 
-/// `None` if it has just been removed.
+/// The type of the entry at `path`; `None` if the entry has just been removed.
 fn read_entry_kind(path: &Path) -> Option<TreeEntryKind> {
     let metadata = path.symlink_metadata().ok()?;
     if metadata.is_file() {
@@ -80,6 +81,7 @@ fn read_entry_kind(path: &Path) -> Option<TreeEntryKind> {
     if metadata.is_dir() {
         return Some(TreeEntryKind::Directory);
     }
+
     let target_kind = match path.metadata() {
         Ok(target) if target.is_file() => TargetKind::File,
         Ok(target) if target.is_dir() => TargetKind::Directory,

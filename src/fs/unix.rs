@@ -11,8 +11,7 @@ use std::os::unix::fs::{
 };
 use std::path::{Path, PathBuf};
 
-use crate::fs::fingerprint::Identity;
-use crate::fs::temp::ReadableBy;
+use crate::fs::system_types::{Identity, ReadableBy};
 
 /// Sets the mode of a new temporary file. The umask still applies.
 pub(super) fn set_mode(builder: &mut tempfile::Builder<'_, '_>, readable_by: ReadableBy) {
@@ -157,14 +156,14 @@ pub(super) fn identity(metadata: &Metadata) -> Identity {
     }
 }
 
-/// Text that differs for a copy of the directory `path`, and for a new one of the same name. It
-/// stays the same when files are added, if the file system knows times of creation.
+/// An identifier of the directory `path`. A copy or a recreated directory gets another identifier.
+/// Adding files does not change it, if the file system records creation times.
 pub(crate) fn dir_identity(path: &Path) -> io::Result<String> {
     let metadata = path.symlink_metadata()?;
     // Inode numbers alone are reused at once.
-    let time = creation_time(path).unwrap_or((metadata.ctime(), metadata.ctime_nsec()));
+    let (seconds, nanos) = creation_time(path).unwrap_or((metadata.ctime(), metadata.ctime_nsec()));
 
-    Ok(format!("{} {}.{}", metadata.ino(), time.0, time.1))
+    Ok(format!("{} {seconds}.{nanos}", metadata.ino()))
 }
 
 /// Seconds since 1970, and nanoseconds. The standard library does not report this with musl.
@@ -256,6 +255,7 @@ pub(super) fn reflink(from: &Path, to: &Path) -> io::Result<bool> {
     if share_blocks(&source, &target) {
         return Ok(true);
     }
+
     drop(target);
     std::fs::remove_file(to)?;
     Ok(false)
@@ -323,7 +323,7 @@ pub(super) fn try_fcntl_lock(file: &File) -> Result<(), TryLockError> {
 pub(super) fn mount_point(path: &Path) -> &Path {
     let device = |path: &Path| path.metadata().ok().map(|metadata| metadata.dev());
     let path_device = device(path);
-    path.ancestors().take_while(|it| device(it) == path_device).last().unwrap_or(path)
+    path.ancestors().take_while(|ancestor| device(ancestor) == path_device).last().unwrap_or(path)
 }
 
 /// The absolute path, with all links followed.
@@ -371,10 +371,10 @@ pub(super) fn try_lock_temp(file: &File) -> Result<(), TryLockError> {
     file.try_lock()
 }
 
-/// [`try_lock_temp`] does this.
+/// Does nothing: on Unix, [`try_lock_temp`] keeps other writers away.
 pub(super) fn deny_other_writers(_options: &mut OpenOptions) {}
 
-/// Any number of processes can open a file.
+/// Always `false`: on Unix, any number of processes can open a file.
 pub(super) fn is_sharing_violation(_error: &io::Error) -> bool {
     false
 }
@@ -394,7 +394,7 @@ pub(super) fn is_locking_unsupported(error: &io::Error) -> bool {
     error.kind() == io::ErrorKind::Unsupported || Errno::from_io_error(error) == Some(Errno::NOLCK)
 }
 
-/// Each name is that of a file.
+/// Always `false`: unlike Windows, Unix reserves no file names for devices or streams.
 pub(super) fn is_special_name(_name: &str) -> bool {
     false
 }
@@ -420,10 +420,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn files_in_different_directories_are_of_one_file_system() {
+    fn directory_and_its_parent_share_a_mount_point() {
         let root = tempfile::tempdir().unwrap();
         let below = root.path().join("below");
         std::fs::create_dir(&below).unwrap();
+
         assert_eq!(mount_point(&below), mount_point(root.path()));
         assert!(root.path().starts_with(mount_point(&below)));
     }
@@ -431,9 +432,11 @@ mod tests {
     #[test]
     fn swap_exchanges_two_directories() {
         let root = tempfile::tempdir().unwrap();
-        let (one, other) = (root.path().join("one"), root.path().join("other"));
+        let one = root.path().join("one");
+        let other = root.path().join("other");
         std::fs::create_dir(&one).unwrap();
         std::fs::write(&other, "file").unwrap();
+
         if swap(&one, &other).unwrap() {
             assert!(one.is_file() && other.is_dir());
         }

@@ -27,6 +27,7 @@ where
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }
+
     on_wait();
     loop {
         if let Some(value) = run_blocking(poll()).await? {
@@ -45,7 +46,8 @@ mod tests {
     use super::*;
 
     async fn count_notices(busy_polls: usize) -> (Result<usize, ()>, usize) {
-        let (polls, notices) = (Arc::new(AtomicUsize::new(0)), Cell::new(0));
+        let polls = Arc::new(AtomicUsize::new(0));
+        let notices = Cell::new(0);
         let poll = || {
             let polls = Arc::clone(&polls);
             move || {
@@ -53,6 +55,7 @@ mod tests {
                 Ok((poll == busy_polls).then_some(poll))
             }
         };
+
         let value = poll_until_ready(poll, || notices.set(notices.get() + 1)).await;
         (value, notices.get())
     }

@@ -16,9 +16,9 @@ const MAX_OPEN: usize = 8;
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct WalkLimits {
     /// The maximum number of components in a path below the root.
-    pub depth: usize,
+    pub(crate) depth: usize,
     /// The maximum number of files, directories and links.
-    pub entries: usize,
+    pub(crate) entries: usize,
 }
 
 impl Default for WalkLimits {
@@ -29,9 +29,9 @@ impl Default for WalkLimits {
 }
 
 /// Iterates over everything below the directory `root`, sorted by name, with each directory before
-/// its contents. `root` may be a symlink; those below it are listed and never followed.
+/// its contents. `root` may be a symlink; symlinks below it are listed and never followed.
 ///
-/// The walk continues after an error, unless that is about the number of entries.
+/// The walk continues after an error, unless it has exceeded [`WalkLimits::entries`].
 pub(crate) fn walk(root: &Path, limits: WalkLimits) -> DirWalk {
     DirWalk::new(root, limits, WalkDir::sort_by_file_name)
 }
@@ -62,13 +62,15 @@ impl DirWalk {
     /// towards the limit.
     pub(crate) fn exclude(&mut self, entry: &DirEntry) {
         self.count = self.count.saturating_sub(1);
-        if let Some(entries) = self.entries.as_mut().filter(|_| entry.file_type().is_dir()) {
+        if entry.file_type().is_dir()
+            && let Some(entries) = &mut self.entries
+        {
             entries.skip_current_dir();
         }
     }
 
     fn read_error(&self, error: walkdir::Error) -> DiskError {
-        let dir = error.path().filter(|it| *it != self.root).unwrap_or(&self.root).to_owned();
+        let dir = error.path().filter(|path| *path != self.root).unwrap_or(&self.root).to_owned();
         // Only a walk that follows links has other errors.
         let source = error.into_io_error().unwrap_or_else(|| io::ErrorKind::Other.into());
         DiskError::wrap("read the directory", &dir)(source)
@@ -81,6 +83,7 @@ impl Iterator for DirWalk {
     fn next(&mut self) -> Option<Self::Item> {
         let limit_error =
             |dir, limit| DiskError::wrap("read the directory", dir)(io::Error::other(limit));
+
         // Checked one step late, since the caller may have excluded the entry.
         if self.count > self.limits.entries && self.entries.take().is_some() {
             return Some(Err(limit_error(
@@ -88,16 +91,19 @@ impl Iterator for DirWalk {
                 WalkLimitError::Entries(self.limits.entries),
             )));
         }
+
         let entry = match self.entries.as_mut()?.next()? {
             Ok(entry) => entry,
             Err(error) => return Some(Err(self.read_error(error))),
         };
+
         self.count += 1;
         if entry.depth() > self.limits.depth {
             self.exclude(&entry);
             let dir = entry.path().parent().unwrap_or(&self.root);
             return Some(Err(limit_error(dir, WalkLimitError::Depth(self.limits.depth))));
         }
+
         Some(Ok(entry))
     }
 }
@@ -126,7 +132,7 @@ mod tests {
     }
 
     fn names(root: &Path, limits: WalkLimits) -> Result<Vec<String>, DiskError> {
-        walk(root, limits).map(|it| Ok(it?.relative_path().display().to_string())).collect()
+        walk(root, limits).map(|entry| Ok(entry?.relative_path().display().to_string())).collect()
     }
 
     #[test]
@@ -162,11 +168,13 @@ mod tests {
     fn excluded_entries_are_neither_entered_nor_counted() {
         let root = tree();
         let mut entries = walk(root.path(), WalkLimits { depth: 1, entries: 0 });
+
         let mut seen = 0;
         while let Some(entry) = entries.next() {
             entries.exclude(&entry.unwrap());
             seen += 1;
         }
+
         assert_eq!(seen, 3);
     }
 
@@ -175,7 +183,9 @@ mod tests {
         let root = tree();
         let mut entries = walk(root.path(), WalkLimits::default());
         entries.next().unwrap().unwrap();
+
         fs::remove_dir_all(root.path().join("a")).unwrap();
+
         assert_eq!(entries.flatten().count(), 2);
     }
 }

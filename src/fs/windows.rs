@@ -18,15 +18,15 @@ use std::io;
 use std::os::windows::fs::{FileExt, MetadataExt, OpenOptionsExt, symlink_file};
 use std::path::{Component, Path, PathBuf, Prefix};
 
-use crate::fs::fingerprint::Identity;
-use crate::fs::temp::ReadableBy;
+use crate::fs::system_types::{Identity, ReadableBy};
 
 const FILE_SHARE_READ: u32 = 1;
 const FILE_SHARE_DELETE: u32 = 4;
 const ERROR_TOO_MANY_OPEN_FILES: i32 = 4;
 const ERROR_SHARING_VIOLATION: i32 = 32;
 
-/// Below a shorter path, there is room for a temporary name within the limit of 260 characters.
+/// A path up to this length stays within the limit of 260 characters when a temporary name is
+/// appended.
 const MAX_PLAIN_PATH_LEN: usize = 200;
 
 pub(super) fn set_mode(_builder: &mut tempfile::Builder<'_, '_>, _readable_by: ReadableBy) {}
@@ -81,7 +81,7 @@ pub(super) fn sync_dir(_dir: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Links to files and to directories are of two kinds.
+/// Windows distinguishes links to files from links to directories.
 pub(super) fn symlink_like(target: &Path, model: &Path, link: &Path) -> io::Result<()> {
     if model.is_dir() { symlink_dir(target, link) } else { symlink_file(target, link) }
 }
@@ -135,8 +135,8 @@ pub(super) fn has_hard_links(_metadata: &Metadata) -> bool {
     false
 }
 
-/// The writer of a partial download keeps it open while it renames it, so nobody else has opened it
-/// before then.
+/// Only checks that `path` is a regular file. A writer keeps its partial download open until it has
+/// renamed it, so a file that could be opened has not been moved since.
 pub(super) fn is_same_file(_file: &File, path: &Path) -> bool {
     path.symlink_metadata().is_ok_and(|metadata| metadata.is_file())
 }
@@ -149,7 +149,7 @@ pub(crate) fn read_at(file: &File, buffer: &mut [u8], offset: u64) -> io::Result
     file.seek_read(buffer, offset)
 }
 
-/// [`deny_other_writers`] does this.
+/// Does nothing: on Windows, [`deny_other_writers`] marks the file as being in use.
 pub(super) fn try_lock_temp(_file: &File) -> Result<(), TryLockError> {
     Ok(())
 }
@@ -186,6 +186,7 @@ pub(super) fn mount_point(path: &Path) -> &Path {
 /// names whose end Windows strips.
 pub(super) fn is_special_name(name: &str) -> bool {
     const DEVICES: [&str; 6] = ["con", "prn", "aux", "nul", "conin$", "conout$"];
+
     let stem = name.split('.').next().unwrap_or(name).trim_end().to_ascii_lowercase();
     let numbered = ["com", "lpt"].iter().any(|device| {
         stem.strip_prefix(device).is_some_and(|rest| {
@@ -193,6 +194,7 @@ pub(super) fn is_special_name(name: &str) -> bool {
             matches!((rest.next(), rest.next()), (Some('0'..='9' | '¹' | '²' | '³'), None))
         })
     });
+
     numbered
         || DEVICES.contains(&stem.as_str())
         || name.contains(|c: char| matches!(c, ':' | '<' | '>' | '"' | '|' | '?' | '*') || c < ' ')
@@ -214,6 +216,7 @@ pub(crate) fn name_to_bytes(name: &OsStr) -> Option<&[u8]> {
 pub(crate) fn canonicalize(path: impl AsRef<Path>) -> io::Result<PathBuf> {
     let path = path.as_ref().canonicalize()?;
     let Some(text) = path.to_str() else { return Ok(path) };
+
     Ok(match prefix(&path) {
         Some(Prefix::VerbatimDisk(_)) => text.replacen(r"\\?\", "", 1).into(),
         Some(Prefix::VerbatimUNC(..)) => text.replacen(r"\\?\UNC\", r"\\", 1).into(),
@@ -229,9 +232,10 @@ pub(super) fn canonicalize_without_links(_path: &Path) -> Option<PathBuf> {
 /// A long path in the form `\\?\C:\…`, which has no limit of 260 characters.
 pub(super) fn extended_length(path: &Path) -> Cow<'_, Path> {
     let absolute = std::path::absolute(path).unwrap_or_default();
-    let Some(text) = absolute.to_str().filter(|it| it.len() > MAX_PLAIN_PATH_LEN) else {
+    let Some(text) = absolute.to_str().filter(|text| text.len() > MAX_PLAIN_PATH_LEN) else {
         return Cow::Borrowed(path);
     };
+
     Cow::Owned(match prefix(&absolute) {
         Some(Prefix::Disk(_)) => format!(r"\\?\{text}").into(),
         Some(Prefix::UNC(..)) => text.replacen(r"\\", r"\\?\UNC\", 1).into(),

@@ -32,6 +32,7 @@ pub(crate) fn write_all_atomically(files: &[(RootedPath, &[u8])]) -> Result<(), 
         temp.write_all(bytes).map_err(DiskError::wrap("write", path.unchecked()))?;
         Ok((temp, path))
     });
+
     TempFile::persist_all(written.collect::<Result<_, _>>()?)
 }
 
@@ -61,6 +62,7 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let path = RootedPath::new(root.path()).join("file");
         write_atomically(&path, b"a longer old text").unwrap();
+
         write_atomically(&path, b"new").unwrap();
         assert_eq!(std::fs::read(path.unchecked()).unwrap(), b"new");
     }
@@ -97,15 +99,15 @@ mod tests {
 
         let root = tempfile::tempdir().unwrap();
         let mode = |path: &std::path::Path| path.metadata().unwrap().permissions().mode() & 0o777;
-        let (public, private) = (
-            RootedPath::new(root.path()).join("public"),
-            RootedPath::new(root.path()).join("private"),
-        );
+        let public = RootedPath::new(root.path()).join("public");
+        let private = RootedPath::new(root.path()).join("private");
         // The umask of the machine applies, so compare with a file that the standard library
         // creates.
         std::fs::write(RootedPath::new(root.path()).join("usual").unchecked(), "").unwrap();
+
         write_atomically(&public, b"").unwrap();
         write_atomically_private(&private, b"").unwrap();
+
         assert_eq!(
             mode(public.unchecked()),
             mode(RootedPath::new(root.path()).join("usual").unchecked()) & 0o644
@@ -117,11 +119,13 @@ mod tests {
     #[test]
     fn replaces_a_link_instead_of_following_it() {
         let root = tempfile::tempdir().unwrap();
-        let (link, other) =
-            (RootedPath::new(root.path()).join("link"), RootedPath::new(root.path()).join("other"));
+        let link = RootedPath::new(root.path()).join("link");
+        let other = RootedPath::new(root.path()).join("other");
         std::fs::write(other.unchecked(), "theirs").unwrap();
         std::os::unix::fs::symlink(other.unchecked(), link.unchecked()).unwrap();
+
         write_atomically(&link, b"ours").unwrap();
+
         assert_eq!(std::fs::read(other.unchecked()).unwrap(), b"theirs");
         assert_eq!(std::fs::read(link.unchecked()).unwrap(), b"ours");
     }

@@ -44,6 +44,7 @@ impl FetchAttempts<'_> {
         if error.is_redirect() && self.git.publishing_client().is_some() {
             return self.follow_redirect(error).await;
         }
+
         match (self.remote.credentials, &self.git.terminal) {
             (GitCredentials::User, Some(terminal)) if error.may_need_prompt() => {
                 self.prompt = Some(terminal.acquire().await);
@@ -64,6 +65,7 @@ impl FetchAttempts<'_> {
         if self.redirects == MAX_REDIRECTS {
             return Err(source_errors::too_many_redirects(MAX_REDIRECTS).into());
         }
+
         let target = self.git.redirect_target(&self.remote).await?.ok_or(error)?;
         self.remote = self.git.prepare_remote(&self.remote.source.redirected_to(&target)?).await?;
         self.redirects += 1;
@@ -96,26 +98,31 @@ impl GitClient {
         if self.http.is_none() && !source.is_local() {
             return Err(GitError::Offline);
         }
+
         let user_remote = GitRemote::with_user_credentials(source);
         let Some(http) = self.publishing_client() else {
             return Ok(user_remote);
         };
+
         if source.is_local() {
             return match source.specified_by {
                 SpecifiedBy::User => Ok(user_remote),
                 SpecifiedBy::ThirdParty => Err(source_errors::local_path_in_download().into()),
             };
         }
+
         let url = source.fetch_url().ok_or_else(source_errors::bad_url)?;
         if !http.access_rules().allows_git_credentials(source.specified_by, &url) {
             return self.anonymous_remote(http, source, url).await;
         }
+
         let rewritten = self.apply_instead_of(&user_remote).await?;
         let mut restriction =
             restrict_to_url_config(rewritten.expose(), Some(self.user_config().await?));
         if self.bypasses_servers && rewritten == user_remote.address {
             restriction.push_str(&keep_url_config(rewritten.expose()));
         }
+
         Ok(user_remote.with_config(&restriction))
     }
 
@@ -124,10 +131,12 @@ impl GitClient {
         if remote.credentials == GitCredentials::Anonymous {
             return Ok(remote.address.clone());
         }
+
         let workspace = self.create_workspace(Some(remote)).await?;
         let arguments = ["ls-remote", "--get-url", "--", remote.address.expose()];
         let address = workspace.git(CommandKind::Remote, &arguments, GitInput::Nothing).await?;
         let address = String::from_utf8_lossy(&address);
+
         let host = remote.source.fetch_url().as_ref().and_then(host_and_port).unwrap_or_default();
         if self.bypasses_servers && address.contains(&format!("/git/{host}/")) {
             return Ok(remote.address.clone());
@@ -146,10 +155,12 @@ impl GitClient {
         let rewritten = self.apply_instead_of(&GitRemote::with_user_credentials(&source)).await?;
         let user_config = self.user_config().await?;
         let mut config = user_config.render_network_config(self.home.as_deref());
-        // A replacement counts only if it needs no credentials, as for a company's copy of a public
-        // server.
+
+        // Use the user's `insteadOf` replacement only if it needs no credentials, such as a
+        // company's copy of a public server.
         let replacement = Url::parse(rewritten.expose()).ok();
-        let replacement = replacement.filter(|it| is_http(it) && !it.authority().contains('@'));
+        let replacement = replacement
+            .filter(|candidate| is_http(candidate) && !candidate.authority().contains('@'));
         let address = match replacement {
             None if is_local_path(rewritten.expose()) => rewritten.expose().to_owned(),
             Some(replacement)
@@ -157,18 +168,24 @@ impl GitClient {
             {
                 replacement.into()
             }
-            // The source has chosen the host, or a part of its name.
+            // The source chose the host, or a part of its name, so the host must be checked.
             replacement => {
                 let url = replacement.unwrap_or(url);
                 config.push_str(&self.check_and_pin_addresses(http, &url).await?);
                 url.into()
             }
         };
+
         // Git would log in with the user's Kerberos ticket.
         config.push_str("[http]\n\temptyAuth = false\n");
         config.push_str(&restrict_to_url_config(&address, None));
-        let (address, config) = (Secret::new(address), Secret::new(config));
-        Ok(GitRemote { source, address, credentials: GitCredentials::Anonymous, config })
+
+        Ok(GitRemote {
+            source,
+            address: Secret::new(address),
+            credentials: GitCredentials::Anonymous,
+            config: Secret::new(config),
+        })
     }
 
     /// Fails if `url` leads to a private network that the user has not named. Returns the settings
@@ -178,6 +195,7 @@ impl GitClient {
         if !is_http(url) {
             return Err(GitError::credentials_not_allowed(url));
         }
+
         let admitted = http.check_access(url, SpecifiedBy::ThirdParty).await;
         let (access, mut addresses) = admitted.map_err(source_errors::request_failed)?;
         if access == AccessLevel::PublicNetwork {
@@ -187,6 +205,7 @@ impl GitClient {
                 addresses.push(Ipv4Addr::BROADCAST.into());
             }
         }
+
         Ok(pin_addresses_config(url, &addresses))
     }
 
@@ -215,7 +234,9 @@ impl GitClient {
         if supports_address_pinning(&version) {
             return Ok(());
         }
-        let (url, host) = (RedactedUrl::new(url), host_and_port(url).unwrap_or_default());
+
+        let host = host_and_port(url).unwrap_or_default();
+        let url = RedactedUrl::new(url);
         let error = format!("mirroring `{url}` needs git 2.37 or newer, found {version}");
         let hint = format!("update git, or pass `--allow-host {host}` if you trust that host");
         Err(ExitCode::Local.error(error).hint(hint).into())
@@ -226,10 +247,14 @@ impl GitClient {
         let Ok(mut url) = Url::parse(self.apply_instead_of(remote).await?.expose()) else {
             return Ok(None);
         };
+
         // A relative location would keep the login. Both calls succeed for a URL with a host.
-        let _ = (url.set_username(""), url.set_password(None));
+        let _ = url.set_username("");
+        let _ = url.set_password(None);
+
         let workspace = self.create_workspace(Some(remote)).await?;
         let trace = workspace.trace(&["ls-remote", "--", workspace.address(), "HEAD"]).await?;
+
         let headers = trace.lines().filter_map(|line| line.split_once("Recv header: "));
         let mut fields = headers.filter_map(|(_, header)| header.split_once(':'));
         let location = fields.rfind(|(name, _)| name.eq_ignore_ascii_case("location"));
@@ -237,9 +262,11 @@ impl GitClient {
         let Some(mut next) = next.filter(|next| next.path().ends_with(INFO_REFS_PATH)) else {
             return Ok(None);
         };
+
         let path = next.path().trim_end_matches(INFO_REFS_PATH).to_owned();
         next.set_path(&path);
         next.set_query(None);
+
         if next.scheme() != "https" && next.scheme() != url.scheme() {
             let reason = if is_http(&next) {
                 "it leads from https to an unencrypted connection"
@@ -252,6 +279,7 @@ impl GitClient {
             )
             .into());
         }
+
         Ok(Some(next))
     }
 }
@@ -264,14 +292,18 @@ impl GitClient {
 /// read one for a matching URL.
 fn restrict_to_url_config(address: &str, user_config: Option<&GitUserConfig>) -> String {
     // Git prefers the setting with the longest matching URL.
-    let scopes = user_config.into_iter().flat_map(|it| it.http_urls_with("followredirects"));
+    let scopes =
+        user_config.into_iter().flat_map(|config| config.http_urls_with("followredirects"));
     let sections = scopes.map(|url| format!("http {}", quote(url))).chain(["http".to_owned()]);
-    let lines = sections.flat_map(|it| ["[".into(), it, "]\n\tfollowRedirects = false\n".into()]);
+    let lines =
+        sections.flat_map(|section| ["[".into(), section, "]\n\tfollowRedirects = false\n".into()]);
     let redirects: String = lines.collect();
+
     if uses_remote_helper(address) {
         // The user's program chooses the addresses.
         return redirects;
     }
+
     let address = quote(address);
     format!(
         "{redirects}[http {address}]\n\tnoEPSV = false\n[http]\n\tnoEPSV = {FOREIGN_URL_MARKER}\n"
@@ -298,10 +330,12 @@ fn pin_addresses_config(url: &Url, addresses: &[IpAddr]) -> String {
     else {
         return String::new();
     };
+
     let addresses: Vec<String> = addresses.iter().map(ToString::to_string).collect();
     // Settings for a host also apply to its name with a final dot, which is looked up separately.
     let dotted =
         url.domain().map(|host| host.strip_suffix('.').map_or(format!("{host}."), str::to_owned));
+
     let resolve_entry =
         |host| format!("[http]\n\tcurloptResolve = {host}:{port}:{}\n", addresses.join(","));
     [host].into_iter().chain(dotted.as_deref()).map(resolve_entry).collect()

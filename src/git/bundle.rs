@@ -27,10 +27,12 @@ impl GitClient {
     ) -> Result<GitRepository, GitError> {
         let is_sha256 = sample.is_some_and(|id| id.to_string().len() == SHA256_ID_LEN);
         let format = if is_sha256 { "--object-format=sha256" } else { "--object-format=sha1" };
+
         let repository =
             GitRepository { workspace: self.create_workspace(None).await?, head: None };
         repository.run(&["init", "--quiet", "--template=", format], String::new()).await?;
         repository.run(&["config", "transfer.hideRefs", "refs/remotes"], String::new()).await?;
+
         Ok(repository)
     }
 
@@ -47,7 +49,7 @@ impl GitClient {
         }
     }
 
-    /// Fetches those `objects` that `repository` lacks from `source`, with their history.
+    /// Fetches `objects` and their history from `source`, unless `repository` already has them.
     pub(crate) async fn fetch_objects(
         &self,
         repository: &mut GitRepository,
@@ -60,6 +62,7 @@ impl GitClient {
         if missing.is_empty() {
             return Ok(());
         }
+
         let mut attempts = self.start_attempts(source).await?;
         loop {
             self.prepare(&mut repository.workspace, attempts.remote()).await?;
@@ -72,16 +75,18 @@ impl GitClient {
 }
 
 impl GitRepository {
-    /// Adds the objects of a bundle. Those that it builds on must be there.
+    /// Adds the objects of a bundle. The repository must have the bundle's prerequisites.
     pub(crate) async fn add_bundle(&self, path: &Path) -> Result<(), GitError> {
         let path = path.to_owned();
-        let pack = run_blocking(move || open_pack(&path).map_err(DiskError::wrap("read", &path)));
-        let (arguments, pack) = (["index-pack", "--stdin", "--fix-thin"], pack.await?);
+        let pack =
+            run_blocking(move || open_pack(&path).map_err(DiskError::wrap("read", &path))).await?;
+
+        let arguments = ["index-pack", "--stdin", "--fix-thin"];
         self.workspace.git(CommandKind::Local, &arguments, GitInput::File(pack)).await.map(drop)
     }
 
-    /// Replaces all refs. `head` is `refs/heads/NAME` or a commit. Branches also get the names that they
-    /// have in a clone, which clients of this repository do not see.
+    /// Replaces all refs. `head` is `refs/heads/NAME` or a commit. Each branch also gets a
+    /// remote-tracking ref, as in a clone. These are hidden from clients of this repository.
     pub(crate) fn set_refs(
         &mut self,
         refs: &BTreeMap<String, CommitId>,
@@ -89,31 +94,35 @@ impl GitRepository {
     ) -> Result<(), GitError> {
         let mut text = String::new();
         for (name, object) in refs.iter().filter(|(name, _)| is_branch_or_tag(name)) {
-            let in_clone =
-                name.strip_prefix(BRANCH_PREFIX).map(|it| format!("refs/remotes/origin/{it}"));
+            let in_clone = name
+                .strip_prefix(BRANCH_PREFIX)
+                .map(|branch| format!("refs/remotes/origin/{branch}"));
             for name in [name].into_iter().chain(&in_clone) {
                 let _ = writeln!(text, "{object} {name}");
             }
         }
-        self.head =
-            head.and_then(|it| parse_head(it).or_else(|| parse_head(&format!("ref: {it}"))));
+
+        self.head = head.and_then(|target| {
+            parse_head(target).or_else(|| parse_head(&format!("ref: {target}")))
+        });
         let head = match &self.head {
             Some(Head::Branch(name)) => format!("ref: {BRANCH_PREFIX}{name}\n"),
             Some(Head::Commit(commit)) => format!("{commit}\n"),
             None => format!("ref: {BRANCH_PREFIX}no-default-branch\n"),
         };
+
         let dir = self.workspace.git_dir();
         write_private(&dir.join("packed-refs"), &text)?;
         Ok(write_private(&dir.join("HEAD"), &head)?)
     }
 
-    /// Fails unless the repository has every object that its refs lead to.
+    /// Fails unless the repository has every object that is reachable from its refs.
     pub(crate) async fn check_connectivity(&self) -> Result<(), GitError> {
         let arguments = ["fsck", "--no-progress", "--no-dangling", "--connectivity-only"];
         self.run(&arguments, String::new()).await.map(drop)
     }
 
-    /// Whether the `known` objects lead to all of `objects`.
+    /// Whether all of `objects` are reachable from the `known` objects.
     pub(crate) async fn leads_to<'o>(
         &self,
         known: impl IntoIterator<Item = &'o CommitId>,
@@ -129,8 +138,10 @@ impl GitRepository {
         &self,
         known: impl IntoIterator<Item = &'o CommitId>,
     ) -> Result<RootedPath, GitError> {
-        let (path, input) = (self.workspace.clone_dir().join("new.bundle"), lines("^", known));
+        let path = self.workspace.clone_dir().join("new.bundle");
         let name = path.unchecked().to_string_lossy();
+
+        let input = lines("^", known);
         // With one thread, writers that start from the same state usually make the same file.
         let arguments = [
             "-c",
@@ -143,6 +154,7 @@ impl GitRepository {
             "--tags",
             "--stdin",
         ];
+
         self.run(&arguments, input).await?;
         Ok(path.clone())
     }
@@ -167,6 +179,7 @@ fn lines<'o>(prefix: &str, objects: impl IntoIterator<Item = &'o CommitId>) -> S
 fn open_pack(path: &Path) -> io::Result<File> {
     let mut reader = BufReader::new(File::open(path)?);
     while reader.skip_until(b'\n')? > 1 {}
+
     let start = reader.stream_position()?;
     let mut file = reader.into_inner();
     file.seek(SeekFrom::Start(start))?;

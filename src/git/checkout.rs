@@ -21,10 +21,9 @@ use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs;
 use crate::fs::{DiskError, RootedPath, SafePath, run_blocking};
 use crate::git::checkout_job::CheckoutJob;
-use crate::git::client::GitClient;
+use crate::git::client::{GitClient, LfsPointers};
 use crate::git::command::GitWorkspace;
 use crate::git::error::GitError;
-use crate::git::lfs::LfsPointers;
 use crate::git::repository::{GitRepository, require_utf8};
 use crate::git::source::GitSource;
 use crate::git::source_errors;
@@ -62,7 +61,7 @@ struct SizeCounter {
 impl GitClient {
     /// Writes the files of `source` with all submodules to the empty directory `dest`, and returns
     /// their commit.
-    pub async fn fetch_module(
+    pub(crate) async fn fetch_module(
         &self,
         source: GitSource,
         dest: &RootedPath,
@@ -79,6 +78,7 @@ impl GitClient {
             repository.remove().await;
             root_commit.get_or_insert(commit);
         }
+
         Ok(root_commit.ok_or_else(source_errors::bad_url)?)
     }
 }
@@ -114,12 +114,15 @@ impl GitCheckout {
     ) -> Result<(), GitError> {
         let TreeListing { submodules, has_gitmodules, has_attributes, .. } =
             TreeListing::read(repository, commit, &mut self.usage).await?;
+
         let dir = self.prepare_dir(job.submodule_path.clone()).await?;
         self.write_files_limited(&repository.workspace, dir.unchecked(), &commit.to_string())
             .await?;
+
         if has_attributes && repository.workspace.lfs_config.is_empty() {
             self.lfs_pointers.check(&repository.workspace, &job.source, dir.unchecked()).await?;
         }
+
         if has_gitmodules && !submodules.is_empty() {
             let gitmodules = repository.read_submodules(dir.unchecked()).await?;
             for (path, commit) in submodules {
@@ -129,6 +132,7 @@ impl GitCheckout {
                 }
             }
         }
+
         Ok(())
     }
 
@@ -142,13 +146,16 @@ impl GitCheckout {
         let mut writing = pin!(workspace.write_files(dir, commit));
         loop {
             let written = tokio::time::timeout(POLL_INTERVAL, &mut writing).await;
+
             let lfs_dir = workspace.git_dir().join(LFS_DIR);
-            let (dirs, limits) = ([self.dest.clone(), lfs_dir], self.usage.limits);
+            let dirs = [self.dest.clone(), lfs_dir];
+            let limits = self.usage.limits;
             let is_within =
                 move || dirs.iter().all(|dir| is_within_limits(dir.unchecked(), limits));
             if !run_blocking(is_within).await {
                 return Err(too_large(limits));
             }
+
             if let Ok(written) = written {
                 return written;
             }
@@ -168,6 +175,7 @@ impl GitCheckout {
             );
             return Err(ExitCode::Verification.error(error).into());
         }
+
         let submodule_path = match &parent.submodule_path {
             Some(parent_path) => format!("{parent_path}/{path}"),
             None => path.to_owned(),
@@ -185,17 +193,20 @@ impl GitCheckout {
         let Some(submodule_path) = submodule_path else {
             return Ok(self.dest.clone());
         };
+
         let outside_error = || {
             let error = OutsidePackageError(submodule_path.clone());
             GitError::SubmoduleOutside(Diagnostic::from_error(ExitCode::Verification, &error))
         };
         let path: SafePath = submodule_path.parse().map_err(|_| outside_error())?;
         let dir = self.dest.join(path.to_path(Path::new("")));
+
         let prepared = run_blocking(move || {
             let is_free = !dir.checked_exists()? || fs::is_empty_or_missing(dir.unchecked())?;
             fs::create_dir_all(&dir)?;
             Ok::<_, DiskError>((dir, is_free))
         });
+
         match prepared.await? {
             (dir, true) => Ok(dir),
             (_, false) => Err(outside_error()),
@@ -250,6 +261,7 @@ impl<'c> TreeListing<'c> {
                 self.parse_entry(&entry)?;
             }
         }
+
         Ok(())
     }
 
@@ -260,15 +272,21 @@ impl<'c> TreeListing<'c> {
         if path.split('/').count() > ModuleLimits::MAX_DEPTH {
             return Err(GitError::bad_source("it has a file with too many parent directories"));
         }
+
         self.has_gitmodules |= path == ".gitmodules" && head.starts_with("100");
         self.has_attributes |= path.rsplit('/').next() == Some(".gitattributes");
+
         let mut fields = head.split_whitespace().skip(1);
-        let (kind, object, size) = (fields.next(), fields.next(), fields.next());
+        let kind = fields.next();
+        let object = fields.next();
+        let size = fields.next();
+
         self.usage.add(size.and_then(|size| size.parse().ok()))?;
         if let (Some("commit"), Some(Ok(commit))) = (kind, object.map(str::parse)) {
             require_utf8(bytes)?;
             self.submodules.push((path.to_owned(), commit));
         }
+
         Ok(())
     }
 }
@@ -281,6 +299,7 @@ impl SizeCounter {
     fn add(&mut self, bytes: Option<u64>) -> Result<(), GitError> {
         self.entries += 1;
         self.bytes = self.bytes.saturating_add(bytes.unwrap_or_default());
+
         let limits = self.limits;
         if self.entries > limits.entries || self.bytes > limits.bytes {
             return Err(too_large(limits));
@@ -298,7 +317,6 @@ fn too_large(limits: ModuleLimits) -> GitError {
 
 #[cfg(test)]
 mod tests {
-
     use super::*;
     use crate::git::command::{CommandKind, GitInput};
 
@@ -327,15 +345,19 @@ mod tests {
         );
         let limits = |entries, bytes| ModuleLimits { bytes, entries };
         let expected = vec![("x/y z".to_owned(), COMMIT.parse().unwrap())];
+
         for cut in 0..text.len() {
             let (head, tail) = text.split_at(cut);
             let actual = submodules(&[head, tail], limits(3, 12));
             assert_eq!(actual, Some(expected.clone()), "{cut}");
         }
+
         assert_eq!(submodules(&[&text], limits(2, 12)), None);
         assert_eq!(submodules(&[&text], limits(3, 11)), None);
+
         let deep = format!("100644 blob {COMMIT} 1\t{}x\0", "d/".repeat(100));
         assert_eq!(submodules(&[&deep], limits(3, 12)), None);
+
         let long = format!("100644 blob {COMMIT} 1\t{}", "x".repeat(9000));
         assert_eq!(submodules(&[&long], limits(3, 12)), None);
     }
@@ -349,6 +371,7 @@ mod tests {
             String::from_utf8(output).unwrap()
         };
         git(&["init", "--quiet", "--template="], GitInput::Nothing).await;
+
         let file = |name: &str, text: &str| {
             format!("M 100644 inline {name}\ndata {}\n{text}\n", text.len())
         };
@@ -356,10 +379,10 @@ mod tests {
         let files = file(".gitattributes", attributes) + &file("main.tf", text);
         let import = GitInput::from_text(format!("{commit}{files}"));
         git(&["fast-import", "--quiet"], import).await;
+
         let commit = git(&["rev-parse", "refs/heads/main"], GitInput::Nothing).await;
         let commit = commit.trim().parse().unwrap();
-        let head = None;
-        (GitRepository { workspace, head }, commit)
+        (GitRepository { workspace, head: None }, commit)
     }
 
     #[tokio::test]
@@ -378,10 +401,12 @@ mod tests {
             let source = GitSource::parse("https://h.example/a.git").unwrap();
             let mut checkout = GitCheckout::new(source, &RootedPath::new(root.path()), limits);
             let job = checkout.next_job().unwrap();
+
             let result = checkout.check_out(&job, &repository, &commit).await;
+
             let is_too_large = result
                 .as_ref()
-                .is_err_and(|it| it.to_string().starts_with("the repository exceeds"));
+                .is_err_and(|error| error.to_string().starts_with("the repository exceeds"));
             assert_eq!(is_too_large, is_refused, "{attributes}: {result:?}");
         }
     }

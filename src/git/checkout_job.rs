@@ -6,7 +6,7 @@ use crate::git::source::GitSource;
 #[derive(Debug, Clone)]
 pub(crate) struct CheckoutJob {
     /// The repository and the requested ref.
-    pub source: GitSource,
+    pub(crate) source: GitSource,
     /// The directory of a submodule; `None` for the main repository.
     pub(super) submodule_path: Option<String>,
     /// The number of repositories above this one.

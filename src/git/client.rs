@@ -13,7 +13,6 @@ use crate::git::command::{
     CLONE_DIR, CommandKind, GitInput, GitWorkspace, ServerAccess, write_private,
 };
 use crate::git::error::GitError;
-use crate::git::lfs::LfsPointers;
 use crate::git::local_repository::create_sanitized_view;
 use crate::git::prompt::PromptTerminal;
 use crate::git::remote::{GitCredentials, GitRemote};
@@ -25,34 +24,41 @@ use crate::secret::Secret;
 
 const LIST_ARGUMENTS: [&str; 3] = ["config", "--null", "--list"];
 
+/// What to do if a checkout has git-lfs pointers in place of its large files.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum LfsPointers {
+    Warn,
+    Refuse,
+}
+
 /// Runs the `git` program. The default value is offline and never prompts.
 #[derive(Debug, Clone)]
 pub struct GitClient {
     /// The client whose access rules apply to git's servers; `None` with `--offline`.
-    pub http: Option<Client>,
+    pub(crate) http: Option<Client>,
     /// Where the user runs the command. Relative paths in the user's settings start here.
-    pub working_dir: PathBuf,
+    pub(crate) working_dir: PathBuf,
     /// The user's home directory, to expand `~/` in settings for an anonymous git.
-    pub home: Option<PathBuf>,
+    pub(crate) home: Option<PathBuf>,
     /// `GIT_SSH_COMMAND`, to which the `sshkey` of a source is added.
-    pub ssh_command: Option<String>,
+    pub(crate) ssh_command: Option<String>,
     /// Passwords from `.netrc` and from the proxy variables, to mask in git's messages.
-    pub secrets: Vec<Secret>,
+    pub(crate) secrets: Vec<Secret>,
     /// `None` if git cannot prompt.
-    pub terminal: Option<PromptTerminal>,
+    pub(crate) terminal: Option<PromptTerminal>,
     /// The user's git settings, loaded on first use. Clones share them.
-    pub user_config: Arc<OnceCell<GitUserConfig>>,
+    pub(crate) user_config: Arc<OnceCell<GitUserConfig>>,
     /// The directory for temporary repositories.
-    pub temp_dir: PathBuf,
+    pub(crate) temp_dir: PathBuf,
     /// How long a server may send nothing.
-    pub stall_timeout: Duration,
+    pub(crate) stall_timeout: Duration,
     /// The maximum size of a repository with its history, in bytes.
-    pub max_repository_size: u64,
+    pub(crate) max_repository_size: u64,
     /// Whether to ignore the user's `insteadOf` rules that lead to `provender serve`. A server
     /// whose user is also its client would fetch from itself.
-    pub bypasses_servers: bool,
+    pub(crate) bypasses_servers: bool,
     /// Applies to modules that are packed for a mirror, or checked out from one.
-    pub mirrored_lfs_pointers: LfsPointers,
+    pub(crate) mirrored_lfs_pointers: LfsPointers,
 }
 
 impl Default for GitClient {
@@ -83,13 +89,8 @@ impl GitClient {
     ) -> Result<GitWorkspace, GitError> {
         let mut workspace = self.create_empty_workspace().await?;
         let filters = self.user_config().await?.keys_with_prefix("filter.");
-        let disabled = |key: &str| {
-            format!(
-                "{key}={}",
-                if key.rsplit('.').next() == Some("required") { "false" } else { "" }
-            )
-        };
-        workspace.disabled_filters = filters.map(disabled).collect();
+        workspace.disabled_filters = filters.map(disable_filter).collect();
+
         if let Some(remote) = remote {
             self.prepare(&mut workspace, remote).await?;
         }
@@ -109,7 +110,10 @@ impl GitClient {
             }
             GitCredentials::Anonymous => String::new(),
         };
-        let (client, remote, dir) = (self.clone(), remote.clone(), workspace.dir.path().clone());
+
+        let client = self.clone();
+        let remote = remote.clone();
+        let dir = workspace.dir.path().clone();
         workspace.access =
             run_blocking(move || client.write_server_access(&remote, config, &dir)).await?;
         workspace.access.secrets.extend(user_config.secrets());
@@ -131,13 +135,16 @@ impl GitClient {
                 tracing::info!("{error}: {}", error.source);
             }
         });
+
         let dir = TempDir::create_private_in(&temp_dir)?;
         crate::fs::create_dir_all(&dir.path().join(CLONE_DIR))?;
+
         // Promise 1: `git clone` prefers a directory such as `https:/HOST/PATH` to the server.
         let has_no_colon = fs::read_dir(&self.working_dir).map(|entries| {
             entries.flatten().all(|entry| !entry.file_name().as_encoded_bytes().contains(&b':'))
         });
         let is_safe = has_no_colon.unwrap_or(false);
+
         Ok(GitWorkspace {
             working_dir: if is_safe {
                 self.working_dir.clone()
@@ -167,6 +174,7 @@ impl GitClient {
             // Keeps a server from redirecting to an unencrypted connection.
             config.push_str("[protocol \"http\"]\n\tallow = user\n");
         }
+
         let view = dir.join("view");
         crate::fs::remove_dir_all(&view)?;
         if create_sanitized_view(&remote.source, &view)? {
@@ -174,8 +182,10 @@ impl GitClient {
             config.push_str(&keep_url_config(&url));
             address = Secret::new(url);
         }
+
         let file = dir.join("settings");
         write_private(&file, &config)?;
+
         Ok(ServerAccess {
             secrets: [self.secrets.clone(), secrets_in_address(address.expose())].concat(),
             address: Some(address),
@@ -198,9 +208,11 @@ impl GitClient {
             let ssh = self.ssh_command.as_deref().unwrap_or("ssh");
             environment.push(("GIT_SSH_COMMAND", format!("{ssh} -i '{file}'").into()));
         }
+
         if self.http.is_none() {
             environment.push(("GIT_ALLOW_PROTOCOL", "file".into()));
         }
+
         if remote.credentials == GitCredentials::Anonymous {
             let home = dir.join("home");
             crate::fs::create_dir_all(&home)?;
@@ -209,6 +221,7 @@ impl GitClient {
             environment.extend(homes);
             environment.push(("GIT_CONFIG_NOSYSTEM", "1".into()));
         }
+
         Ok(environment)
     }
 
@@ -224,6 +237,7 @@ impl GitClient {
         if !all.iter().any(|(key, _)| key.starts_with("includeif.gitdir")) {
             return Ok(GitUserConfig { all, checkout_only: Vec::new() });
         }
+
         // The tools clone into the checkout. Git also matches the condition against the unresolved
         // text of `GIT_DIR`, so it can name the private repository by a path through the checkout.
         workspace
@@ -233,17 +247,21 @@ impl GitClient {
         let outside_checkout = parse_config_list(
             &workspace.git_in_working_dir(&LIST_ARGUMENTS, repository.unchecked()).await?,
         );
+
         let in_checkout = path_through(&self.working_dir, &self.download_path(&workspace)?);
         let all =
             parse_config_list(&workspace.git_in_working_dir(&LIST_ARGUMENTS, &in_checkout).await?);
-        let is_added =
-            |it: &&ConfigEntry| !outside_checkout.contains(it) && !it.0.starts_with("include");
+
+        let is_added = |entry: &&ConfigEntry| {
+            let (key, _) = entry;
+            !outside_checkout.contains(entry) && !key.starts_with("include")
+        };
         let checkout_only = all.iter().filter(is_added).cloned().collect();
         Ok(GitUserConfig { all, checkout_only })
     }
 
     /// A path to the repository of `workspace` that matches the user's settings for the tools'
-    /// download directory. A server leaves those out, since they may lead to itself.
+    /// download directory. A server skips these settings, since they may point git at the server.
     fn download_path(&self, workspace: &GitWorkspace) -> Result<PathBuf, DiskError> {
         let repository = workspace.git_dir();
         if self.bypasses_servers {
@@ -256,10 +274,18 @@ impl GitClient {
     }
 }
 
+/// The setting that turns off `key`, which has the form `filter.NAME.VARIABLE`.
+fn disable_filter(key: &str) -> String {
+    let value = if key.rsplit('.').next() == Some("required") { "false" } else { "" };
+    format!("{key}={value}")
+}
+
 /// A path to the absolute `target` that starts with `dir`.
 fn path_through(dir: &Path, target: &Path) -> PathBuf {
     let dir = crate::fs::real_path(dir).unwrap_or_else(|_| dir.to_owned());
-    let is_name = |it: &Component<'_>| matches!(it, Component::Normal(_) | Component::ParentDir);
+    let is_name = |component: &Component<'_>| {
+        matches!(component, Component::Normal(_) | Component::ParentDir)
+    };
     let up = dir.components().filter(is_name).map(|_| Component::ParentDir);
     dir.components().chain(up).chain(target.components().filter(is_name)).collect()
 }
@@ -281,6 +307,7 @@ mod tests {
         let workspace = client.create_workspace(None).await.unwrap();
         let packs = workspace.git_dir().join("objects/pack");
         fs::create_dir_all(packs.unchecked()).unwrap();
+
         for (sent, is_too_much) in [("abc", false), ("abcd", true)] {
             fs::write(packs.join("tmp_pack_1").unchecked(), sent).unwrap();
             let error = workspace.wait_for_limit(&LastActivity::now(), "clone").await;

@@ -87,13 +87,13 @@ const CREDENTIAL_VARIABLES: [&str; 10] = [
 ];
 
 /// Even a list of all branches and tags has only a few megabytes.
-const OUTPUT_CAP: usize = 64 << 20;
+const MAX_OUTPUT_LEN: usize = 64 << 20;
 /// Servers with ssh drop some of the connections if more than ten begin at once.
 static CONNECTIONS: Semaphore = Semaphore::const_new(8);
 /// How often to check the progress.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Enough for the headers of a few responses.
-const TRACE_CAP: u64 = 4 << 20;
+const MAX_TRACE_LEN: u64 = 4 << 20;
 
 const STALL_HINT: &str = "try again later, or raise the limit with `PROVENDER_STALL_TIMEOUT=5m`";
 
@@ -118,8 +118,8 @@ pub(crate) struct GitWorkspace {
 /// How git accesses the server of a source.
 #[derive(Debug, Default)]
 pub(super) struct ServerAccess {
-    /// The address to fetch from; for a repository on the local disk, that of its view, see
-    /// `local_repository`.
+    /// The address to fetch from. For a repository on the local disk, this is the address of its
+    /// sanitized view (see `local_repository`).
     pub(super) address: Option<Secret>,
     /// `None` without a server.
     pub(super) credentials: Option<GitCredentials>,
@@ -205,13 +205,14 @@ impl GitWorkspace {
     ) -> Result<Vec<u8>, GitError> {
         let mut output = Vec::new();
         let mut collect = |chunk: &[u8]| {
-            if output.len() + chunk.len() > OUTPUT_CAP {
+            if output.len() + chunk.len() > MAX_OUTPUT_LEN {
                 let error = "the output of `git` exceeded the size limit";
                 return Err(ExitCode::Remote.error(error).into());
             }
             output.extend_from_slice(chunk);
             Ok(())
         };
+
         self.run(command, kind, input, &mut collect).await?;
         Ok(output)
     }
@@ -232,12 +233,14 @@ impl GitWorkspace {
         let mut command = self.command(arguments);
         command.env("GIT_TRACE_CURL", file.unchecked());
         command.env("GIT_TRACE_CURL_NO_DATA", "1");
+
         let sink: OutputSink<'_> = &mut |_| Ok(());
         let run = self.run(&mut command, CommandKind::Remote, GitInput::Nothing, sink);
         if let Err(error) = run.await {
             tracing::debug!("{error}");
         }
-        let trace = crate::fs::read_capped(file.unchecked(), TRACE_CAP)?;
+
+        let trace = crate::fs::read_capped(file.unchecked(), MAX_TRACE_LEN)?;
         Ok(String::from_utf8_lossy(&trace).into_owned())
     }
 
@@ -246,11 +249,13 @@ impl GitWorkspace {
         let filters = self.disabled_filters.iter().chain(&self.lfs_config).map(String::as_str);
         let links = cfg!(unix).then_some("core.symlinks=true");
         let config = CHECKOUT_CONFIG.into_iter().chain(links).chain(filters);
+
         let mut command = self.command(&[]);
         command.args(config.flat_map(|setting| ["-c", setting]));
         command.args(["read-tree", "--reset", "-u", commit]).env("GIT_WORK_TREE", work_tree);
         command.env("GIT_ATTR_NOSYSTEM", "1").env_remove("GIT_ATTR_SOURCE");
         command.env_remove("GIT_LFS_SKIP_SMUDGE");
+
         let sink: OutputSink<'_> = &mut |_| Ok(());
         tokio::select! {
             written = self.run(&mut command, CommandKind::Local, GitInput::Nothing, sink) => written,
@@ -263,6 +268,7 @@ impl GitWorkspace {
         let mut last = None;
         loop {
             tokio::time::sleep(self.stall_timeout).await;
+
             let dirs = [work_tree.to_owned(), self.git_dir().join("lfs").unchecked().to_owned()];
             let size = run_blocking(move || dirs.map(|dir| dir_size(&dir, 1))).await;
             if last.replace(size) == Some(size) {
@@ -283,22 +289,28 @@ impl GitWorkspace {
     #[expect(clippy::disallowed_methods, reason = "every run of git starts here")]
     pub(super) fn command(&self, arguments: &[&str]) -> Command {
         let mut command = Command::new("git");
-        let is_anonymous = self.access.credentials == Some(GitCredentials::Anonymous);
-        let credentials = CREDENTIAL_VARIABLES.iter().filter(|_| is_anonymous);
-        for variable in LOCAL_VARIABLES.iter().chain(credentials) {
+        for variable in LOCAL_VARIABLES {
             command.env_remove(variable);
         }
+        if self.access.credentials == Some(GitCredentials::Anonymous) {
+            for variable in CREDENTIAL_VARIABLES {
+                command.env_remove(variable);
+            }
+        }
+
         if !self.may_prompt() {
             // In its own process group, a program would wait for the terminal forever.
             command.env("GIT_TERMINAL_PROMPT", "0").env("GCM_INTERACTIVE", "never");
             command.env("SSH_ASKPASS_REQUIRE", "force");
         }
+
         for setting in BASE_CONFIG {
             command.args(["-c", setting]);
         }
         if let Some(config) = &self.access.config_file {
             command.arg("-c").arg(format!("include.path={}", config.display()));
         }
+
         command
             .args(arguments)
             .current_dir(self.dir.path().unchecked())
@@ -333,6 +345,7 @@ impl GitWorkspace {
         };
         command.stdin(stdin);
         command.stdout(Stdio::piped()).stderr(Stdio::piped());
+
         let no_git = |source| GitError::no_git(&source);
         let _connection = match kind {
             CommandKind::Local => None,
@@ -342,11 +355,14 @@ impl GitWorkspace {
                 CONNECTIONS.acquire().await.ok()
             }
         };
+
         let start =
             if self.may_prompt() { ProcessTree::spawn_in_foreground } else { ProcessTree::spawn };
         let mut git = start(command).map_err(no_git)?;
         let stdin = git.child.stdin.take();
-        let (stdout, stderr) = (git.child.stdout.take(), git.child.stderr.take());
+        let stdout = git.child.stdout.take();
+        let stderr = git.child.stderr.take();
+
         let last_activity = LastActivity::now();
         let mut stderr_tail = Stderr::default();
         let work = async {
@@ -358,6 +374,7 @@ impl GitWorkspace {
             )?;
             git.child.wait().await.map_err(no_git)
         };
+
         let status = tokio::select! {
             status = work => status?,
             error = self.wait_for_limit(&last_activity, &subcommand_name), if kind == CommandKind::Remote => return Err(error),
@@ -365,15 +382,19 @@ impl GitWorkspace {
         if status.success() {
             return Ok(());
         }
-        let message =
-            Some(stderr_tail.into_message(&self.access.secrets)).filter(|it| !it.is_empty());
-        let message = message.unwrap_or_else(|| status.to_string());
+
+        let mut message = stderr_tail.into_message(&self.access.secrets);
+        if message.is_empty() {
+            message = status.to_string();
+        }
+
         if message.contains(FOREIGN_URL_MARKER) {
             let error =
                 format!("stopped `git {subcommand_name}`: the server sent it to another address");
             let hint = "this redirect is suspicious; report it to the server's operator";
             return Err(ExitCode::Verification.error(error).hint(hint).into());
         }
+
         Err(GitError::from_failure(subcommand_name, message, self.dir.path().unchecked()))
     }
 
@@ -386,21 +407,23 @@ impl GitWorkspace {
     ) -> GitError {
         let mut size = 0;
         loop {
-            let now = self.size().await;
-            if now > self.max_repository_size {
+            let current_size = self.size().await;
+            if current_size > self.max_repository_size {
                 let gibibytes = self.max_repository_size >> 30;
                 return ExitCode::Verification
                     .error(format!("the repository exceeds {gibibytes} GiB including its history"))
                     .hint("add `depth=1` to the module source to fetch only the newest commit")
                     .into();
             }
-            if now != size {
-                size = now;
+
+            if current_size != size {
+                size = current_size;
                 last_activity.touch();
             }
             if last_activity.last().elapsed() >= self.stall_timeout && !self.may_prompt() {
                 return self.stall_error(subcommand_name);
             }
+
             tokio::time::sleep(POLL_INTERVAL.min(self.stall_timeout)).await;
         }
     }
@@ -409,7 +432,9 @@ impl GitWorkspace {
     /// directory.
     pub(super) async fn size(&self) -> u64 {
         const BLOCK: u64 = 4 << 10;
-        let [objects, refs] = ["objects", "refs"].map(|it| self.git_dir().join(it));
+
+        let objects = self.git_dir().join("objects");
+        let refs = self.git_dir().join("refs");
         run_blocking(move || dir_size(objects.unchecked(), 0) + dir_size(refs.unchecked(), BLOCK))
             .await
     }
@@ -449,7 +474,7 @@ impl LastActivity {
 fn dir_size(dir: &Path, extra: u64) -> u64 {
     let entries = walk(dir, WalkLimits::default()).flatten();
     let metadata = entries.filter_map(|entry| entry.metadata().ok());
-    metadata.map(|it| if it.is_dir() { extra } else { extra + it.len() }).sum()
+    metadata.map(|metadata| if metadata.is_dir() { extra } else { extra + metadata.len() }).sum()
 }
 
 async fn write_stdin(stdin: Option<ChildStdin>, text: Option<Vec<u8>>) -> Result<(), GitError> {
@@ -468,6 +493,7 @@ async fn read_stream(
     let Some(mut stream) = stream else {
         return Ok(());
     };
+
     let mut buffer = vec![0; 32 << 10];
     loop {
         let count = stream.read(&mut buffer).await;
@@ -475,6 +501,7 @@ async fn read_stream(
         if count == 0 {
             return Ok(());
         }
+
         last_activity.touch();
         sink(&buffer[..count])?;
     }

@@ -15,7 +15,7 @@ use crate::http::host_and_port;
 
 /// Why a repository cannot be fetched, read or checked out.
 #[derive(Debug, thiserror::Error)]
-pub enum GitError {
+pub(crate) enum GitError {
     #[error("the package must be downloaded, but `--offline` forbids that")]
     Offline,
     /// Git exited with an error.
@@ -75,14 +75,15 @@ impl GitError {
     pub(crate) fn no_such_ref(reference: &str) -> Self {
         let message = format!("the repository has no branch, tag or commit `{reference}`");
         let error = ExitCode::NotFound.error(message);
-        if reference.len() < 40 && reference.bytes().all(|it| it.is_ascii_hexdigit()) {
+        if reference.len() < 40 && reference.bytes().all(|byte| byte.is_ascii_hexdigit()) {
             return error.hint("a short commit id can be ambiguous; use the full one").into();
         }
+
         error.with_hints(GitErrorKind::NoRef.classify().hints).into()
     }
 
     /// The error for a tag that has another commit in the mirror.
-    pub fn moved_tag(tag: &str) -> Self {
+    pub(crate) fn moved_tag(tag: &str) -> Self {
         ExitCode::Verification
             .error(format!("the tag `{tag}` has moved since it was mirrored"))
             .hint("ask the publisher why; to accept the moved tag, run again with `--replace`")

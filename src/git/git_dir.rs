@@ -19,6 +19,7 @@ pub(crate) fn pack_names(dir: &Path) -> Result<Vec<String>, DiskError> {
     if !is_dir(dir) {
         return Ok(Vec::new());
     }
+
     let mut names = fs::file_names(dir)?;
     names.retain(|name| is_pack(name));
     names.sort_unstable();
@@ -28,7 +29,9 @@ pub(crate) fn pack_names(dir: &Path) -> Result<Vec<String>, DiskError> {
 /// Whether a file name is `pack-HEX.pack`.
 pub(crate) fn is_pack(name: &str) -> bool {
     let digits = name.strip_prefix("pack-").and_then(|name| name.strip_suffix(".pack"));
-    digits.is_some_and(|it| !it.is_empty() && it.bytes().all(|byte| byte.is_ascii_hexdigit()))
+    digits.is_some_and(|digits| {
+        !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_hexdigit())
+    })
 }
 
 /// Like `Path::is_dir`, but `false` for a symlink.

@@ -27,8 +27,8 @@ pub(crate) struct IgnoredFile {
 }
 
 impl GitClient {
-    /// Those of `files` that are ignored and not tracked, in a directory that is not ignored itself.
-    /// They are relative to the absolute path `work_tree`, and need not exist.
+    /// Finds the `files` that are ignored and not tracked, unless their whole directory is ignored.
+    /// `files` are relative to the absolute path `work_tree`, and need not exist.
     ///
     /// Like `git check-ignore`, fails if no rule matches any of them.
     pub(crate) async fn ignored_files(
@@ -56,6 +56,7 @@ impl GitClient {
                 ignored.push(IgnoredFile { path: work_tree.join(file), gitignore });
             }
         }
+
         Ok(ignored)
     }
 

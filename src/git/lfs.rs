@@ -11,7 +11,7 @@ use url::Url;
 
 use crate::diagnostic::ExitCode;
 use crate::fs::{ReadRoot, run_blocking};
-use crate::git::client::GitClient;
+use crate::git::client::{GitClient, LfsPointers};
 use crate::git::command::{CommandKind, GitInput, GitWorkspace};
 use crate::git::error::GitError;
 use crate::git::remote::is_http;
@@ -25,8 +25,8 @@ const FILTER_KEYS: [&str; 3] = ["filter.lfs.smudge", "filter.lfs.clean", "filter
 /// A lock and the package cache need all files, even those that the user's settings exclude.
 const FETCH_ALL_CONFIG: [&str; 2] = ["lfs.fetchinclude=", "lfs.fetchexclude="];
 
-/// From a storage that the user's repositories share, a module would get any file whose digest it
-/// names.
+/// Keeps downloads in the private repository. If the user's repositories share a storage, a module
+/// could otherwise get any file in it by naming its digest.
 const PRIVATE_STORAGE_CONFIG: &str = "lfs.storage=lfs";
 
 /// Makes git-lfs fail if it has anything to download.
@@ -35,18 +35,11 @@ const OFFLINE_CONFIG: &str = "lfs.url=file:///not/available/offline";
 /// Moves a filter into the clone, which has none of the repository's files.
 const CD_TO_CLONE: &str = r#"cd "$GIT_DIR/.." && export GIT_WORK_TREE="$PWD" || exit;"#;
 
-const ATTRIBUTES_CAP: u64 = 1 << 20;
+const MAX_ATTRIBUTES_LEN: u64 = 1 << 20;
 
 /// A pointer is at most this long, and has this first line (the specification of git-lfs).
 const MAX_POINTER_LEN: u64 = 1024;
 const POINTER_VERSION: &[u8] = b"version https://git-lfs.github.com/spec/v1";
-
-/// What to do if a checkout has pointers in place of its large files.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum LfsPointers {
-    Warn,
-    Refuse,
-}
 
 impl GitClient {
     /// Enables git-lfs for the checkout of `commit`, if the user has set it up.
@@ -58,6 +51,7 @@ impl GitClient {
         if self.publishing_client().is_some() {
             return Ok(());
         }
+
         let settings = self.user_config().await?;
         let filters = FILTER_KEYS.into_iter();
         let wrap_filter = |key| {
@@ -67,21 +61,27 @@ impl GitClient {
         if filters.is_empty() {
             return Ok(());
         }
+
         let server = read_lfs_url(workspace, commit).await;
         let text = server.map(|url| format!("[lfs]\n\turl = {}\n", quote(url.as_str())));
         workspace.write_to_clone(".lfsconfig", &text.unwrap_or_default())?;
+
         filters.extend(FETCH_ALL_CONFIG.map(str::to_owned));
         filters.push(PRIVATE_STORAGE_CONFIG.to_owned());
         let required = settings.value("filter.lfs.required");
         filters.extend(required.map(|value| format!("filter.lfs.required={value}")));
-        filters.extend(self.http.is_none().then(|| OFFLINE_CONFIG.to_owned()));
+        if self.http.is_none() {
+            filters.push(OFFLINE_CONFIG.to_owned());
+        }
+
         workspace.lfs_config = filters;
         Ok(())
     }
 
     /// Whether the checkout in `dir` may have pointers in place of its large files.
-    pub async fn has_lfs_pointers(&self, dir: &Path) -> bool {
-        let has_lfs = |it: &GitUserConfig| FILTER_KEYS.iter().any(|key| it.value(key).is_some());
+    pub(crate) async fn has_lfs_pointers(&self, dir: &Path) -> bool {
+        let has_lfs =
+            |config: &GitUserConfig| FILTER_KEYS.iter().any(|key| config.value(key).is_some());
         let accepts_pointers = self.mirrored_lfs_pointers == LfsPointers::Warn;
 
         uses_lfs(dir) && (accepts_pointers || !self.user_config().await.is_ok_and(has_lfs))
@@ -100,8 +100,9 @@ async fn read_lfs_url(workspace: &GitWorkspace, commit: &CommitId) -> Option<Url
 }
 
 fn uses_lfs(dir: &Path) -> bool {
-    let attributes = ReadRoot::new(dir).read_capped(&dir.join(".gitattributes"), ATTRIBUTES_CAP);
-    attributes.is_ok_and(|it| String::from_utf8_lossy(&it).contains("filter=lfs"))
+    let attributes =
+        ReadRoot::new(dir).read_capped(&dir.join(".gitattributes"), MAX_ATTRIBUTES_LEN);
+    attributes.is_ok_and(|content| String::from_utf8_lossy(&content).contains("filter=lfs"))
 }
 
 impl LfsPointers {

@@ -43,12 +43,14 @@ pub(crate) fn create_sanitized_view(
     if !source.is_local() {
         return Ok(false);
     }
+
     let Some((repository, head)) = find_git_dir(source) else {
         let error = format!("there is no git repository at `{}`", source.url);
         let hint = "check the path in the module source";
         return Err(ExitCode::NotFound.error(error).hint(hint).into());
     };
     let repository = fs::real_path(&repository).map_err(DiskError::wrap("read", &repository))?;
+
     fs::create_dir_all(&view.join("objects"))?;
     for name in fs::file_names(&repository.join("objects"))? {
         // `info` is skipped, since it can include the objects of other repositories (promise 5).
@@ -57,24 +59,27 @@ pub(crate) fn create_sanitized_view(
             fs::link_dir(&repository.join(&relative), &view.join(&relative))?;
         }
     }
+
     // `git clone --reference` borrows objects, as on many CI runners. No commit can write to `.git`.
     if repository.ends_with(".git") && is_file(&repository.join(ALTERNATES_FILE)) {
         let objects = repository.join("objects");
         fs::create_dir_all(&view.join("objects/info"))?;
         fs::write_atomically(&view.join(ALTERNATES_FILE), objects.as_os_str().as_encoded_bytes())?;
     }
+
     if is_dir(&repository.join(LFS_OBJECTS_DIR)) {
         fs::create_dir_all(&view.join("lfs"))?;
         fs::link_dir(&repository.join(LFS_OBJECTS_DIR), &view.join(LFS_OBJECTS_DIR))?;
     }
+
     copy_loose_refs(&repository.join("refs"), &view.join("refs"))?;
-    for (list, file) in
-        REF_LIST_FILES.map(|it| (it, repository.join(it))).into_iter().chain([("HEAD", head)])
-    {
+    let ref_lists = REF_LIST_FILES.map(|name| (name, repository.join(name)));
+    for (list, file) in ref_lists.into_iter().chain([("HEAD", head)]) {
         if is_file(&file) {
             fs::write_atomically(&view.join(list), &fs::read_capped(&file, MAX_FILE_SIZE)?)?;
         }
     }
+
     write_view_config(&repository, view)?;
     Ok(true)
 }
@@ -91,9 +96,11 @@ pub(super) fn write_view_config(repository: &Path, view: &RootedPath) -> Result<
 /// they could point to any file.
 fn copy_loose_refs(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
     fs::create_dir_all(to)?;
+
     let mut entries = fs::walk(from, fs::WalkLimits::default());
     while let Some(entry) = entries.next().transpose()? {
-        let (kind, copy) = (entry.file_type(), to.join(entry.relative_path()));
+        let kind = entry.file_type();
+        let copy = to.join(entry.relative_path());
         if entry.file_name().to_str().is_none() || (kind.is_dir() && entry.depth() > MAX_REF_DEPTH)
         {
             entries.exclude(&entry);
@@ -103,19 +110,23 @@ fn copy_loose_refs(from: &Path, to: &RootedPath) -> Result<(), DiskError> {
             fs::write_atomically(&copy, &fs::read_capped(entry.path(), MAX_REF_FILE_SIZE)?)?;
         }
     }
+
     Ok(())
 }
 
-/// The directory with the objects and refs, and the file `HEAD`. A worktree has that elsewhere.
+/// The directory with the objects and refs, and the path of the file `HEAD`. A worktree keeps its
+/// `HEAD` in another directory.
 fn find_git_dir(source: &GitSource) -> Option<(PathBuf, PathBuf)> {
     let path = source.url.get("file://".len()..)?;
-    let path = path.strip_prefix("localhost").filter(|it| it.starts_with('/')).unwrap_or(path);
+    let path = path.strip_prefix("localhost").filter(|rest| rest.starts_with('/')).unwrap_or(path);
     let path = String::from_utf8(unescape(path)?).ok()?;
+
     SUFFIXES.iter().find_map(|suffix| {
         let dir = PathBuf::from(format!("{path}{suffix}"));
         let dir = read_path_file(&dir, "gitdir: ").unwrap_or(dir);
         let head = dir.join("HEAD");
         let dir = read_path_file(&dir.join("commondir"), "").unwrap_or(dir);
+
         let is_repository =
             is_file(&head) && is_dir(&dir.join("objects")) && is_dir(&dir.join("refs"));
         is_repository.then_some((dir, head))
@@ -124,7 +135,11 @@ fn find_git_dir(source: &GitSource) -> Option<(PathBuf, PathBuf)> {
 
 /// The path after `prefix` in `file`, by which a worktree or submodule names its repository.
 pub(super) fn read_path_file(file: &Path, prefix: &str) -> Option<PathBuf> {
-    let text = is_file(file).then(|| fs::read_capped(file, MAX_REF_FILE_SIZE))?.ok()?;
+    if !is_file(file) {
+        return None;
+    }
+
+    let text = fs::read_capped(file, MAX_REF_FILE_SIZE).ok()?;
     let path = str::from_utf8(&text).ok()?.strip_prefix(prefix)?;
     Some(file.parent()?.join(path.trim_end()))
 }

@@ -6,8 +6,8 @@
 use crate::git::command::{CommandKind, GitInput};
 use crate::git::error::GitError;
 use crate::git::refs::{BRANCH_PREFIX, DEFAULT_BRANCH_ALIASES, Head, TAG_PREFIX};
-use crate::git::repository::GitRepository;
-use crate::git::source::GitSource;
+use crate::git::repository::{CommitLookup, GitRepository};
+use crate::git::source::{CommitScope, GitSource, LockedCommit};
 use crate::hash::CommitId;
 
 /// Where a clone has the branches of its origin.
@@ -19,43 +19,6 @@ const BRANCH_SPELLINGS: [&str; 6] =
 
 /// Like `--unshallow`, but also valid if the clone already has the whole history.
 const WHOLE_HISTORY: &str = "--depth=2147483647";
-
-/// The commit that a module lock has for a source.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct LockedCommit {
-    pub id: CommitId,
-    pub scope: CommitScope,
-}
-
-/// Where the locked commit of a branch may be.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum CommitScope {
-    /// Anywhere, so that a force push breaks nothing as long as the server has the commit.
-    Repository,
-    /// In the history of the branch, for a lock that is not trusted (promise 3). Hosts also serve
-    /// the commits of forks and pull requests.
-    Branch,
-}
-
-impl LockedCommit {
-    /// A commit from a lock file or a catalog that is obeyed.
-    pub(crate) fn trusted(id: &CommitId) -> Self {
-        Self { id: id.clone(), scope: CommitScope::Repository }
-    }
-}
-
-/// The commit to check out for a source.
-#[derive(Debug)]
-pub(crate) enum CommitLookup {
-    /// The locked commit of a branch, or else the commit of the ref.
-    Found(CommitId),
-    /// The ref is a branch at `tip`, and the locked commit is not within its scope.
-    MissingLocked {
-        tip: CommitId,
-        locked: LockedCommit,
-    },
-    NoSuchRef,
-}
 
 impl GitRepository {
     /// Looks for the commit to check out for `source`. Makes no requests.

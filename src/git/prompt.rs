@@ -1,7 +1,7 @@
 //! The terminal on which git and ssh ask for passwords, passphrases and new host keys.
 //!
-//! Many clones run at once, so each first runs without a terminal. One that fails because it needs
-//! input runs again, with exclusive use of the terminal.
+//! Many clones run at once, so each first runs without a terminal. If a clone fails because it
+//! needs input, it runs again with exclusive use of the terminal.
 
 use std::fmt;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ static TERMINAL_LOCK: Mutex<()> = Mutex::const_new(());
 
 /// The user's terminal, which one git process at a time may use for prompts.
 #[derive(Clone)]
-pub struct PromptTerminal {
+pub(crate) struct PromptTerminal {
     show_progress: Arc<dyn Fn(bool) + Send + Sync>,
 }
 
@@ -24,7 +24,7 @@ pub(crate) struct PromptGuard {
 
 impl PromptTerminal {
     /// `show_progress` hides the progress bars with `false`, and shows them again with `true`.
-    pub fn new(show_progress: impl Fn(bool) + Send + Sync + 'static) -> Self {
+    pub(crate) fn new(show_progress: impl Fn(bool) + Send + Sync + 'static) -> Self {
         Self { show_progress: Arc::new(show_progress) }
     }
 

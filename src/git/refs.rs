@@ -60,12 +60,15 @@ impl Refs {
     pub(crate) fn parse(text: &str) -> Self {
         let mut refs = Self::default();
         for (object, name) in text.lines().filter_map(|line| line.split_once(['\t', ' '])) {
-            if let Some(branch) = name.strip_suffix("\tHEAD").filter(|_| object == "ref:") {
+            if object == "ref:"
+                && let Some(branch) = name.strip_suffix("\tHEAD")
+            {
                 refs.head = parse_branch(branch);
             } else if let Ok(object) = object.parse() {
                 refs.add(name, object);
             }
         }
+
         refs
     }
 
@@ -93,6 +96,7 @@ impl Refs {
         let Some(reference) = &source.reference else {
             return self.head_commit();
         };
+
         match (self.commit(BRANCH_PREFIX, reference), self.commit(TAG_PREFIX, reference)) {
             (Some(commit), None) | (None, Some(commit)) => Some(commit),
             (None, None) | (Some(_), Some(_)) => None,
@@ -146,7 +150,11 @@ pub(crate) fn parse_head(text: &str) -> Option<Head> {
 }
 
 fn parse_branch(name: &str) -> Option<Head> {
-    let branch = name.strip_prefix(BRANCH_PREFIX).filter(|_| is_valid_ref_name(name))?;
+    if !is_valid_ref_name(name) {
+        return None;
+    }
+
+    let branch = name.strip_prefix(BRANCH_PREFIX)?;
     Some(Head::Branch(branch.to_owned()))
 }
 
@@ -199,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn names_that_git_does_not_accept_are_left_out() {
+    fn invalid_ref_names_are_skipped() {
         for name in [
             "refs/heads/a b",
             "refs/heads/../../config",

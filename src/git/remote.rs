@@ -8,7 +8,8 @@ use crate::git::source::GitSource;
 use crate::git::user_config::quote;
 use crate::secret::Secret;
 
-/// Git prints this if a server has sent it to another address, see `restrict_to_url_config`.
+/// An invalid value for `http.noEPSV`. Git fails and prints it if a server sends git to another
+/// address, see `restrict_to_url_config`.
 pub(crate) const FOREIGN_URL_MARKER: &str = "beyond-the-fence";
 
 /// The credentials that git may use.
@@ -16,9 +17,9 @@ pub(crate) const FOREIGN_URL_MARKER: &str = "beyond-the-fence";
 pub(crate) enum GitCredentials {
     /// The user's settings and environment. Git cannot prompt.
     User,
-    /// The same, and git can prompt on the terminal.
+    /// The user's settings and environment. Git can prompt on the terminal.
     Interactive,
-    /// None, and of the user's settings only those for proxies and trusted certificates.
+    /// No credentials. Git only gets the user's settings for proxies and trusted certificates.
     Anonymous,
 }
 
@@ -36,14 +37,21 @@ pub(crate) struct GitRemote {
 impl GitRemote {
     pub(super) fn with_user_credentials(source: &GitSource) -> Self {
         let address = source.address_with_credentials();
-        // For `includeIf "hasconfig:remote.*.url:…"`, which only a clone would meet otherwise.
+
+        // Define a remote, so that the user's `includeIf "hasconfig:remote.*.url:…"` applies to
+        // every command, and not only to `git clone`.
         let mut config = format!("[remote \"source\"]\n\turl = {}\n", quote(address.expose()));
         if source.credentials.as_ref().is_some_and(|login| login.password.is_some()) {
             // Promise 2: git would store the source's password in the user's credential helpers.
             config.push_str("[credential]\n\thelper =\n");
         }
-        let (credentials, config) = (GitCredentials::User, Secret::new(config));
-        Self { source: source.clone(), address, credentials, config }
+
+        Self {
+            source: source.clone(),
+            address,
+            credentials: GitCredentials::User,
+            config: Secret::new(config),
+        }
     }
 
     pub(super) fn with_config(self, extra: &str) -> Self {

@@ -8,14 +8,13 @@ use crate::git::client::GitClient;
 use crate::git::command::{CommandKind, GitInput, GitWorkspace};
 use crate::git::error::GitError;
 use crate::git::git_dir::pack_names;
-use crate::git::locked_commit::CommitLookup;
 use crate::git::refs::{DEFAULT_BRANCH_ALIASES, Head, Refs, parse_head};
 use crate::git::remote::GitRemote;
-use crate::git::source::GitSource;
+use crate::git::source::{GitSource, LockedCommit};
 use crate::hash::CommitId;
 
 /// The maximum size of the file `HEAD`.
-const HEAD_CAP: u64 = 64 << 10;
+const MAX_HEAD_LEN: u64 = 64 << 10;
 
 /// A private clone without a working tree. It is deleted when dropped.
 #[derive(Debug)]
@@ -23,6 +22,19 @@ pub(crate) struct GitRepository {
     pub(crate) workspace: GitWorkspace,
     /// The default branch or commit.
     pub(crate) head: Option<Head>,
+}
+
+/// The commit to check out for a source.
+#[derive(Debug)]
+pub(crate) enum CommitLookup {
+    /// The locked commit of a branch, or else the commit of the ref.
+    Found(CommitId),
+    /// The ref is a branch at `tip`, and the locked commit is not within its scope.
+    MissingLocked {
+        tip: CommitId,
+        locked: LockedCommit,
+    },
+    NoSuchRef,
 }
 
 impl GitClient {
@@ -47,26 +59,32 @@ impl GitClient {
     }
 
     async fn clone_remote(&self, remote: &GitRemote) -> Result<GitRepository, GitError> {
-        let (workspace, source) = (self.create_workspace(Some(remote)).await?, &remote.source);
+        let workspace = self.create_workspace(Some(remote)).await?;
+        let source = &remote.source;
+
         let mut arguments = vec!["clone", "--progress", "--no-checkout"];
         arguments.extend(["--template=", "--origin=origin", "--no-local"]);
-        let depth = source.depth.filter(|_| source.commit().is_none());
+
+        let depth = if source.commit().is_none() { source.depth } else { None };
         let depth = depth.map(|depth| format!("--depth={depth}"));
-        let branch = source.reference.as_ref().filter(|_| depth.is_some());
+        let branch = if depth.is_some() { source.reference.as_ref() } else { None };
         // As one argument with its option, a ref cannot be mistaken for an option.
-        let branch = branch.map(|it| format!("--branch={it}"));
+        let branch = branch.map(|name| format!("--branch={name}"));
         arguments.extend(depth.as_deref());
         arguments.extend(branch.as_deref());
+
         let dir = workspace.clone_dir();
         let dir = dir.unchecked().to_string_lossy();
         arguments.extend(["--", workspace.address(), &dir]);
+
         match workspace.git(CommandKind::Remote, &arguments, GitInput::Nothing).await {
             Err(error) if branch.is_some() && error.is_missing_ref() => {
                 return Err(not_a_branch_or_tag_error(source));
             }
             cloned => cloned?,
         };
-        let head = fs::read_capped(workspace.git_dir().join("HEAD").unchecked(), HEAD_CAP)?;
+
+        let head = fs::read_capped(workspace.git_dir().join("HEAD").unchecked(), MAX_HEAD_LEN)?;
         let head = parse_head(require_utf8(&head)?);
         let repository = GitRepository { workspace, head };
         repository.check_indexes().await?;
@@ -75,11 +93,15 @@ impl GitClient {
 
     /// The current commit of the source; `None` if only a clone can resolve it, as for short
     /// commits.
-    pub async fn current_commit(&self, source: &GitSource) -> Result<Option<CommitId>, GitError> {
+    pub(crate) async fn current_commit(
+        &self,
+        source: &GitSource,
+    ) -> Result<Option<CommitId>, GitError> {
         let reference = source.reference.as_deref().unwrap_or("HEAD");
         // The commit of a tag is listed only if requested by name.
         let peeled = format!("{reference}^{{}}");
         let names = [reference, &peeled];
+
         let workspace = self.create_workspace(Some(&self.prepare_remote(source).await?)).await?;
         Ok(list_remote_refs(&workspace, &["--quiet"], &names).await?.resolve(source))
     }
@@ -120,6 +142,7 @@ pub(crate) async fn list_remote_refs(
     arguments.extend(options);
     arguments.extend(["--", workspace.address()]);
     arguments.extend(names);
+
     let output = workspace.git(CommandKind::Remote, &arguments, GitInput::Nothing).await?;
     Ok(Refs::parse(&String::from_utf8_lossy(&output)))
 }
@@ -129,8 +152,8 @@ impl GitRepository {
     /// means a branch or tag with that name. As in git, a submodule's commit is fetched if no
     /// branch or tag leads to it.
     ///
-    /// A locked branch has its locked commit. If that is not available, it has its tip, which the
-    /// module lock then rejects.
+    /// A locked branch resolves to its locked commit. If that commit is not available, the branch
+    /// resolves to its tip, which the module lock then rejects.
     pub(crate) async fn resolve_commit(&self, job: &CheckoutJob) -> Result<CommitId, GitError> {
         let source = &job.source;
 
@@ -156,8 +179,9 @@ impl GitRepository {
         self.first_commit(&self.candidate_refs(source), source.commit().as_ref()).await
     }
 
-    /// The commit of the first of `names` that has one. With an `id`, that must be the object's
-    /// own: in a repository with ids of another length, a branch or tag can have that name.
+    /// The commit of the first name in `names` that resolves to a commit. If `id` is given, the
+    /// object must have that id: in a repository with ids of another length, the same text can be
+    /// the name of a branch or tag.
     pub(super) async fn first_commit(
         &self,
         names: &[String],
@@ -167,12 +191,17 @@ impl GitRepository {
         let input = GitInput::from_text(lines.collect());
         let arguments = ["cat-file", "--batch-check"];
         let output = self.workspace.git(CommandKind::Local, &arguments, input).await?;
+
         let output = String::from_utf8_lossy(&output);
         let output: Vec<&str> = output.lines().collect();
         let mut commits = output.chunks(2).filter_map(|lines| {
             let &[object, commit] = lines else { return None };
             let is_requested_object = id.is_none_or(|id| object.starts_with(&format!("{id} ")));
-            let (commit, _) = commit.split_once(" commit ").filter(|_| is_requested_object)?;
+            if !is_requested_object {
+                return None;
+            }
+
+            let (commit, _) = commit.split_once(" commit ")?;
             commit.parse().ok()
         });
         Ok(commits.next())
@@ -181,10 +210,10 @@ impl GitRepository {
     /// The names that git may have for the ref of `source`, in the order in which `git checkout`
     /// tries them.
     fn candidate_refs(&self, source: &GitSource) -> Vec<String> {
-        let branch = |name: &str| format!("refs/remotes/origin/{name}");
         if let Some(commit) = source.commit() {
             return vec![commit.to_string()];
         }
+
         match &source.reference {
             // A clone with a limited depth has only this ref.
             Some(_) if source.depth.is_some() => vec!["HEAD".to_owned()],
@@ -192,7 +221,7 @@ impl GitRepository {
             Some(name) if DEFAULT_BRANCH_ALIASES.contains(&&**name) => {
                 vec![name.clone(), self.head_ref()]
             }
-            Some(name) => vec![name.clone(), branch(name)],
+            Some(name) => vec![name.clone(), format!("refs/remotes/origin/{name}")],
             None => vec![self.head_ref()],
         }
     }
@@ -202,7 +231,7 @@ impl GitRepository {
         let is_default =
             |branch| matches!(name.strip_suffix(branch), Some("" | "heads/" | "refs/heads/"));
         ["HEAD", "@"].contains(&name)
-            || matches!(&self.head, Some(Head::Branch(it)) if is_default(&**it))
+            || matches!(&self.head, Some(Head::Branch(branch)) if is_default(&**branch))
     }
 
     fn head_ref(&self) -> String {
@@ -230,13 +259,17 @@ impl GitRepository {
     }
 
     /// Compares downloaded indexes with their packs. Some versions of git keep the index of a plain
-    /// web server, which can list any content under any id. Those that git has made itself are
-    /// read-only.
+    /// web server, which can list any content under any id. Indexes that git has built itself are
+    /// read-only, and are skipped.
     pub(super) async fn check_indexes(&self) -> Result<(), GitError> {
         let dir = self.workspace.git_dir().join("objects/pack");
         for name in pack_names(dir.unchecked())? {
             let pack = dir.unchecked().join(name);
-            if !pack.with_extension("idx").metadata().is_ok_and(|it| it.permissions().readonly()) {
+            if !pack
+                .with_extension("idx")
+                .metadata()
+                .is_ok_and(|index| index.permissions().readonly())
+            {
                 let arguments = ["index-pack", "--verify", &pack.to_string_lossy()];
                 match self.workspace.git(CommandKind::Local, &arguments, GitInput::Nothing).await {
                     Err(GitError::Failed { .. }) => return Err(bad_index_error()),
@@ -244,6 +277,7 @@ impl GitRepository {
                 };
             }
         }
+
         Ok(())
     }
 

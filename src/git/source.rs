@@ -17,7 +17,6 @@ use url::Url;
 
 use crate::address::{Organisation, encode_pairs, query_pairs, unescape};
 use crate::git::error::GitError;
-use crate::git::locked_commit::LockedCommit;
 use crate::git::source_errors;
 use crate::hash::CommitId;
 use crate::http::SpecifiedBy;
@@ -32,27 +31,51 @@ pub(crate) const SCHEMES: [&str; 7] = ["file", "git", "http", "https", "ssh", "g
 pub struct GitSource {
     /// The URL of the repository, without credentials and without the query keys for `terraform`
     /// and `tofu`.
-    pub url: String,
+    pub(crate) url: String,
     /// A branch, tag or commit.
-    pub reference: Option<String>,
+    pub(crate) reference: Option<String>,
     /// The commit to check out instead of the tip, if the ref is a branch.
-    pub locked: Option<LockedCommit>,
+    pub(crate) locked: Option<LockedCommit>,
     /// The number of commits to fetch; `None` for the whole history.
-    pub depth: Option<u64>,
+    pub(crate) depth: Option<u64>,
     /// The credentials in an http(s) URL.
-    pub credentials: Option<UrlCredentials>,
+    pub(crate) credentials: Option<UrlCredentials>,
     /// The private key for ssh.
     pub(crate) ssh_key: Option<Secret>,
     /// The address to fetch from if it is not `url`: the target of a redirect, or a submodule's
     /// `USER@HOST:PATH`. Such a path is relative to the home directory, which a URL cannot express.
     pub(crate) fetch_address: Option<String>,
     /// Who specified the source.
-    pub specified_by: SpecifiedBy,
+    pub(crate) specified_by: SpecifiedBy,
+}
+
+/// The commit that a module lock has for a source.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct LockedCommit {
+    pub(crate) id: CommitId,
+    pub(crate) scope: CommitScope,
+}
+
+/// Where the locked commit of a branch may be.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum CommitScope {
+    /// Anywhere, so that a force push breaks nothing as long as the server has the commit.
+    Repository,
+    /// In the history of the branch, for a lock that is not trusted (promise 3). Hosts also serve
+    /// the commits of forks and pull requests.
+    Branch,
+}
+
+impl LockedCommit {
+    /// A commit from a trusted lock file or catalog.
+    pub(crate) fn trusted(id: &CommitId) -> Self {
+        Self { id: id.clone(), scope: CommitScope::Repository }
+    }
 }
 
 /// The credentials in a URL.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct UrlCredentials {
+pub(crate) struct UrlCredentials {
     /// As in the URL, with its escapes.
     encoded: Secret,
     pub(crate) user: String,
@@ -62,7 +85,7 @@ pub struct UrlCredentials {
 
 impl GitSource {
     /// Parses the URL of `module`. Fails if git or ssh could misread a part of it.
-    pub fn from_module(module: &SpecifiedModule) -> Result<Self, GitError> {
+    pub(crate) fn from_module(module: &SpecifiedModule) -> Result<Self, GitError> {
         Ok(Self { specified_by: module.specified_by, ..Self::parse(module.module.url())? })
     }
 
@@ -75,6 +98,7 @@ impl GitSource {
                 "its query is followed by a fragment; write `#` as `%23`",
             ));
         }
+
         let (address, credentials) = split_credentials(address)?;
         let mut pairs =
             query_pairs(query).ok_or_else(|| GitError::bad_source("its query cannot be parsed"))?;
@@ -83,39 +107,43 @@ impl GitSource {
             pairs.retain(|(name, _)| name != key);
             first.filter(|value| !value.is_empty())
         };
+
         if take("checksum").is_some() {
             return Err(source_errors::checksum_of_directory().into());
         }
         if take("archive").is_some_and(|value| !matches!(value.as_str(), "false" | "0")) {
             return Err(GitError::bad_source("a repository is not an archive"));
         }
+
         let reference = take("ref");
-        if reference.as_ref().is_some_and(|it| it.starts_with('-')) {
+        if reference.as_ref().is_some_and(|name| name.starts_with('-')) {
             return Err(GitError::bad_source("its ref starts with `-`"));
         }
-        if reference.as_ref().is_some_and(|it| it.contains(":/") || it.contains("^{/")) {
+        if reference.as_ref().is_some_and(|name| name.contains(":/") || name.contains("^{/")) {
             return Err(GitError::bad_source("its ref is a search for a commit message"));
         }
-        // Git would take a branch that is named like the id.
-        let start = reference.as_deref().and_then(|it| it.split_once(['~', '^', '@', ':']));
+        // Git would prefer a branch that has the commit id as its name.
+        let start = reference.as_deref().and_then(|name| name.split_once(['~', '^', '@', ':']));
         if start.is_some_and(|(start, _)| parse_pinned_commit(start).is_some()) {
             return Err(GitError::bad_source(
                 "its ref is a commit id with a suffix; use the id alone",
             ));
         }
-        let has_control = |it: &String| it.contains(char::is_control);
-        if reference.as_ref().is_some_and(has_control) {
+        if reference.as_ref().is_some_and(|name| name.contains(char::is_control)) {
             return Err(GitError::bad_source("its ref contains control characters"));
         }
+
         // `terraform` and `tofu` also ignore a depth that is not a number.
         let depth = take("depth").and_then(|depth| depth.parse().ok());
         let ssh_key = take("sshkey").map(|ssh_key| decode_ssh_key(&ssh_key)).transpose()?;
+
         let rest = encode_pairs(&pairs);
         check_no_brackets(&rest)?;
         // Git would read the query as a part of the host.
         if !rest.is_empty() && address.matches('/').count() < 3 {
             return Err(GitError::bad_source("its URL has a query but no path"));
         }
+
         Ok(Self {
             url: if rest.is_empty() { address } else { format!("{address}?{rest}") },
             reference,
@@ -134,40 +162,42 @@ impl GitSource {
     }
 
     /// The commit, if the source names a full one. Branches and tags with that name are ignored.
-    pub fn commit(&self) -> Option<CommitId> {
+    pub(crate) fn commit(&self) -> Option<CommitId> {
         parse_pinned_commit(self.reference.as_ref()?)
     }
 
     /// Whether the ref may depend on this tag, as `refs/tags/v1` and `v1~2` depend on `v1`.
     pub(crate) fn may_refer_to_tag(&self, tag: &str) -> bool {
-        let name = self.reference.as_deref().and_then(|it| it.split(['~', '^']).next());
-        matches!(name.and_then(|it| it.strip_suffix(tag)), Some("" | "tags/" | "refs/tags/"))
+        let name = self.reference.as_deref().and_then(|name| name.split(['~', '^']).next());
+        matches!(name.and_then(|name| name.strip_suffix(tag)), Some("" | "tags/" | "refs/tags/"))
     }
 
     /// Whether the repository is on the local disk.
-    pub fn is_local(&self) -> bool {
+    pub(crate) fn is_local(&self) -> bool {
         self.url.split_once(':').is_some_and(|(scheme, _)| scheme.eq_ignore_ascii_case("file"))
     }
 
     /// The URL with its user but without the password. A server's response depends on both.
-    pub fn url_with_user(&self) -> String {
+    pub(crate) fn url_with_user(&self) -> String {
         let with_user = |credentials: &UrlCredentials| {
             let mut url = Url::parse(&self.url).ok()?;
             url.set_username(&credentials.user).ok()?;
             Some(url.to_string())
         };
+
         let with_user = self.credentials.as_ref().and_then(with_user);
         with_user.unwrap_or_else(|| self.url.clone())
     }
 
     /// The URL as clients of a mirror pass it to git; `None` if it has a secret. A user name is not
     /// a secret if it is the organisation in the path, as in the URLs of Azure DevOps.
-    pub fn public_url(&self) -> Option<String> {
+    pub(crate) fn public_url(&self) -> Option<String> {
         let is_organisation = |credentials: &UrlCredentials| {
             let organisation = self.fetch_url().map(|url| Organisation::url_path(&url));
             credentials.password.is_none()
                 && organisation == Some(format!("/{}", credentials.user.to_lowercase()))
         };
+
         let is_public = redact_url(&self.url) == self.url
             && self.credentials.as_ref().is_none_or(is_organisation);
         is_public.then(|| self.url_with_user())
@@ -178,7 +208,7 @@ impl GitSource {
     pub(crate) fn public_address(&self) -> Option<String> {
         let url = self
             .public_url()
-            .or_else(|| Some(self.url.clone()).filter(|it| redact_url(it) == *it))?;
+            .or_else(|| Some(self.url.clone()).filter(|url| redact_url(url) == *url))?;
         Some(self.fetch_address.clone().unwrap_or(url))
     }
 
@@ -196,16 +226,19 @@ impl GitSource {
     /// This source after a redirect to `target`. As in git, its login stays with its server.
     pub(crate) fn redirected_to(&self, target: &Url) -> Result<Self, GitError> {
         let (address, credentials) = split_credentials(target.as_str())?;
-        let is_same_server = self.fetch_url().is_some_and(|it| it.origin() == target.origin());
-        let credentials =
-            credentials.or_else(|| self.credentials.clone().filter(|_| is_same_server));
+        let is_same_server = self.fetch_url().is_some_and(|url| url.origin() == target.origin());
+        let credentials = match credentials {
+            None if is_same_server => self.credentials.clone(),
+            credentials => credentials,
+        };
+
         let next = Self { fetch_address: Some(address), credentials, ..self.clone() };
         Ok(Self { specified_by: self.specified_by_for(&next), ..next })
     }
 
-    /// Who counts as having specified `other`, to which this source leads.
+    /// Who counts as having specified `other`, a submodule or redirect target of this source.
     fn specified_by_for(&self, other: &Self) -> SpecifiedBy {
-        let owner = |it: &Self| Organisation::from_repository(&it.fetch_url()?);
+        let owner = |source: &Self| Organisation::from_repository(&source.fetch_url()?);
         match (owner(self), owner(other)) {
             (Some(own), Some(other)) if own.includes(&other) => self.specified_by,
             (_, _) => SpecifiedBy::ThirdParty,
@@ -215,37 +248,43 @@ impl GitSource {
     /// The address to fetch from as a URL, without the login.
     pub(crate) fn fetch_url(&self) -> Option<Url> {
         // For git, `https:/HOST` is a path on the ssh server `https`.
-        let address = self.fetch_address.as_deref().filter(|it| it.contains("://"));
-        let address = address.and_then(|it| Url::parse(it).ok());
+        let address = self.fetch_address.as_deref().filter(|address| address.contains("://"));
+        let address = address.and_then(|address| Url::parse(address).ok());
         address.filter(Url::has_host).or_else(|| Url::parse(&self.url).ok())
     }
 
     /// The source of a submodule at `commit`. Its `url` may be relative to this source.
     pub(crate) fn submodule(&self, url: &str, commit: &CommitId) -> Result<Self, GitError> {
-        let bad = || GitError::bad_source("the URL of a submodule is not valid");
+        let invalid_url = || GitError::bad_source("the URL of a submodule is not valid");
         if url.contains('?') {
-            return Err(bad());
+            return Err(invalid_url());
         }
+
         let mut submodule = if url.starts_with("./") || url.starts_with("../") {
-            let url = self.join_relative(url).ok_or_else(bad)?;
+            let url = self.join_relative(url).ok_or_else(invalid_url)?;
             // The host is the same, so the same credentials apply, as in git.
-            let (credentials, ssh_key) = (self.credentials.clone(), self.ssh_key.clone());
-            Self { credentials, ssh_key, ..Self::parse(&url)? }
+            Self {
+                credentials: self.credentials.clone(),
+                ssh_key: self.ssh_key.clone(),
+                ..Self::parse(&url)?
+            }
         } else if url.starts_with('/') {
             Self::parse(&format!("file://{}", url.replace('%', "%25")))?
         } else if url.contains("://") {
             Self::parse(url)?
         } else {
-            let (host, path) = url.split_once(':').ok_or_else(bad)?;
+            let (host, path) = url.split_once(':').ok_or_else(invalid_url)?;
             if host.starts_with('-') || host.contains('/') || path.starts_with(':') {
-                return Err(bad());
+                return Err(invalid_url());
             }
             let full = format!("ssh://{host}/{}", path.trim_start_matches('/'));
             Self { fetch_address: Some(url.to_owned()), ..Self::parse(&full)? }
         };
+
         if submodule.is_local() && !self.is_local() {
             return Err(GitError::bad_source("a submodule refers to the local disk"));
         }
+
         submodule.reference = Some(commit.to_string());
         submodule.specified_by = self.specified_by_for(&submodule);
         Ok(submodule)
@@ -258,6 +297,7 @@ impl GitSource {
         let (scheme, rest) = url.split_once("://")?;
         let (host, path) = rest.split_at(rest.find('/')?);
         let mut parts: Vec<&str> = path.split('/').filter(|part| !part.is_empty()).collect();
+
         let mut relative = relative;
         loop {
             if let Some(rest) = relative.strip_prefix("../") {
@@ -269,14 +309,18 @@ impl GitSource {
                 break;
             }
         }
+
         let segments = relative.split('/').filter(|part| !part.is_empty());
         parts.extend(segments);
-        (!parts.contains(&"..")).then(|| format!("{scheme}://{host}/{}", parts.join("/")))
+        if parts.contains(&"..") {
+            return None;
+        }
+
+        Some(format!("{scheme}://{host}/{}", parts.join("/")))
     }
 }
 
-/// The commit whose full id is this name, or ends it as in the output of `git describe`:
-/// `NAME-gID`.
+/// Parses a full commit id, either alone or in the form `NAME-gID` that `git describe` prints.
 pub(crate) fn parse_pinned_commit(name: &str) -> Option<CommitId> {
     name.rsplit("-g").next()?.to_ascii_lowercase().parse().ok()
 }
@@ -291,10 +335,13 @@ fn split_credentials(address: &str) -> Result<(String, Option<UrlCredentials>), 
     if address.contains(char::is_control) {
         return Err(GitError::bad_source("its URL contains control characters"));
     }
-    let (is_local, is_http) = (scheme == "file", scheme.starts_with("http"));
-    // Git and URL parsers skip more slashes before a web server, and its login.
+
+    let is_local = scheme == "file";
+    let is_http = scheme.starts_with("http");
+    // Git and URL parsers skip extra slashes before the login and host of an http(s) URL.
     let rest = if is_http { rest.trim_start_matches('/') } else { rest };
     let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
+
     // Promise 6: the path decides which organisation a repository belongs to.
     if !is_local && percent_decode(path)?.split(['/', '\\']).any(|part| part.starts_with("..")) {
         return Err(GitError::bad_source("its path contains `..`; write the path without it"));
@@ -313,6 +360,7 @@ fn split_credentials(address: &str) -> Result<(String, Option<UrlCredentials>), 
         check_host(address)?;
         return Ok((format!("{scheme}://{authority}{path}"), None));
     };
+
     // Git ends the login at the first `@`.
     let encoded = Secret::new(user.replace('@', "%40"));
     if user.contains(['#', '\\']) {
@@ -321,6 +369,7 @@ fn split_credentials(address: &str) -> Result<(String, Option<UrlCredentials>), 
             "its host is unclear; write `#` in a login as `%23`, and `\\` as `%5C`",
         ));
     }
+
     let (user, password) = match user.split_once(':') {
         Some((user, password)) => (user, Some(password)),
         None => (user, None),
@@ -332,15 +381,17 @@ fn split_credentials(address: &str) -> Result<(String, Option<UrlCredentials>), 
         ));
     }
     if is_local || scheme == "git" {
-        // Git would take it for a part of the host, and print it.
+        // Git would read the login as a part of the host, and print it.
         return Err(GitError::bad_source(
             "its URL has a login, which `git://` and `file://` do not support",
         ));
     }
+
     if !is_http {
         // ssh takes the user from the URL, but never a password.
         return Ok((format!("{scheme}://{user}@{host}{path}"), None));
     }
+
     let url = format!("{scheme}://{host}{path}");
     check_host(&url)?;
     let credentials = UrlCredentials {
@@ -375,6 +426,7 @@ fn is_safe_ssh_authority(authority: &str) -> bool {
     let is_ipv6 = address.is_some_and(|(address, port)| {
         address.parse::<Ipv6Addr>().is_ok() && (port.is_empty() || port.starts_with(':'))
     });
+
     authority.chars().all(is_safe_char)
         && !user.starts_with('-')
         && !host.starts_with('-')
@@ -388,10 +440,12 @@ fn check_host(url: &str) -> Result<(), GitError> {
     if !url.to_ascii_lowercase().starts_with("http") {
         return Ok(());
     }
+
     let url = Url::parse(url).map_err(|_| {
         GitError::bad_source("its URL cannot be parsed; in a password, write `/` as `%2F`, `?` as `%3F` and `#` as `%23`")
     })?;
-    // In the setting that fixes the address of a host, these start a command or match all hosts.
+
+    // In `http.curloptResolve`, these characters start a command or match all hosts.
     if url.host_str().is_some_and(|host| host.starts_with(['-', '+', '*'])) {
         return Err(GitError::bad_source("its host starts with `-`, `+` or `*`"));
     }
@@ -473,6 +527,7 @@ mod tests {
     #[test]
     fn query_parameters_are_parsed() {
         let source = parse("https://h/a.git?z=1&ref=feature/x&depth=3&sshkey=aGk=").unwrap();
+
         let expected = GitSource {
             locked: None,
             url: "https://h/a.git?z=1".to_owned(),
@@ -501,7 +556,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fragment_is_not_a_part_of_the_query() {
+    fn fragment_after_query_is_rejected() {
         for url in ["https://h/a?ref=main#secret", "ssh://h/a?depth=1#", "https://h/a?x=y#&ref=v1"]
         {
             assert!(is_refused(url), "{url}");
@@ -526,6 +581,7 @@ mod tests {
         ] {
             assert!(is_refused(url), "{url}");
         }
+
         for url in ["https://[::1]/a.git", "https://[::1]:8443/a::b.git"] {
             assert_eq!(parse(url).unwrap().url, url);
         }
@@ -542,6 +598,7 @@ mod tests {
         ] {
             assert!(is_refused(url), "{url}");
         }
+
         for url in [
             "ssh://git@[git.corp]/a",
             "ssh://git@[-x]/a",
@@ -557,6 +614,7 @@ mod tests {
         ] {
             assert!(GitSource::parse(url).is_err(), "{url}");
         }
+
         for url in [
             "ssh://git@h.example:22/a%20b",
             "ssh://me%40corp.example@h:2022/a",
@@ -571,7 +629,7 @@ mod tests {
         let parts = |url: &str| {
             let source = parse(url).unwrap();
             let credentials = source.credentials.map(|credentials| {
-                let password = credentials.password.map(|it| it.expose().to_owned());
+                let password = credentials.password.map(|password| password.expose().to_owned());
                 (credentials.user, password)
             });
             (source.url, credentials)
@@ -580,6 +638,7 @@ mod tests {
             let password = password.map(str::to_owned);
             Some((user.to_owned(), password))
         };
+
         for (url, expected, expected_credentials) in [
             ("https://ci:p%2Fw@h:8443/a", "https://h:8443/a", credentials("ci", Some("p/w"))),
             ("https:///ci:pw@h:8443/a", "https://h:8443/a", credentials("ci", Some("pw"))),
@@ -590,6 +649,7 @@ mod tests {
         ] {
             assert_eq!(parts(url), (expected.to_owned(), expected_credentials), "{url}");
         }
+
         for url in
             ["https://ci:pa/ss@h/a.git", "https://ci:pass?x@h/a.git", "https://ci:a%0Ab@h/a.git"]
         {
@@ -611,22 +671,25 @@ mod tests {
     fn only_a_full_commit_id_pins_a_commit() {
         let commit = |query: &str| parse(&format!("https://h/a.git{query}")).unwrap().commit();
         assert_eq!(commit(&format!("?ref={COMMIT}")).unwrap().to_string(), COMMIT);
+
         let upper = "ABCDEF1111".repeat(4);
         for name in [&upper, &format!("v1-0-g{COMMIT}"), &format!("a/b-g{COMMIT}")] {
             assert!(commit(&format!("?ref={name}")).is_some(), "{name}");
         }
+
         for query in ["?ref=1111111", "?ref=main", ""] {
             assert_eq!(commit(query), None);
         }
     }
 
     #[test]
-    fn urls_of_submodules_are_relative_to_their_repository_and_stay_on_its_host() {
+    fn relative_submodule_urls_stay_on_the_host() {
         let commit: CommitId = COMMIT.parse().unwrap();
         let resolved = |url: &str, sub: &str| {
             let source = parse(url).unwrap().submodule(sub, &commit);
-            source.ok().map(|it| it.url)
+            source.ok().map(|source| source.url)
         };
+
         let remote = "https://h.example/acme/net.git";
         for (sub, expected) in [
             ("../dns.git", Some("https://h.example/acme/dns.git")),
@@ -648,6 +711,7 @@ mod tests {
         ] {
             assert_eq!(resolved(remote, sub).as_deref(), expected, "{sub}");
         }
+
         for (sub, expected) in [("../x", "file:///srv/x"), ("/else/x", "file:///else/x")] {
             assert_eq!(resolved("file:///srv/a", sub).as_deref(), Some(expected));
         }
@@ -658,6 +722,7 @@ mod tests {
         let commit: CommitId = COMMIT.parse().unwrap();
         let source = parse("https://ci:pw@h/a/b").unwrap();
         let credentials = |sub: &str| source.submodule(sub, &commit).unwrap().credentials;
+
         assert_eq!(credentials("../c"), source.credentials);
         assert_eq!(credentials("https://h/a/c"), None);
     }

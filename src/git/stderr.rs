@@ -27,58 +27,70 @@ impl Stderr {
             let error = "the messages of `git` exceeded the size limit";
             return Err(ExitCode::Remote.error(error).into());
         }
+
         self.tail.extend_from_slice(chunk);
         if self.tail.len() > 2 * TAIL_SIZE {
             self.tail.drain(..self.tail.len() - TAIL_SIZE);
         }
+
         Ok(())
     }
 
     /// The last messages as one line, without progress, control characters and secrets.
     pub(crate) fn into_message(self, passwords: &[Secret]) -> String {
-        // The rest of a line can start within a secret, which is then not recognised.
+        // Skip a truncated first line: it can start within a secret, which is then not recognised.
         let is_truncated = self.total_size > self.tail.len();
         let tail = self
             .tail
             .splitn(2, |byte| is_truncated && b"\n\r".contains(byte))
             .nth(is_truncated.into());
         let text = String::from_utf8_lossy(tail.unwrap_or_default());
+
         let lines = text.split(['\n', '\r']).map(str::trim);
         let lines = lines.filter(|line| !line.is_empty() && !is_noise(line));
         let lines = lines.map(|line| redact_url_tail(redact_passwords(line, passwords)));
         let clean = |c: char| if c.is_control() { ' ' } else { c };
         let lines = lines.map(|line| line.chars().map(clean).collect::<String>());
         let text = redact(&lines.collect::<Vec<_>>().join("; "));
+
         let skipped = text.chars().count().saturating_sub(MAX_MESSAGE_CHARS);
         text.chars().skip(skipped).collect()
     }
 }
 
 /// Masks the rest of a line from where a secret can start in a URL. Git and git-lfs print the
-/// addresses that a server sends, whole or in parts, however malformed they are. So nothing shows
-/// where one ends.
+/// addresses that a server sends, whole or in parts, however malformed they are. So the end of an
+/// address cannot be detected.
 fn redact_url_tail(line: String) -> String {
     let Some((before, url)) = line.split_once("//") else {
         return line;
     };
+
     // The address of the repository is valid, and the reason follows it.
     let is_repository_url = before.starts_with("fatal: ") && before.contains(" 'http");
+    if is_repository_url {
+        return line;
+    }
+
     // A URL that was cut off in its password seems to have an invalid port.
     let has_credentials = url.contains('@') || url.contains("invalid port");
     let visible_len = if has_credentials { Some(0) } else { url.find(['?', '#']).map(|at| at + 1) };
-    match visible_len.filter(|_| !is_repository_url) {
+    match visible_len {
         Some(visible_len) => format!("{before}//{}***", &url[..visible_len]),
         None => line,
     }
 }
 
-/// Masks the passwords in a line, and the start of one at its end.
+/// Masks the passwords in a line, including a password that is cut off at the end of the line.
 fn redact_passwords(line: &str, passwords: &[Secret]) -> String {
-    let is_password_prefix = |end: &str| passwords.iter().any(|it| it.expose().starts_with(end));
+    let is_password_prefix =
+        |end: &str| passwords.iter().any(|password| password.expose().starts_with(end));
     let starts =
         line.char_indices().map(|(at, _)| at).filter(|at| line.len() - at >= MIN_SECRET_PREFIX_LEN);
     let ends = starts.filter(|at| is_password_prefix(&line[*at..])).map(|at| at..line.len());
-    redact_ranges(line, passwords.iter().flat_map(|it| it.find_ranges(line)).chain(ends).collect())
+
+    let whole = passwords.iter().flat_map(|password| password.find_ranges(line));
+    redact_ranges(line, whole.chain(ends).collect())
 }
 
 fn is_noise(line: &str) -> bool {
@@ -88,7 +100,9 @@ fn is_noise(line: &str) -> bool {
         || line.starts_with("Cloning into ")
         || line.starts_with("Total ")
         // These name a log that is already deleted, and our own filter.
-        || ["Errors logged to ", "Use `git lfs logs", "error: external filter "].iter().any(|it| line.starts_with(it))
+|| ["Errors logged to ", "Use `git lfs logs", "error: external filter "]
+            .iter()
+            .any(|prefix| line.starts_with(prefix))
         || line.starts_with("notice: HEAD points to an unborn branch")
 }
 
@@ -150,6 +164,7 @@ mod tests {
         let mut buffer = Stderr::default();
         buffer.push(b"fatal: the wrong hunter2hunter2 again").unwrap();
         let passwords = ["the wrong hunt", "hunter2hunter2"].map(Secret::new);
+
         assert_eq!(buffer.into_message(&passwords), "fatal: *** again");
     }
 
@@ -167,7 +182,9 @@ mod tests {
     fn endless_stderr_is_limited_in_memory_and_size() {
         let mut buffer = Stderr::default();
         let chunk = b"xxx\n".repeat(1 << 18);
+
         let accepted = (0..1000).take_while(|_| buffer.push(&chunk).is_ok()).count();
+
         assert_eq!(accepted, 64);
         assert!(buffer.tail.capacity() < 4 << 20);
         assert_eq!(buffer.into_message(&[]).len(), MAX_MESSAGE_CHARS);

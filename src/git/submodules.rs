@@ -40,6 +40,7 @@ impl GitRepository {
         // Git writes no link with this name.
         let file = std::path::absolute(dir.join(".gitmodules")).unwrap_or_default();
         let file = format!("--file={}", file.display());
+
         let arguments = ["config", &file, "--no-includes", "--null", "--list"];
         let output = self.workspace.git(CommandKind::Local, &arguments, GitInput::Nothing);
         Ok(Submodules::parse(require_utf8(&output.await?)?))
@@ -49,11 +50,12 @@ impl GitRepository {
 impl Submodules {
     fn parse(output: &str) -> Self {
         let mut sections: BTreeMap<&str, SubmoduleSection<'_>> = BTreeMap::new();
-        for (key, value) in output.split('\0').filter_map(|it| it.split_once('\n')) {
+        for (key, value) in output.split('\0').filter_map(|entry| entry.split_once('\n')) {
             let submodule = key.strip_prefix("submodule.");
             let Some((name, field)) = submodule.and_then(|key| key.rsplit_once('.')) else {
                 continue;
             };
+
             let section = sections.entry(name).or_default();
             match field {
                 "path" => section.paths.insert(value),
@@ -62,10 +64,11 @@ impl Submodules {
                 _ => continue,
             };
         }
+
         let mut by_path = BTreeMap::new();
-        // Git ignores the others.
+        // Git ignores sections with an invalid name.
         let is_valid_name =
-            |name: &str| !name.is_empty() && name.split(['/', '\\']).all(|it| it != "..");
+            |name: &str| !name.is_empty() && name.split(['/', '\\']).all(|part| part != "..");
         for (_, section) in sections.iter().filter(|(name, _)| is_valid_name(name)) {
             let action = section.action();
             for path in &section.paths {
@@ -76,6 +79,7 @@ impl Submodules {
                 }
             }
         }
+
         Self(by_path)
     }
 
@@ -98,7 +102,12 @@ impl SubmoduleSection<'_> {
         if [&self.paths, &self.urls, &self.updates].iter().any(|values| values.len() > 1) {
             return SubmoduleAction::Ambiguous;
         }
-        let url = self.urls.first().filter(|_| !self.updates.contains("none"));
+
+        if self.updates.contains("none") {
+            return SubmoduleAction::Skip;
+        }
+
+        let url = self.urls.first();
         url.map_or(SubmoduleAction::Skip, |url| SubmoduleAction::Fetch((*url).to_owned()))
     }
 }
@@ -109,7 +118,10 @@ mod tests {
 
     #[test]
     fn submodule_is_fetched_or_skipped_only_if_all_its_settings_agree() {
-        let (fetched, skipped, refused) = (Some(Some("u")), Some(None), None);
+        let fetched = Some(Some("u"));
+        let skipped = Some(None);
+        let refused = None;
+
         for (settings, expected) in [
             ("a.b.path=s/ a.b.url=u a.b.update=!evil", fetched),
             ("a.path=s a.url=u a.path=s b.path=s b.url=u", fetched),
@@ -122,9 +134,9 @@ mod tests {
             ("a.path=s a.url=u a.update=none a.update=checkout", refused),
             ("a.path=s a.url=u b.path=s/ b.url=u b.update=none", refused),
         ] {
-            let entries = settings.split(' ').map(|it| it.replace('=', "\n"));
+            let entries = settings.split(' ').map(|entry| entry.replace('=', "\n"));
             let output: String =
-                entries.flat_map(|it| ["submodule.".into(), it, "\0".into()]).collect();
+                entries.flat_map(|entry| ["submodule.".into(), entry, "\0".into()]).collect();
             assert_eq!(Submodules::parse(&output).url("s").ok(), expected, "{settings}");
         }
     }

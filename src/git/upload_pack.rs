@@ -39,11 +39,13 @@ impl GitWorkspace {
             WireProtocol::V2 => command.env("GIT_PROTOCOL", "version=2"),
         };
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
-        let mut git = ProcessTree::spawn(&mut command).map_err(|it| GitError::no_git(&it))?;
+
+        let mut git = ProcessTree::spawn(&mut command).map_err(|error| GitError::no_git(&error))?;
         if let (Some(mut stdin), Some(request)) = (git.child.stdin.take(), request) {
             // Git may respond before it has read everything.
             tokio::spawn(async move { stdin.write_all(&request).await });
         }
+
         Ok(try_unfold(git, next_chunk))
     }
 }
@@ -55,6 +57,7 @@ async fn next_chunk(mut git: ProcessTree) -> io::Result<Option<(Bytes, ProcessTr
     {
         return Ok(Some((chunk.freeze(), git)));
     }
+
     git.child.wait().await?;
     Ok(None)
 }

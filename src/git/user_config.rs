@@ -19,10 +19,10 @@ const TLS_TRUST_KEYS: [&str; 4] = ["sslbackend", "sslcainfo", "sslcapath", "sslv
 pub(super) type ConfigEntry = (String, Secret);
 
 #[derive(Debug, Default)]
-pub struct GitUserConfig {
-    /// All that apply in the user's working directory.
+pub(crate) struct GitUserConfig {
+    /// All settings that apply in the user's working directory.
     pub(super) all: Vec<ConfigEntry>,
-    /// Those among them that `includeIf "gitdir:…"` adds there.
+    /// The settings in `all` that come from an `includeIf "gitdir:…"` that matches this directory.
     pub(super) checkout_only: Vec<ConfigEntry>,
 }
 
@@ -30,15 +30,16 @@ pub struct GitUserConfig {
 pub(super) fn parse_config_list(output: &[u8]) -> Vec<ConfigEntry> {
     let output = String::from_utf8_lossy(output);
     // A key without a value is true.
-    let entries =
-        output.split_terminator('\0').map(|it| it.split_once('\n').unwrap_or((it, "true")));
+    let entries = output
+        .split_terminator('\0')
+        .map(|entry| entry.split_once('\n').unwrap_or((entry, "true")));
     entries.map(|(key, value)| (key.to_owned(), Secret::new(value))).collect()
 }
 
 impl GitUserConfig {
     pub(crate) fn value(&self, key: &str) -> Option<&str> {
-        let value = self.all.iter().rfind(|(name, _)| name == key).map(|(_, it)| it.expose());
-        value.filter(|it| !it.is_empty())
+        let value = self.all.iter().rfind(|(name, _)| name == key).map(|(_, value)| value.expose());
+        value.filter(|value| !value.is_empty())
     }
 
     /// The keys that start with `prefix`.
@@ -77,7 +78,12 @@ impl GitUserConfig {
                 Some((home, path)) => (key.clone(), Secret::new(home.join(path).to_string_lossy())),
                 None => (key.clone(), value.clone()),
             };
-        self.all.iter().filter(is_for_network).filter_map(|it| render(&expand_home(it))).collect()
+
+        self.all
+            .iter()
+            .filter(is_for_network)
+            .filter_map(|entry| render(&expand_home(entry)))
+            .collect()
     }
 
     /// The secrets in extra headers, and in the addresses of `url.*.insteadOf` and of proxies.
@@ -87,6 +93,7 @@ impl GitUserConfig {
             (_, "proxy") => Some(value.expose()),
             (_, _) => None,
         });
+
         let headers =
             self.all.iter().filter(|(key, _)| key.rsplit('.').next() == Some("extraheader"));
         let in_headers = headers.flat_map(|(_, header)| secrets_in_header(header.expose()));
@@ -109,9 +116,10 @@ pub(crate) fn secrets_in_address(address: &str) -> Vec<Secret> {
     let rest = address.split_once("://").map_or(address, |(_, rest)| rest);
     let (credentials, _) = rest.rsplit_once('@').unwrap_or_default();
     let (user, password) = credentials.split_once(':').unwrap_or((credentials, ""));
+
     let secrets = [password].into_iter().chain(looks_like_token(user).then_some(user));
     let forms = secrets.flat_map(|secret| {
-        let decoded = unescape(secret).map(|it| String::from_utf8_lossy(&it).into_owned());
+        let decoded = unescape(secret).map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
         // Git takes what follows an unescaped delimiter for the host, and prints that.
         secret.split(['@', '/', '?', '#']).map(str::to_owned).chain(decoded)
     });
@@ -147,6 +155,7 @@ mod tests {
             http.https://a.b/.sslcainfo\n~/a \"b\".pem\0credential.helper\nstore\0";
         let config =
             GitUserConfig { all: parse_config_list(output.as_bytes()), checkout_only: Vec::new() };
+
         let expected = "[http]\n\tproxy = \"http://p:1\"\n\
             [http \"https://a.b/\"]\n\tsslcainfo = \"/me/a \\\"b\\\".pem\"\n";
         assert_eq!(config.render_network_config(Some(Path::new("/me/"))), expected);

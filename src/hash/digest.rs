@@ -33,6 +33,7 @@ fn decode(text: &[u8]) -> Option<[u8; 32]> {
         return None;
     };
     let pairs: &[[u8; 2]; 32] = pairs.try_into().ok()?;
+
     let mut bytes = [0; 32];
     for (byte, [high, low]) in bytes.iter_mut().zip(pairs) {
         *byte = nibble(*high)? << 4 | nibble(*low)?;
@@ -52,6 +53,7 @@ fn nibble(digit: u8) -> Option<u8> {
 impl fmt::Display for Sha256Digest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         const DIGITS: &[u8; 16] = b"0123456789abcdef";
+
         for byte in self.0 {
             f.write_char(char::from(DIGITS[usize::from(byte >> 4)]))?;
             f.write_char(char::from(DIGITS[usize::from(byte & 15)]))?;
@@ -60,9 +62,10 @@ impl fmt::Display for Sha256Digest {
     }
 }
 
+/// A text that is not 64 hex digits.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("`{0}` is not a SHA-256 digest; expected 64 hexadecimal digits")]
-pub struct DigestError(pub String);
+pub struct DigestError(pub(crate) String);
 
 impl Classify for DigestError {
     fn classify(&self) -> Classification {
@@ -88,6 +91,7 @@ mod tests {
         let long = format!("{TEXT}00");
         let non_hex = TEXT.replace('7', "g");
         let non_ascii = format!("{}é", &TEXT[2..]);
+
         for text in ["", &TEXT[1..], &TEXT[2..], &long, &non_hex, &non_ascii] {
             assert!(text.parse::<Sha256Digest>().is_err(), "{text}");
         }

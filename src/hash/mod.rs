@@ -1,9 +1,9 @@
 //! Hashes as values: [`PackageHash`] for the `h1:` and `zh:` hashes of providers (facts/providers
-//! 4.1 to 4.3), [`ModuleHash`] for modules, [`Sha256Digest`], and commit ids. [`Sha256Hasher`]
+//! 4.1 to 4.3), `ModuleHash` for modules, [`Sha256Digest`], and commit ids. [`Sha256Hasher`]
 //! computes digests.
 //!
-//! This module does not read files. `archive` computes the hash of a provider in `h1.rs`, and that
-//! of a module in `module/hash.rs`; `fs` computes the digests of files.
+//! This module does not read files. `archive` hashes providers in `h1.rs` and modules in
+//! `module/hash.rs`; `fs` computes the digests of files.
 
 mod digest;
 mod hasher;
@@ -13,7 +13,6 @@ mod package_identity;
 
 pub use digest::Sha256Digest;
 pub use hasher::Sha256Hasher;
-pub use module_hash::ModuleHash;
+pub(crate) use module_hash::ModuleHash;
 pub use package_hash::{HashScheme, PackageHash};
-pub use package_identity::PackageIdentity;
-pub(crate) use package_identity::{CommitId, CommitIdError};
+pub(crate) use package_identity::{CommitId, CommitIdError, PackageIdentity};

@@ -13,6 +13,19 @@ use crate::hash::digest::Sha256Digest;
 /// A package hash: `SCHEME:VALUE`. The value is not checked, and hashes are compared as text. They
 /// are ordered bytewise, as in lock files. `Display` prints exactly the text that was parsed.
 /// Clones share the text, since many root modules have the same hashes.
+///
+/// # Examples
+///
+/// ```
+/// use provender::hash::{HashScheme, PackageHash, Sha256Digest};
+///
+/// let digest = Sha256Digest::compute(b"the bytes of a zip file");
+/// assert_eq!(PackageHash::zh(digest).to_string(), format!("zh:{digest}"));
+///
+/// let unknown: PackageHash = "h9:anything".parse()?;
+/// assert_eq!(unknown.scheme(), HashScheme::Other);
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct PackageHash(Arc<str>);
 
@@ -23,6 +36,7 @@ pub enum HashScheme {
     H1,
     /// `zh:`, computed over the bytes of the archive.
     Zh,
+    /// Any prefix but `h1:` and `zh:`.
     Other,
 }
 
@@ -37,6 +51,7 @@ impl PackageHash {
         Self(format!("h1:{}", STANDARD.encode(digest.0)).into())
     }
 
+    /// Classifies the text before the first `:`, case-sensitively.
     pub fn scheme(&self) -> HashScheme {
         match self.0.split_once(':') {
             Some(("h1", _)) => HashScheme::H1,
@@ -47,7 +62,7 @@ impl PackageHash {
 
     /// Whether the value is well-formed: the base64 of 32 bytes for `h1:`, 64 lower-case hex digits
     /// for `zh:`. Always true for unknown schemes.
-    pub fn is_well_formed(&self) -> bool {
+    pub(crate) fn is_well_formed(&self) -> bool {
         let value = self.0.split_once(':').map_or("", |(_, value)| value);
         match self.scheme() {
             HashScheme::H1 => STANDARD.decode(value).is_ok_and(|bytes| bytes.len() == 32),
@@ -59,6 +74,7 @@ impl PackageHash {
         }
     }
 
+    /// `SCHEME:VALUE`, as in a lock file.
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -81,18 +97,17 @@ impl fmt::Display for PackageHash {
     }
 }
 
+/// A text that is not of the form `SCHEME:VALUE`.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("`{0}` is not a package hash; expected a scheme and a value, e.g. `h1:…`")]
-pub struct PackageHashError(pub String);
+pub struct PackageHashError(pub(crate) String);
 
 impl Classify for PackageHashError {
     fn classify(&self) -> Classification {
         let digest = self.0.parse::<Sha256Digest>().ok();
-        ExitCode::Local.hints(
-            digest.map(|digest| {
-                format!("write the hash of an archive as `{}`", PackageHash::zh(digest))
-            }),
-        )
+        let hint = digest
+            .map(|digest| format!("write the hash of an archive as `{}`", PackageHash::zh(digest)));
+        ExitCode::Local.hints(hint)
     }
 }
 
@@ -109,6 +124,7 @@ mod tests {
             ("h2:x:y", HashScheme::Other),
             ("H1:x", HashScheme::Other),
         ];
+
         for (text, scheme) in cases {
             let hash: PackageHash = text.parse().unwrap();
             assert_eq!(hash.scheme(), scheme, "{text}");
@@ -146,6 +162,7 @@ mod tests {
         let hex = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
         let digest: Sha256Digest = hex.parse().unwrap();
         let h1 = "h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=";
+
         assert_eq!(PackageHash::h1(digest).as_str(), h1);
         assert_eq!(PackageHash::zh(digest).to_string(), format!("zh:{hex}"));
         assert_eq!(PackageHashError(hex.into()).hints().len(), 1);

@@ -24,11 +24,11 @@ pub struct CommitId(String);
 /// A text that is not a full commit id.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("`{0}` is not a commit id; expected 40 or 64 hexadecimal digits")]
-pub struct CommitIdError(pub String);
+pub struct CommitIdError(pub(crate) String);
 
 impl PackageIdentity {
     /// The commit, for a package from a repository.
-    pub fn commit(&self) -> Option<&CommitId> {
+    pub(crate) fn commit(&self) -> Option<&CommitId> {
         match self {
             Self::Commit(commit) => Some(commit),
             Self::Archive(_) | Self::Directory => None,
@@ -76,6 +76,7 @@ mod tests {
             let text = "0a".repeat(length / 2);
             assert_eq!(text.parse::<CommitId>().unwrap().to_string(), text);
         }
+
         for text in ["", "0a1b2c3", &"0A".repeat(20), &"0g".repeat(20), &"0".repeat(41)] {
             assert!(text.parse::<CommitId>().is_err(), "{text}");
         }

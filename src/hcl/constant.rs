@@ -75,7 +75,8 @@ impl Constant {
     }
 }
 
-/// A file may be larger than the limit for one expression.
+/// Parses and evaluates a string from a JSON file. The string's length is checked here, because the
+/// file may be larger than the limit for one expression.
 fn evaluate_text(text: &str, parse: fn(&str) -> Result<Expression, SyntaxError>) -> Constant {
     if text.len() as u64 > MAX_HCL_BYTES {
         return Constant::Dynamic;
@@ -87,6 +88,7 @@ fn evaluate_at(expression: &Expression, depth: usize) -> Constant {
     if depth > MAX_VALUE_DEPTH {
         return Constant::Dynamic;
     }
+
     match expression {
         Expression::Null => Constant::Null,
         Expression::Bool(value) => Constant::Bool(*value),
@@ -157,6 +159,7 @@ fn traversal_names(mut reference: &Expression) -> Option<Vec<String>> {
             break;
         }
     }
+
     names.push(root_name(reference)?);
     names.reverse();
     Some(names)
@@ -166,13 +169,14 @@ fn root_name(expression: &Expression) -> Option<String> {
     if let Expression::Name(name) = expression {
         return Some(name.to_string());
     }
-    let constant = [
+
+    let keywords = [
         ("null", Expression::Null),
         ("true", Expression::Bool(true)),
         ("false", Expression::Bool(false)),
     ];
-    let keyword = constant.iter().find(|(_, it)| it == expression)?;
-    Some(keyword.0.to_owned())
+    let (keyword, _) = keywords.into_iter().find(|(_, value)| value == expression)?;
+    Some(keyword.to_owned())
 }
 
 #[cfg(test)]
@@ -186,6 +190,7 @@ mod tests {
         let reference = |names: &[&str]| {
             Constant::Reference(names.iter().map(|name| (*name).to_owned()).collect())
         };
+
         for (input, expected) in [
             (r#""./${"a"}""#, text("./a")),
             (r#""a$${b}${1}${true}""#, text("a${b}1true")),

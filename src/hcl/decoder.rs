@@ -25,30 +25,38 @@ use crate::hcl::structure::{Attribute, Body};
 /// Contains all problems, in the order of the file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HclFileError {
-    /// At least one.
+    /// Never empty.
     pub problems: Vec<HclProblem>,
     messages: Problems,
 }
 
 impl HclFileError {
     fn new(problems: Vec<HclProblem>) -> Self {
-        let messages = problems.iter().map(|it| (it.to_string(), it.snippet.clone())).collect();
+        let messages =
+            problems.iter().map(|problem| (problem.to_string(), problem.snippet.clone())).collect();
         Self { problems, messages }
     }
 
     /// Removes the source snippets if the file is a symlink, which may lead to a file with secrets
     /// (promise 5).
     #[must_use]
-    pub fn without_snippets_if(self, is_link: bool) -> Self {
-        let unquoted = |problem| HclProblem { snippet: None, ..problem };
-        if is_link { Self::new(self.problems.into_iter().map(unquoted).collect()) } else { self }
+    pub(crate) fn without_snippets_if(self, is_link: bool) -> Self {
+        if !is_link {
+            return self;
+        }
+
+        let problems =
+            self.problems.into_iter().map(|problem| HclProblem { snippet: None, ..problem });
+        Self::new(problems.collect())
     }
 }
 
 /// One error in a file. Displays as `line L, column C: MESSAGE`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HclProblem {
+    /// Where the offending text begins.
     pub position: Position,
+    /// What to show to the user.
     pub message: HclMessage,
     /// `None` if the file must not be quoted.
     snippet: Option<Snippet>,
@@ -57,6 +65,7 @@ pub struct HclProblem {
 /// The text of a problem, with its hints.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HclMessage {
+    /// What is wrong, without the position.
     pub text: String,
     hints: Vec<Hint>,
 }
@@ -87,21 +96,25 @@ pub(crate) fn read_hcl_file<T: Send>(
 ) -> Result<T, HclFileError> {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     let source = SourceText::new(text);
-    let no_problems = || HclDecoder { source: source.clone(), problems: Vec::new() };
-    let only = |(offset, message): (usize, HclMessage)| {
-        let mut problems = no_problems();
-        problems.add(offset, message);
-        problems.into_error()
+    let new_decoder = || HclDecoder { source: source.clone(), problems: Vec::new() };
+    let single_error = |(offset, message): (usize, HclMessage)| {
+        let mut decoder = new_decoder();
+        decoder.add(offset, message);
+        decoder.into_error()
     };
+
     let result = with_large_stack(|| {
-        let body =
-            hcl::scan(text).map_err(|error| only(syntax_error(text, &error, conflict_hint)))?;
-        let mut problems = no_problems();
-        let result = read(&body, &mut problems);
-        if problems.problems.is_empty() { Ok(result) } else { Err(problems.into_error()) }
+        let body = hcl::scan(text)
+            .map_err(|error| single_error(syntax_error(text, &error, conflict_hint)))?;
+
+        let mut decoder = new_decoder();
+        let result = read(&body, &mut decoder);
+        if decoder.problems.is_empty() { Ok(result) } else { Err(decoder.into_error()) }
     });
+
     result.unwrap_or_else(|error| {
-        Err(only((0, syntax_message(&format!("cannot start a thread to read it: {error}")))))
+        let message = syntax_message(&format!("cannot start a thread to read it: {error}"));
+        Err(single_error((0, message)))
     })
 }
 
@@ -171,6 +184,7 @@ impl HclDecoder {
         if let Expression::Number(literal) = value {
             return Some(literal.to_string());
         }
+
         let text = Constant::evaluate(value).to_text();
         if text.is_none() {
             self.add(
@@ -220,6 +234,7 @@ impl HclDecoder {
             self.add(offset, format!("expected a list in `{}`, found {found}", argument.name));
             return None;
         };
+
         // For a list in parentheses, the offsets of the items are unknown.
         let offsets = hcl::list_item_offsets(argument.expression).into_iter();
         let offsets = offsets.chain(std::iter::repeat(0)).map(|item_offset| offset + item_offset);
@@ -282,6 +297,7 @@ impl Classify for HclFileError {
                 hints.push(hint);
             }
         }
+
         ExitCode::Local.hints(hints.into_iter().cloned())
     }
 

@@ -3,7 +3,9 @@
 /// A parsed expression. Parentheses and source positions are not kept.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Expression {
+    /// The keyword `null`.
     Null,
+    /// `true` or `false`.
     Bool(bool),
     /// A number as written.
     Number(Box<str>),
@@ -14,6 +16,7 @@ pub enum Expression {
     List(Vec<Expression>),
     /// `{ key = value }`. A bare name as a key is a literal template.
     Object(Vec<(Expression, Expression)>),
+    /// `[for v in list : …]` or `{for k, v in map : … => …}`.
     For(Box<ForExpression>),
     /// A bare name, e.g. `var` in `var.region`.
     Name(Box<str>),
@@ -27,7 +30,9 @@ pub enum Expression {
     Call(FunctionCall),
     /// `condition ? then : otherwise`.
     Conditional(Box<Conditional>),
+    /// `!a` or `-a`.
     Unary(UnaryOperator, Box<Expression>),
+    /// An operator with its left and right operands, e.g. `a + b`.
     Binary(BinaryOperator, Box<(Expression, Expression)>),
 }
 
@@ -36,11 +41,15 @@ pub enum Expression {
 pub enum TemplatePart {
     /// Text with its escapes replaced.
     Literal(Box<str>),
+    /// `${ expression }`.
     Interpolation(Expression),
     /// `%{ if condition }…%{ else }…%{ endif }`.
     If {
+        /// The expression after `if`.
         condition: Expression,
+        /// The parts up to `else` or `endif`.
         then: Vec<TemplatePart>,
+        /// The parts after `else`; empty if there is none.
         otherwise: Vec<TemplatePart>,
     },
     /// `%{ for key, value in items }…%{ endfor }`.
@@ -49,7 +58,9 @@ pub enum TemplatePart {
         key: Option<Box<str>>,
         /// The name of each value.
         value: Box<str>,
+        /// The expression after `in`.
         collection: Expression,
+        /// The parts up to `endfor`, which are repeated for each element.
         body: Vec<TemplatePart>,
     },
 }
@@ -58,64 +69,81 @@ pub enum TemplatePart {
 #[derive(Debug, Clone, PartialEq)]
 pub struct ForExpression {
     /// The name of each key or index.
-    pub key_name: Option<Box<str>>,
-    pub value_name: Box<str>,
-    pub collection: Expression,
+    pub(crate) key_name: Option<Box<str>>,
+    pub(crate) value_name: Box<str>,
+    pub(crate) collection: Expression,
     /// The key of each member, if the result is an object.
-    pub key: Option<Expression>,
+    pub(crate) key: Option<Expression>,
     /// The value of each member or element.
-    pub value: Expression,
+    pub(crate) value: Expression,
     /// Whether members with the same key are grouped into lists: `value...`.
-    pub is_grouped: bool,
+    pub(crate) is_grouped: bool,
     /// Selects the members or elements.
-    pub condition: Option<Expression>,
+    pub(crate) condition: Option<Expression>,
 }
 
 /// A splat. `each` is applied to every element of `source`, to which it refers as an
 /// [`Expression::Name`] with the name `*`.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Splat {
-    pub source: Expression,
-    pub each: Expression,
+    pub(crate) source: Expression,
+    pub(crate) each: Expression,
 }
 
 /// `name(arguments)`.
 #[derive(Debug, Clone, PartialEq)]
 pub struct FunctionCall {
     /// The name, which may have a namespace, e.g. `core::upper_bound`.
-    pub name: Box<str>,
-    pub arguments: Vec<Expression>,
+    pub(crate) name: Box<str>,
+    pub(crate) arguments: Vec<Expression>,
     /// Whether the last argument is a list of further arguments: `f(list...)`.
-    pub expands_last: bool,
+    pub(crate) expands_last: bool,
 }
 
 /// `condition ? then : otherwise`.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Conditional {
-    pub condition: Expression,
-    pub then: Expression,
-    pub otherwise: Expression,
+    pub(crate) condition: Expression,
+    pub(crate) then: Expression,
+    pub(crate) otherwise: Expression,
 }
 
+/// A prefix operator (HCL native syntax, "Operations").
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum UnaryOperator {
+    /// `!`
     Not,
+    /// `-`
     Negate,
 }
 
+/// An infix operator (HCL native syntax, "Operations").
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum BinaryOperator {
+    /// `||`
     Or,
+    /// `&&`
     And,
+    /// `==`
     Equal,
+    /// `!=`
     NotEqual,
+    /// `<`
     Less,
+    /// `<=`
     LessOrEqual,
+    /// `>`
     Greater,
+    /// `>=`
     GreaterOrEqual,
+    /// `+`
     Add,
+    /// `-`
     Subtract,
+    /// `*`
     Multiply,
+    /// `/`
     Divide,
+    /// `%`
     Remainder,
 }

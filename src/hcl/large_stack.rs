@@ -12,12 +12,16 @@ use tracing::Span;
 const STACK_BYTES: usize = 32 << 20;
 
 thread_local! {
-    /// Whether this thread has such a stack.
+/// Whether this thread was started with a stack of `STACK_BYTES`.
     static HAS_LARGE_STACK: Cell<bool> = const { Cell::new(false) };
 }
 
 /// Runs `work` on a thread with a large stack and waits for it. Uses the current thread if its
-/// stack is large enough. Panics are propagated. Fails if the thread cannot be started.
+/// stack is large enough. Panics are propagated.
+///
+/// # Errors
+///
+/// Fails if the thread cannot be started.
 pub fn with_large_stack<T: Send>(work: impl FnOnce() -> T + Send) -> io::Result<T> {
     if HAS_LARGE_STACK.get() {
         return Ok(work());
@@ -37,8 +41,8 @@ fn run_on_new_thread(work: Box<dyn FnOnce() + Send + '_>) -> io::Result<()> {
     })
 }
 
-/// Lets all calls of [`with_large_stack`] in `work` share one thread. If that cannot be started,
-/// `work` runs here, and those calls report the error.
+/// Lets all calls of [`with_large_stack`] in `work` share one thread. If the thread cannot be
+/// started, `work` runs on the current thread, and those calls report the error.
 pub(crate) fn share_large_stack<T: Send>(mut work: impl FnMut() -> T + Send) -> T {
     with_large_stack(&mut work).unwrap_or_else(|_| work())
 }
@@ -50,6 +54,7 @@ pub(super) fn spawn_with_large_stack<'scope, T: Send + 'scope>(
 ) -> io::Result<ScopedJoinHandle<'scope, T>> {
     let builder = thread::Builder::new().stack_size(STACK_BYTES);
     let span = Span::current();
+
     builder.spawn_scoped(scope, move || {
         HAS_LARGE_STACK.set(true);
         span.in_scope(work)
@@ -65,6 +70,7 @@ mod tests {
         let own = thread::current().id();
         let id = || thread::current().id();
         let (outer, inner) = with_large_stack(|| (id(), with_large_stack(id).unwrap())).unwrap();
+
         assert!(outer == inner && outer != own);
         assert!(with_large_stack(id).unwrap() != own);
     }

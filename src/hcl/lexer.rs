@@ -17,7 +17,7 @@ pub(crate) const MAX_DEPTH: usize = 200;
 pub struct SyntaxError {
     /// The byte offset of the problem.
     pub offset: usize,
-    pub message: &'static str,
+    pub(crate) message: &'static str,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -88,6 +88,7 @@ pub(crate) fn decode(bytes: Vec<u8>) -> Option<String> {
         Ok(text) => return Some(text),
         Err(error) => String::from_utf8_lossy(error.as_bytes()).into_owned(),
     };
+
     let mut lexer = Lexer::new(text.strip_prefix('\u{feff}').unwrap_or(&text));
     loop {
         let token = lexer.next_token().ok()?;
@@ -166,6 +167,7 @@ impl<'t> Lexer<'t> {
         if self.open.len() == MAX_DEPTH {
             return self.error("this is nested too deeply");
         }
+
         self.open.push((delimiter, self.offset));
         Ok(())
     }
@@ -174,14 +176,17 @@ impl<'t> Lexer<'t> {
     fn code_token(&mut self) -> LexResult<'t> {
         self.skip_whitespace()?;
         let rest = self.rest();
+
         let name = identifier_length(rest);
         if name > 0 {
             return Ok(self.take(TokenKind::Name, name));
         }
+
         if let Some((marker, length)) = heredoc_start(rest) {
             self.push_open(OpenDelimiter::Heredoc { marker, is_line_start: true })?;
             return Ok(self.take(TokenKind::Heredoc, length));
         }
+
         let Some(first) = rest.chars().next() else {
             return match self.open.last() {
                 None => Ok(self.take(TokenKind::End, 0)),
@@ -190,6 +195,7 @@ impl<'t> Lexer<'t> {
                 }
             };
         };
+
         match first {
             '\n' => Ok(self.take(TokenKind::Newline, 1)),
             '#' => Ok(self.line_end()),
@@ -217,6 +223,7 @@ impl<'t> Lexer<'t> {
             let rest = self.rest();
             let whitespace = rest.bytes().take_while(|byte| matches!(byte, b' ' | b'\t')).count();
             self.offset += whitespace;
+
             let Some(comment) = rest[whitespace..].strip_prefix("/*") else {
                 return Ok(());
             };
@@ -245,6 +252,7 @@ impl<'t> Lexer<'t> {
             Some((OpenDelimiter::Sequence, _)) if bracket.ends_with('}') => TokenKind::SequenceEnd,
             _ => return self.error("this closing bracket does not match an opening one"),
         };
+
         self.open.pop();
         Ok(self.take(kind, length))
     }
@@ -257,6 +265,7 @@ impl<'t> Lexer<'t> {
         if self.rest().is_empty() || self.rest().starts_with(['\r', '\n']) {
             return self.error("a quoted string must end on the same line; expected `\"`");
         }
+
         self.template_part()
     }
 
@@ -272,6 +281,7 @@ impl<'t> Lexer<'t> {
             self.offset = end.offset + line.strip_suffix('\r').unwrap_or(line).len();
             return Ok(end);
         }
+
         if let Some((open, offset)) = self.open.last_mut() {
             if rest.is_empty() {
                 return Err(SyntaxError {
@@ -281,12 +291,14 @@ impl<'t> Lexer<'t> {
             }
             *open = OpenDelimiter::Heredoc { marker, is_line_start: false };
         }
+
         let part = self.template_part()?;
         if part.text.ends_with('\n')
             && let Some((OpenDelimiter::Heredoc { is_line_start, .. }, _)) = self.open.last_mut()
         {
             *is_line_start = true;
         }
+
         Ok(part)
     }
 
@@ -302,6 +314,7 @@ impl<'t> Lexer<'t> {
                 return Ok(self.take(TokenKind::Literal, length));
             }
         };
+
         self.push_open(OpenDelimiter::Sequence)?;
         let length = if rest[2..].starts_with('~') { 3 } else { 2 };
         Ok(self.take(kind, length))
@@ -344,6 +357,7 @@ fn heredoc_start(text: &str) -> Option<(&str, usize)> {
     let rest = text.strip_prefix("<<")?;
     let rest = rest.strip_prefix('-').unwrap_or(rest);
     let (marker, rest) = rest.split_at(identifier_length(rest));
+
     let rest = rest.strip_prefix('\r').unwrap_or(rest);
     let rest = rest.strip_prefix('\n')?;
     (!marker.is_empty()).then_some((marker, text.len() - rest.len()))
@@ -354,6 +368,7 @@ fn number_length(text: &str) -> usize {
     let text = text.as_bytes();
     let mut length = 0;
     let mut offset = 0;
+
     while let Some(byte) = text.get(offset) {
         let is_signed = matches!(text.get(offset + 1), Some(b'+' | b'-'));
         let exponent = offset + 1 + usize::from(is_signed);
@@ -370,6 +385,7 @@ fn number_length(text: &str) -> usize {
         }
         length = offset;
     }
+
     length
 }
 
@@ -398,6 +414,7 @@ mod tests {
         {
             assert_eq!(number_length(text), length, "{text}");
         }
+
         for (text, start) in [
             ("<<EOT\nx", Some(("EOT", 6))),
             ("<<-E-1\r\n", Some(("E-1", 8))),

@@ -27,11 +27,12 @@ impl Arguments {
                 expressions.insert(line, start..start + argument.expression.len());
             }
         }
+
         Self(expressions)
     }
 
-    /// The literal text in the argument in `line`. The argument must be a quoted template or an
-    /// object of such; what is inside of `${…}` is left out.
+    /// The byte ranges of the literal text in the argument on `line`. The argument must be a quoted
+    /// template or an object of quoted templates. Text inside `${…}` is left out.
     pub(crate) fn literals(&self, file: &str, line: usize) -> Option<Vec<Range<usize>>> {
         let range = self.0.get(&line)?;
         let expression = &file[range.clone()];

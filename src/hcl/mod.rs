@@ -40,8 +40,8 @@ pub(crate) use structure::{Attribute, Block, list_item_offsets};
 
 /// The maximum size in bytes of one expression, and of a file that is parsed completely. Parsing may
 /// take about 50 times as much memory.
-pub const MAX_HCL_BYTES: u64 = 2 << 20;
+pub(crate) const MAX_HCL_BYTES: u64 = 2 << 20;
 
 /// The maximum size in bytes of a configuration or variables file, in either syntax. Importers and
 /// generators write large ones.
-pub const MAX_CONFIG_BYTES: u64 = 64 << 20;
+pub(crate) const MAX_CONFIG_BYTES: u64 = 64 << 20;

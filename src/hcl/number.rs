@@ -29,15 +29,18 @@ impl Number {
         if text.len() > MAX_LEN {
             return None;
         }
+
         let (digits, exponent) = text.split_once(['e', 'E']).unwrap_or((text, "0"));
         let (integer, fraction) = digits.split_once('.').unwrap_or((digits, ""));
         if fraction.starts_with(['+', '-']) {
             return None;
         }
+
         let digits: i128 = format!("{integer}{fraction}").parse().ok()?;
         let decimals = i64::try_from(fraction.len()).ok()?;
         let shift = i64::from(DECIMALS) + i64::from(exponent.parse::<i32>().ok()?) - decimals;
         let number = digits.checked_mul(10_i128.checked_pow(shift.try_into().ok()?)?)?;
+
         let is_minus_zero = number == 0 && text.starts_with('-');
         (!is_minus_zero && number.unsigned_abs() <= MAX_MAGNITUDE).then_some(Self(number))
     }
@@ -75,14 +78,22 @@ impl Number {
     fn quotient(dividend: i128, divisor: i128, has_minus: bool) -> Option<Self> {
         let is_exact = dividend.checked_rem(divisor)? == 0;
         let is_minus_zero = dividend == 0 && has_minus;
-        (is_exact && !is_minus_zero).then(|| Self::from_binary(dividend / divisor))?
+        if !is_exact || is_minus_zero {
+            return None;
+        }
+
+        Self::from_binary(dividend / divisor)
     }
 
     pub(crate) fn checked_rem(self, other: Self) -> Option<Self> {
         let dividend = self.to_binary()?;
         // The tools multiply the quotient back, which must be exact too.
         let is_exact = dividend.unsigned_abs() < 1 << 53;
-        is_exact.then(|| Self::from_binary(dividend.checked_rem(other.to_binary()?)?))?
+        if !is_exact {
+            return None;
+        }
+
+        Self::from_binary(dividend.checked_rem(other.to_binary()?)?)
     }
 
     pub(crate) fn checked_neg(self) -> Option<Self> {
@@ -105,9 +116,12 @@ impl Number {
     pub(crate) fn format_decimals(self, count: usize) -> Option<String> {
         let text = self.to_string();
         let (integer, fraction) = text.split_once('.').unwrap_or((&text, ""));
+        if fraction.len() > count || count > MAX_LEN {
+            return None;
+        }
+
         let point = if count == 0 { "" } else { "." };
-        (fraction.len() <= count && count <= MAX_LEN)
-            .then(|| format!("{integer}{point}{fraction:0<count$}"))
+        Some(format!("{integer}{point}{fraction:0<count$}"))
     }
 
     pub(crate) fn is_negative(self) -> bool {
@@ -141,7 +155,9 @@ impl fmt::Display for Number {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let sign = if self.is_negative() { "-" } else { "" };
         let number = self.0.unsigned_abs();
-        let (integer, rest) = (number / ONE.unsigned_abs(), number % ONE.unsigned_abs());
+        let integer = number / ONE.unsigned_abs();
+        let rest = number % ONE.unsigned_abs();
+
         let text = format!("{sign}{integer}.{rest:012}");
         f.write_str(text.trim_end_matches('0').trim_end_matches('.'))
     }
@@ -152,9 +168,13 @@ impl fmt::Display for Number {
 pub(crate) fn may_be_number(text: &str) -> bool {
     let is_digit = |byte: u8| byte.is_ascii_digit();
     let is_part = |byte: u8| is_digit(byte) || b"+-.eEpP".contains(&byte);
+
     let start = text.bytes().take(MAX_LEN);
-    start.clone().all(is_part) && start.clone().any(is_digit)
-        || text.len() <= MAX_LEN && ["inf", "Inf"].contains(&text.trim_start_matches(['+', '-']))
+    if start.clone().all(is_part) && start.clone().any(is_digit) {
+        return true;
+    }
+
+    text.len() <= MAX_LEN && ["inf", "Inf"].contains(&text.trim_start_matches(['+', '-']))
 }
 
 #[cfg(test)]
@@ -183,7 +203,7 @@ mod tests {
             ("1e999999999", None),
             ("100000000000000000000000000", None),
         ] {
-            let number = Number::parse(text).map(|it| it.to_string());
+            let number = Number::parse(text).map(|number| number.to_string());
             assert_eq!(number.as_deref(), expected, "{text}");
         }
     }
@@ -192,6 +212,7 @@ mod tests {
     fn inexact_results_are_unknown() {
         let number = |text| Number::parse(text).unwrap();
         let large = "999999999999998";
+
         for (compute, left, right, expected) in [
             (Number::checked_add as fn(_, _) -> _, "0.5", "0.25", Some("0.75")),
             (Number::checked_add, "0.1", "0.2", None),
@@ -214,6 +235,7 @@ mod tests {
             let result = compute(number(left), number(right));
             assert_eq!(result, expected.map(number), "{left}, {right}");
         }
+
         assert_eq!(number("0").checked_neg(), None);
     }
 }

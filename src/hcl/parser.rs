@@ -12,7 +12,11 @@ use crate::hcl::expression::{
 use crate::hcl::lexer::{Lexer, MAX_DEPTH, SyntaxError, Token, TokenKind};
 
 /// Parses a text that consists of one expression, apart from whitespace, empty lines and comments.
-/// Fails for more than [`MAX_HCL_BYTES`].
+///
+/// # Errors
+///
+/// Returns the first syntax error. Text after the expression is one, and so is a text longer than
+/// `MAX_HCL_BYTES`.
 pub fn parse_expression(text: &str) -> Result<Expression, SyntaxError> {
     if text.len() as u64 > MAX_HCL_BYTES {
         return Err(SyntaxError { offset: 0, message: "the expression is too long" });
@@ -22,6 +26,7 @@ pub fn parse_expression(text: &str) -> Result<Expression, SyntaxError> {
     parser.skip_newlines();
     let expression = parser.expression()?;
     parser.skip_newlines();
+
     if parser.peek().kind == TokenKind::End {
         return Ok(expression);
     }
@@ -30,6 +35,10 @@ pub fn parse_expression(text: &str) -> Result<Expression, SyntaxError> {
 
 /// Parses the whole text as a template, like strings in the JSON syntax. As in the tools, a byte
 /// order mark is not part of it.
+///
+/// # Errors
+///
+/// Returns the first syntax error in an interpolation or directive.
 pub fn parse_template(text: &str) -> Result<Expression, SyntaxError> {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     Parser::new(Lexer::for_template(text)).bare_template()
@@ -44,7 +53,7 @@ enum NewlineMode {
     Ignored,
 }
 
-/// From the weakest to the strongest.
+/// The binary operators with their precedence, from the weakest to the strongest.
 const OPERATORS: [(&str, u8, BinaryOperator); 13] = [
     ("||", 1, BinaryOperator::Or),
     ("&&", 2, BinaryOperator::And),
@@ -175,10 +184,12 @@ impl<'t> Parser<'t> {
         if self.depth == MAX_DEPTH {
             return self.error("this is nested too deeply");
         }
+
         let sibling_height = std::mem::take(&mut self.height);
         self.depth += 1;
         let parsed = parse(self)?;
         self.depth -= 1;
+
         self.increase_height()?;
         self.height = self.height.max(sibling_height);
         Ok(parsed)
@@ -199,6 +210,7 @@ impl<'t> Parser<'t> {
             if !parser.eat("?") {
                 return Ok(condition);
             }
+
             let then = parser.expression()?;
             parser.expect(":", "expected `:` and another value")?;
             Ok(Expression::Conditional(Box::new(Conditional {
@@ -215,10 +227,13 @@ impl<'t> Parser<'t> {
         loop {
             let next = self.peek();
             let operator = OPERATORS.iter().find(|(symbol, ..)| next.is_symbol(symbol));
-            let Some((_, precedence, operator)) = operator.filter(|it| it.1 >= min_precedence)
-            else {
+            let Some((_, precedence, operator)) = operator else {
                 return Ok(left);
             };
+            if *precedence < min_precedence {
+                return Ok(left);
+            }
+
             self.advance();
             let right = self.binary_expression(precedence + 1)?;
             left = Expression::Binary(*operator, Box::new((left, right)));
@@ -238,6 +253,7 @@ impl<'t> Parser<'t> {
             }
             self.increase_height()?;
         }
+
         let term = self.term()?;
         let operand = self.postfix(term)?;
         let apply = |operand, operator| Expression::Unary(operator, Box::new(operand));
@@ -287,12 +303,14 @@ impl<'t> Parser<'t> {
                 name => Expression::Name(name.into()),
             });
         }
+
         let mut name = first.to_owned();
         while self.eat("::") {
             name.push_str("::");
             name.push_str(&self.name()?);
         }
         self.expect("(", "expected `(`")?;
+
         self.ignoring_newlines(|parser| {
             let mut arguments = Vec::new();
             let mut expands_last = false;
@@ -304,6 +322,7 @@ impl<'t> Parser<'t> {
                     break;
                 }
             }
+
             Ok(Expression::Call(FunctionCall { name: name.into(), arguments, expands_last }))
         })
     }
@@ -344,6 +363,7 @@ impl<'t> Parser<'t> {
         if token.kind != TokenKind::Name && !is_index {
             return self.error("expected a name after the dot");
         }
+
         self.advance();
         Ok(Expression::Attribute(Box::new(operand), token.text.into()))
     }
@@ -362,6 +382,7 @@ impl<'t> Parser<'t> {
         if self.peek_keyword("for") {
             return self.for_expression("]");
         }
+
         let mut items = Vec::new();
         while !self.eat("]") {
             items.push(self.expression()?);
@@ -370,6 +391,7 @@ impl<'t> Parser<'t> {
                 break;
             }
         }
+
         Ok(Expression::List(items))
     }
 
@@ -380,11 +402,13 @@ impl<'t> Parser<'t> {
             if self.eat("}") {
                 break;
             }
+
             let key = self.key()?;
             if !self.eat("=") {
                 self.expect(":", "expected `=` or `:`")?;
             }
             members.push((key, self.expression()?));
+
             if self.eat("}") {
                 break;
             }
@@ -392,6 +416,7 @@ impl<'t> Parser<'t> {
                 self.expect(",", "expected `,`, `}` or the end of the line")?;
             }
         }
+
         Ok(Expression::Object(members))
     }
 
@@ -399,6 +424,7 @@ impl<'t> Parser<'t> {
     fn key(&mut self) -> ParseResult {
         let first = self.peek();
         let key = self.expression()?;
+
         let is_name = matches!(key, Expression::Name(_) | Expression::Null | Expression::Bool(_));
         if is_name && !first.is_symbol("(") {
             let name = TemplatePart::Literal(first.text.into());
@@ -411,6 +437,7 @@ impl<'t> Parser<'t> {
     fn for_expression(&mut self, closing: &str) -> ParseResult {
         let (key_name, value_name, items) = self.for_header()?;
         self.expect(":", "expected `:`")?;
+
         let first = self.expression()?;
         let (key, value) =
             if self.eat("=>") { (Some(first), self.expression()?) } else { (None, first) };
@@ -421,11 +448,13 @@ impl<'t> Parser<'t> {
         } else {
             None
         };
+
         let is_object = closing == "}";
         if is_object != key.is_some() || (is_grouped && !is_object) {
             return self.error("`{for …}` needs a key, and `[for …]` cannot have one");
         }
         self.expect(closing, "expected the end of the `for` expression")?;
+
         Ok(Expression::For(Box::new(ForExpression {
             key_name,
             value_name,
@@ -442,6 +471,7 @@ impl<'t> Parser<'t> {
         self.advance();
         let first = self.name()?;
         let (key, value) = if self.eat(",") { (Some(first), self.name()?) } else { (None, first) };
+
         if !self.peek_keyword("in") {
             return self.error("expected `in`");
         }
@@ -490,6 +520,7 @@ mod tests {
             Expression::Index(Box::new(operand), Box::new(Expression::Number("0".into())))
         };
         let each = attribute(splat_element(), "b");
+
         for (text, expected) in [
             ("a[*].b[0]", splat(name("a"), index(each.clone()))),
             ("a.*.b[0]", index(splat(name("a"), each))),
@@ -505,13 +536,14 @@ mod tests {
         else {
             panic!("it is an object");
         };
+
         let keys: Vec<Expression> = members.into_iter().map(|(key, _)| key).collect();
         let text = |text: &str| Expression::Template(vec![TemplatePart::Literal(text.into())]);
         assert_eq!(keys, [text("a"), Expression::Name("a".into()), text("null")]);
     }
 
     #[test]
-    fn refuses_what_the_tools_refuse() {
+    fn invalid_expressions_are_refused() {
         for text in [
             "",
             "a b",
@@ -554,6 +586,7 @@ mod tests {
             assert!(parse_expression(&nested(50)).is_ok(), "{open}{close}");
             assert!(parse_expression(&nested(100_000)).is_err(), "{open}{close}");
         }
+
         let directives = "%{ if a }".repeat(100_000) + &"%{ endif }".repeat(100_000);
         assert!(parse_template(&directives).is_err());
     }

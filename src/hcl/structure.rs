@@ -19,13 +19,14 @@ pub struct Body<'t> {
 /// `name = expression`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Attribute<'t> {
+    /// The identifier before `=`.
     pub name: &'t str,
     /// The byte offset of its start.
     pub offset: usize,
     /// The text of the expression, for [`parse_expression`](crate::hcl::parser::parse_expression).
     pub expression: &'t str,
     /// The byte offset of the expression.
-    pub expression_offset: usize,
+    pub(crate) expression_offset: usize,
 }
 
 /// `kind "label" { … }`.
@@ -38,21 +39,26 @@ pub struct Block<'t> {
     /// The byte offset of its start.
     pub offset: usize,
     /// The byte offset of the token after its type.
-    pub labels_offset: usize,
+    pub(crate) labels_offset: usize,
+    /// What is between the braces.
     pub body: Body<'t>,
     /// The whole block, from its type to its `}`.
-    pub text: &'t str,
+    pub(crate) text: &'t str,
 }
 
 /// Parses the structure of a file, and stops at the first syntax error. Expressions are only
 /// tokenised, so an invalid one is not always an error.
+///
+/// # Errors
+///
+/// Fails if the text is not a sequence of arguments and blocks. The error has the byte offset.
 pub fn scan(text: &str) -> Result<Body<'_>, SyntaxError> {
     let lexer = Lexer::new(text);
     Scanner { lexer }.body()
 }
 
 /// The offsets of the items in the text of a list expression.
-pub fn list_item_offsets(list: &str) -> Vec<usize> {
+pub(crate) fn list_item_offsets(list: &str) -> Vec<usize> {
     let mut offsets = Vec::new();
     let mut lexer = Lexer::new(list);
     let mut is_before_item = false;
@@ -94,6 +100,7 @@ impl<'t> Scanner<'t> {
             if first.kind != TokenKind::Name {
                 return Err(first.error("expected an argument or a block"));
             }
+
             let second = self.lexer.next_token()?;
             let end = if second.is_symbol("=") {
                 if !names.insert(first.text) {
@@ -106,6 +113,7 @@ impl<'t> Scanner<'t> {
                 body.blocks.push(self.block(first, second)?);
                 self.lexer.next_token()?
             };
+
             if !matches!(end.kind, TokenKind::Newline | TokenKind::End) {
                 return Err(end.error("expected the end of the line"));
             }
@@ -116,6 +124,7 @@ impl<'t> Scanner<'t> {
     fn attribute(&mut self, name: Token<'t>) -> Result<(Attribute<'t>, Token<'t>), SyntaxError> {
         let depth = self.lexer.depth();
         let first = self.lexer.next_token()?;
+
         let mut last = first;
         let mut next = first;
         loop {
@@ -126,9 +135,11 @@ impl<'t> Scanner<'t> {
             last = next;
             next = self.lexer.next_token()?;
         }
+
         if next.offset == first.offset {
             return Err(first.error("expected a value"));
         }
+
         let attribute = Attribute {
             name: name.text,
             offset: name.offset,
@@ -152,6 +163,7 @@ impl<'t> Scanner<'t> {
             });
             next = self.lexer.next_token()?;
         }
+
         Ok(Block {
             kind: kind.text,
             labels,
@@ -172,6 +184,7 @@ impl<'t> Scanner<'t> {
             if part.kind != TokenKind::Literal {
                 return Err(part.error("a label cannot contain `${` or `%{`"));
             }
+
             label = unescape(part, Quoting::Quoted)?;
         }
     }
@@ -185,6 +198,7 @@ impl<'t> Scanner<'t> {
         if first.is_symbol("}") {
             return Ok(Body::default());
         }
+
         if first.kind != TokenKind::Name {
             return Err(first.error("expected an argument, `}` or the end of the line"));
         }
@@ -192,6 +206,7 @@ impl<'t> Scanner<'t> {
         if !equals.is_symbol("=") {
             return Err(equals.error("expected `=`; a block inside a block begins on its own line"));
         }
+
         let (attribute, end) = self.attribute(first)?;
         if !end.is_symbol("}") {
             return Err(end.error("expected `}` on the line of the block"));
@@ -207,11 +222,13 @@ mod tests {
     /// Blocks and arguments, each as `name=expression;` or `kind label{…}`.
     fn render(body: &Body<'_>) -> String {
         let attributes = body.attributes.iter();
-        let attributes = attributes.map(|it| format!("{}={};", it.name, it.expression));
-        let blocks = body.blocks.iter().map(|it| {
-            let words = [&[Cow::Borrowed(it.kind)], &*it.labels].concat();
-            format!("{}{{{}}}", words.join(" "), render(&it.body))
+        let attributes =
+            attributes.map(|attribute| format!("{}={};", attribute.name, attribute.expression));
+        let blocks = body.blocks.iter().map(|block| {
+            let words = [&[Cow::Borrowed(block.kind)], &*block.labels].concat();
+            format!("{}{{{}}}", words.join(" "), render(&block.body))
         });
+
         attributes.chain(blocks).collect()
     }
 
@@ -248,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn refuses_what_the_tools_refuse() {
+    fn invalid_structure_is_reported_with_its_offset() {
         for (text, offset) in [
             ("a = 1\na = 2", 6),
             ("a =\n1", 3),

@@ -31,6 +31,7 @@ impl<'t> Parser<'t> {
         let opening = self.advance();
         let quoting =
             if opening.kind == TokenKind::Quote { Quoting::Quoted } else { Quoting::Plain };
+
         let mut raw = self.raw_parts(quoting)?;
         if opening.text.starts_with("<<-") {
             remove_indentation(&mut raw);
@@ -66,12 +67,13 @@ impl<'t> Parser<'t> {
                     // The tools take the rest of the template as it is written.
                     return self.error("a carriage return must be followed by a line feed");
                 }
+
                 let text = if strips { text.trim_start() } else { &text };
                 raw.push(RawPart::Literal(text.to_owned()));
                 self.advance();
             } else if matches!(token.kind, TokenKind::Interpolation | TokenKind::Directive) {
-                if let (true, Some(RawPart::Literal(text))) =
-                    (token.text.ends_with('~'), raw.last_mut())
+                if token.text.ends_with('~')
+                    && let Some(RawPart::Literal(text)) = raw.last_mut()
                 {
                     let kept = text.trim_end().len();
                     if text.ends_with('\n') && text[..kept].ends_with(['$', '%']) {
@@ -80,6 +82,7 @@ impl<'t> Parser<'t> {
                     }
                     text.truncate(kept);
                 }
+
                 let (raw_part, end) = self.ignoring_newlines(Self::sequence)?;
                 strips_next = end.text.starts_with('~');
                 raw.push(raw_part);
@@ -99,6 +102,7 @@ impl<'t> Parser<'t> {
         } else {
             self.directive()?
         };
+
         if self.peek().kind != TokenKind::SequenceEnd {
             return self.error("expected `}`");
         }
@@ -120,12 +124,13 @@ impl<'t> Parser<'t> {
             "endfor" => RawPart::EndFor,
             _ => return self.error("expected `if`, `else`, `endif`, `for` or `endfor`"),
         };
+
         self.advance();
         Ok(raw_part)
     }
 
-    /// Collects parts up to a directive that closes or continues another one, and returns that as
-    /// well.
+    /// Collects parts up to the next `else`, `endif` or `endfor` of this level. Returns the parts
+    /// and that directive.
     fn parts(
         &mut self,
         raw: &mut std::vec::IntoIter<RawPart>,
@@ -149,6 +154,7 @@ impl<'t> Parser<'t> {
             };
             parts.push(part);
         }
+
         Ok((parts, None))
     }
 
@@ -162,6 +168,7 @@ impl<'t> Parser<'t> {
         if let Some(RawPart::Else) = end {
             (otherwise, end) = self.parts(raw)?;
         }
+
         let Some(RawPart::EndIf) = end else {
             return self.error("an `%{ if }` in this template has no `%{ endif }`");
         };
@@ -181,6 +188,7 @@ fn join_literals(raw: Vec<RawPart>) -> Vec<RawPart> {
             joined.push(raw_part);
         }
     }
+
     joined
 }
 
@@ -197,6 +205,7 @@ fn remove_indentation(raw: &mut [RawPart]) {
             }
             continue;
         };
+
         is_line_start = text.ends_with('\n');
         let indentation = text.len() - text.trim_start().len();
         if was_line_start && !(is_line_start && indentation == text.len()) {
@@ -204,6 +213,7 @@ fn remove_indentation(raw: &mut [RawPart]) {
             lines.push(text);
         }
     }
+
     for text in lines {
         let rest = text.char_indices().nth(min_indent).map_or(text.len(), |(offset, _)| offset);
         text.drain(..rest);
@@ -213,11 +223,13 @@ fn remove_indentation(raw: &mut [RawPart]) {
 /// The text of a literal token with its escapes replaced.
 pub(super) fn unescape(token: Token<'_>, quoting: Quoting) -> Result<Cow<'_, str>, SyntaxError> {
     let is_special = |c: char| c == '$' || c == '%' || (c == '\\' && quoting == Quoting::Quoted);
+
     let mut text = String::new();
     let mut rest = token.text;
     while let Some(offset) = rest.find(is_special) {
         text.push_str(&rest[..offset]);
         rest = &rest[offset..];
+
         let (c, length) = parse_escape(rest).ok_or(SyntaxError {
             offset: token.end() - rest.len(),
             message: "this is not an escape sequence",
@@ -225,6 +237,7 @@ pub(super) fn unescape(token: Token<'_>, quoting: Quoting) -> Result<Cow<'_, str
         text.push(c);
         rest = &rest[length..];
     }
+
     if text.is_empty() {
         return Ok(Cow::Borrowed(rest));
     }
@@ -241,6 +254,7 @@ fn parse_escape(text: &str) -> Option<(char, usize)> {
         let is_doubled = text.starts_with("$${") || text.starts_with("%%{");
         return Some((first, if is_doubled { 2 } else { 1 }));
     }
+
     let digits = match chars.next()? {
         'n' => return Some(('\n', 2)),
         'r' => return Some(('\r', 2)),
@@ -250,9 +264,13 @@ fn parse_escape(text: &str) -> Option<(char, usize)> {
         'U' => 8,
         _ => return None,
     };
+
     let code = text.get(2..2 + digits)?;
-    let is_hex = code.bytes().all(|byte| byte.is_ascii_hexdigit());
-    let code = u32::from_str_radix(code, 16).ok().filter(|_| is_hex)?;
+    if !code.bytes().all(|byte| byte.is_ascii_hexdigit()) {
+        return None;
+    }
+
+    let code = u32::from_str_radix(code, 16).ok()?;
     Some((char::from_u32(code)?, 2 + digits))
 }
 
@@ -266,6 +284,7 @@ mod tests {
         let Expression::Template(parts) = expression else {
             panic!("not a template: {expression:?}");
         };
+
         let part = |part: &TemplatePart| match part {
             TemplatePart::Literal(text) => text.to_string(),
             TemplatePart::Interpolation(_) => "•".to_owned(),
@@ -283,9 +302,11 @@ mod tests {
         ] {
             assert_eq!(text(&parse_expression(quoted).unwrap()), expected);
         }
+
         for invalid in [r#""\q""#, r#""\u12""#, r#""\ud800""#, r#""\u+123""#, "\"a\nb\""] {
             assert!(parse_expression(invalid).is_err(), "{invalid}");
         }
+
         assert_eq!(text(&parse_template("\u{feff}a\r\n").unwrap()), "a\r\n");
         assert!(parse_template("\r${a}").is_err());
         assert_eq!(text(&parse_template("\\n \"${a}\" $${b}").unwrap()), "\\n \"•\" ${b}");

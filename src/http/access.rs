@@ -1,8 +1,8 @@
 //! Decides which credentials and networks a request may use, depending on who chose the URL.
 //!
-//! This machine has credentials, a client certificate, and access to a private network. Whoever
-//! writes a registry response, a redirect or a module could abuse them through a URL, because
-//! `mirror` publishes what it downloads.
+//! This machine has credentials, a client certificate, and access to a private network. The author
+//! of a registry response, a redirect or a module could abuse them through a URL, because `mirror`
+//! publishes what it downloads.
 //!
 //! | who chose the URL | for files that stay on this machine | for files that are published |
 //! |---|---|---|
@@ -31,7 +31,7 @@ use crate::address::unescape;
 
 /// The networks and credentials that a request may use. Each value includes the ones before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum AccessLevel {
+pub(crate) enum AccessLevel {
     /// Public addresses only, without credentials.
     PublicNetwork,
     /// Private networks, too.
@@ -44,7 +44,7 @@ pub enum AccessLevel {
 
 /// Who chose a URL: the user or a third party.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub enum SpecifiedBy {
+pub(crate) enum SpecifiedBy {
     #[default]
     User,
     /// A registry, a server, or a module from someone else.
@@ -53,7 +53,7 @@ pub enum SpecifiedBy {
 
 /// What happens to the downloaded files.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub enum DownloadPurpose {
+pub(crate) enum DownloadPurpose {
     /// They stay on this machine.
     #[default]
     LocalUse,
@@ -66,7 +66,7 @@ pub enum DownloadPurpose {
 
 /// A value of `--allow-host`: `HOST[:PORT][/PATH]`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct AllowedHost {
+pub(crate) struct AllowedHost {
     host: String,
     /// `None` for all ports.
     port: Option<u16>,
@@ -78,42 +78,54 @@ impl FromStr for AllowedHost {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let parse = |scheme| {
-            let url = Url::parse(&format!("{scheme}://{text}")).ok()?;
-            let is_plain = !text.contains(['?', '#']) && !text.contains("://");
-            (is_plain && !url.authority().contains('@')).then_some(url)
-        };
-        let parsed = || {
-            let url = parse("https")?;
-            // A URL drops the default port of its scheme.
-            let port = url.port().or(parse("http")?.port());
-            Some(Self { host: url.host_str()?.to_owned(), port, path: segments(&url)? })
-        };
-        parsed().ok_or("expected HOST, HOST:PORT or HOST/PATH, e.g. `github.com/acme`")
+        Self::parse(text).ok_or("expected HOST, HOST:PORT or HOST/PATH, e.g. `github.com/acme`")
     }
 }
 
 impl AllowedHost {
+    fn parse(text: &str) -> Option<Self> {
+        if text.contains(['?', '#']) || text.contains("://") {
+            return None;
+        }
+
+        let with_scheme = |scheme: &str| {
+            let url = Url::parse(&format!("{scheme}://{text}")).ok()?;
+            (!url.authority().contains('@')).then_some(url)
+        };
+        let url = with_scheme("https")?;
+        // A URL drops the default port of its scheme, so port 443 only shows with http.
+        let port = url.port().or(with_scheme("http")?.port());
+
+        Some(Self { host: url.host_str()?.to_owned(), port, path: segments(&url)? })
+    }
+
     fn contains(&self, url: &Url) -> bool {
         let port = url.port_or_known_default().or(url.scheme().contains("ssh").then_some(22));
         url.host_str().is_some_and(|host| host.eq_ignore_ascii_case(&self.host))
             && self.port.is_none_or(|allowed_port| Some(allowed_port) == port)
-            && (self.path.is_empty() || segments(url).is_some_and(|it| it.starts_with(&self.path)))
+            && (self.path.is_empty()
+                || segments(url).is_some_and(|path| path.starts_with(&self.path)))
     }
 }
 
-/// The decoded segments of a path in lower case, without `.git`. `None` if a server may take one
-/// for `..`.
+/// The decoded segments of a path in lower case, without `.git`. `None` if a server may interpret a
+/// segment as `..`.
 fn segments(url: &Url) -> Option<Vec<String>> {
     let path = String::from_utf8(unescape(url.path())?).ok()?.to_lowercase();
-    let segments = path.split(['/', '\\']).filter(|segment| !segment.is_empty());
-    let name = |it: &str| it.strip_suffix(".git").unwrap_or(it).to_owned();
-    segments.map(|segment| (!segment.starts_with("..")).then(|| name(segment))).collect()
+
+    let mut names = Vec::new();
+    for segment in path.split(['/', '\\']).filter(|segment| !segment.is_empty()) {
+        if segment.starts_with("..") {
+            return None;
+        }
+        names.push(segment.strip_suffix(".git").unwrap_or(segment).to_owned());
+    }
+    Some(names)
 }
 
 /// The values of `--allow-host`.
 #[derive(Debug, Clone, Default)]
-pub struct AllowedHosts(Vec<AllowedHost>);
+pub(crate) struct AllowedHosts(Vec<AllowedHost>);
 
 impl FromIterator<AllowedHost> for AllowedHosts {
     fn from_iter<I: IntoIterator<Item = AllowedHost>>(values: I) -> Self {
@@ -123,7 +135,7 @@ impl FromIterator<AllowedHost> for AllowedHosts {
 
 impl AllowedHosts {
     /// Whether the option was not given.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
@@ -133,7 +145,7 @@ impl AllowedHosts {
     }
 
     /// Whether any entry covers the host, port and path of `url`.
-    pub fn contains(&self, url: &Url) -> bool {
+    pub(crate) fn contains(&self, url: &Url) -> bool {
         self.0.iter().any(|allowed| allowed.contains(url))
     }
 }
@@ -146,35 +158,36 @@ pub struct AccessRules {
     allowed: AllowedHosts,
     /// The servers for which the user has a token, as `HOST` for the default port or `HOST:PORT`.
     hosts_with_token: BTreeSet<String>,
-    /// The servers that the user has named, with their schemes. Only a certificate shows that a
-    /// name still leads to the server that the user meant, and ssh on a host says nothing about its
-    /// web server.
+    /// The servers that the user has named, as `SCHEME://HOST[:PORT]`. The scheme matters: without
+    /// TLS, a name may lead to another server than the user meant, and using ssh on a host does not
+    /// imply trust in its web server.
     user_origins: Mutex<BTreeSet<String>>,
     /// The registries that only third-party modules need, in the same form.
     third_party_registries: Mutex<BTreeSet<String>>,
 }
 
 impl AccessRules {
-    pub fn new(purpose: DownloadPurpose, allowed: AllowedHosts) -> Self {
+    pub(crate) fn new(purpose: DownloadPurpose, allowed: AllowedHosts) -> Self {
         Self { purpose, allowed, ..Self::default() }
     }
 
     /// The same rules for a user who has tokens for these servers.
     #[must_use]
-    pub fn with_tokens(self, servers: impl IntoIterator<Item = Url>) -> Self {
+    pub(crate) fn with_tokens(self, servers: impl IntoIterator<Item = Url>) -> Self {
         Self {
             hosts_with_token: servers.into_iter().filter_map(|url| host_and_port(&url)).collect(),
             ..self
         }
     }
 
-    pub fn purpose(&self) -> DownloadPurpose {
+    pub(crate) fn purpose(&self) -> DownloadPurpose {
         self.purpose
     }
 
     /// Remembers a URL as chosen by the user.
-    pub fn add_user_origin(&self, url: &Url) {
+    pub(crate) fn add_user_origin(&self, url: &Url) {
         insert_origin(&self.user_origins, url);
+
         let mut encrypted = url.clone();
         if url.scheme() == "http" && encrypted.set_scheme("https").is_ok() {
             insert_origin(&self.user_origins, &encrypted);
@@ -182,13 +195,13 @@ impl AccessRules {
     }
 
     /// Remembers that a third-party module needs the registry at `url`.
-    pub fn add_third_party_registry(&self, url: &Url) {
+    pub(crate) fn add_third_party_registry(&self, url: &Url) {
         insert_origin(&self.third_party_registries, url);
     }
 
-    /// Who chose the registry at `url`. Unless files are published, this is the user, except if
-    /// only third-party modules need it.
-    pub fn registry_specified_by(&self, url: &Url) -> SpecifiedBy {
+    /// Who chose the registry at `url`. A registry that the user has not named counts as
+    /// third-party if the files are published, or if a third-party module needs it.
+    pub(crate) fn registry_specified_by(&self, url: &Url) -> SpecifiedBy {
         let is_third_party = self.purpose != DownloadPurpose::LocalUse
             || contains_origin(&self.third_party_registries, url);
         if is_third_party && !self.is_user_origin(url) {
@@ -199,7 +212,7 @@ impl AccessRules {
     }
 
     /// The access level of a request for `url`, by the table in the module's documentation.
-    pub fn access(&self, specified_by: SpecifiedBy, url: &Url) -> AccessLevel {
+    pub(crate) fn access(&self, specified_by: SpecifiedBy, url: &Url) -> AccessLevel {
         match (specified_by, self.purpose) {
             (_, _) if self.allowed.contains(url) => AccessLevel::Full,
             (_, DownloadPurpose::LocalUse | DownloadPurpose::Publish) if self.has_token(url) => {
@@ -223,7 +236,7 @@ impl AccessRules {
 
     /// Whether git gets the user's settings and credentials for the repository at `url`. A token
     /// for its host does not count: many organisations share a git server.
-    pub fn allows_git_credentials(&self, specified_by: SpecifiedBy, url: &Url) -> bool {
+    pub(crate) fn allows_git_credentials(&self, specified_by: SpecifiedBy, url: &Url) -> bool {
         match self.purpose {
             DownloadPurpose::LocalUse => true,
             DownloadPurpose::Publish => {
@@ -235,7 +248,7 @@ impl AccessRules {
 
     /// Like [`Self::access`]. Naming a server does not grant the user's cloud credentials to every
     /// bucket on it.
-    pub fn access_to_bucket(&self, specified_by: SpecifiedBy, url: &Url) -> AccessLevel {
+    pub(crate) fn access_to_bucket(&self, specified_by: SpecifiedBy, url: &Url) -> AccessLevel {
         let max_access = match self.purpose {
             _ if specified_by == SpecifiedBy::User || self.allowed.contains(url) => {
                 AccessLevel::Full
@@ -245,12 +258,13 @@ impl AccessRules {
                 AccessLevel::PrivateNetwork
             }
         };
+
         self.access(specified_by, url).min(max_access)
     }
 
     /// The access level of a request whose response goes to another server, as with the token
     /// server of an OCI registry. `receiver` is the level of that other server.
-    pub fn access_on_behalf_of(&self, receiver: AccessLevel, url: &Url) -> AccessLevel {
+    pub(crate) fn access_on_behalf_of(&self, receiver: AccessLevel, url: &Url) -> AccessLevel {
         match (receiver == AccessLevel::Full, self.allowed.contains(url)) {
             (true, true) => AccessLevel::Full,
             (true, false) => {
@@ -262,13 +276,13 @@ impl AccessRules {
     }
 
     /// Whether to send the registry at `url` its token.
-    pub fn allows_token(&self, url: &Url) -> bool {
+    pub(crate) fn allows_token(&self, url: &Url) -> bool {
         self.purpose != DownloadPurpose::PublishOnRequest || self.allowed.contains(url)
     }
 
     fn has_token(&self, url: &Url) -> bool {
         url.scheme() == "https"
-            && host_and_port(url).is_some_and(|it| self.hosts_with_token.contains(&it))
+            && host_and_port(url).is_some_and(|host| self.hosts_with_token.contains(&host))
     }
 
     fn is_user_origin(&self, url: &Url) -> bool {
@@ -282,7 +296,7 @@ fn insert_origin(origins: &Mutex<BTreeSet<String>>, url: &Url) {
 
 fn contains_origin(origins: &Mutex<BTreeSet<String>>, url: &Url) -> bool {
     let origins = origins.lock();
-    origin(url).is_some_and(|it| origins.contains(&it))
+    origin(url).is_some_and(|origin| origins.contains(&origin))
 }
 
 fn origin(url: &Url) -> Option<String> {
@@ -328,6 +342,7 @@ mod tests {
         ] {
             assert_eq!(allowed(text).contains(&url.parse().unwrap()), expected, "{text} {url}");
         }
+
         for text in ["", "https://git.corp", "git@git.corp", "git.corp?x", "git.corp:x"] {
             assert!(text.parse::<AllowedHost>().is_err(), "{text}");
         }
@@ -359,6 +374,7 @@ mod tests {
                 let rules = AccessRules::new(purpose, allowed.into_iter().collect());
                 rules.add_user_origin(&"https://own.corp/x".parse().unwrap());
                 rules.add_user_origin(&"ssh://git@ssh.corp/x".parse().unwrap());
+
                 assert_eq!(
                     rules.access(specified_by, &url.parse().unwrap()),
                     expected,
@@ -377,6 +393,7 @@ mod tests {
             rules.add_third_party_registry(url);
         }
         rules.add_user_origin(&both);
+
         for (url, specified_by) in
             [(own, SpecifiedBy::User), (both, SpecifiedBy::User), (others, SpecifiedBy::ThirdParty)]
         {
@@ -391,6 +408,7 @@ mod tests {
             AllowedHosts::from_iter([allowed("git.corp")]),
         );
         rules.add_user_origin(&"https://own.corp/".parse().unwrap());
+
         for (url, access, allows_token) in [
             ("https://a.corp/", AccessLevel::PublicNetwork, false),
             ("https://own.corp/", AccessLevel::PrivateNetwork, false),
@@ -409,6 +427,7 @@ mod tests {
         let rules = |purpose| {
             AccessRules::new(purpose, AllowedHosts::default()).with_tokens([server.clone()])
         };
+
         for (url, access) in [
             ("https://forge.corp/a.zip", AccessLevel::Full),
             ("https://forge.corp:8443/", AccessLevel::PublicNetwork),
@@ -426,6 +445,7 @@ mod tests {
                 AccessLevel::PublicNetwork
             );
         }
+
         let access =
             rules(DownloadPurpose::Publish).access_to_bucket(SpecifiedBy::ThirdParty, &server);
         assert_eq!(access, AccessLevel::PrivateNetwork);
@@ -439,6 +459,7 @@ mod tests {
             AllowedHosts::from_iter([allowed("allowed.corp")]),
         );
         rules.add_user_origin(&"https://own.corp".parse().unwrap());
+
         for (url, for_user, for_third_party) in [
             ("https://own.corp", PrivateNetwork, PublicNetwork),
             ("https://a.corp", PrivateNetwork, PublicNetwork),
@@ -459,6 +480,7 @@ mod tests {
             DownloadPurpose::LocalUse,
             AllowedHosts::from_iter([allowed("allowed.corp")]),
         );
+
         for (url, access) in [
             ("https://own.corp", AccessLevel::HostCredentials),
             ("https://allowed.corp", AccessLevel::Full),

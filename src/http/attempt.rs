@@ -88,7 +88,7 @@ impl ResponseStream {
 
     /// The length of the decoded body, if it is known in advance.
     pub(crate) fn content_length(&self) -> Option<u64> {
-        self.response.content_length().filter(|_| !self.is_compressed())
+        if self.is_compressed() { None } else { self.response.content_length() }
     }
 
     /// The next part of the decoded body, which may be empty. Waits for at most `stall_timeout`.
@@ -105,6 +105,7 @@ impl ResponseStream {
         let Some(decoder) = &mut self.decoder else {
             return next.await;
         };
+
         let invalid =
             |source| HttpError::ContentEncoding { url: RedactedUrl::new(&self.url), source };
         if decoder.needs_input() {
@@ -114,6 +115,7 @@ impl ResponseStream {
             };
             decoder.feed(input);
         }
+
         Ok(Some(decoder.decode_chunk().map_err(invalid)?))
     }
 }
@@ -201,14 +203,17 @@ pub(crate) async fn send_following_redirects(
     request: &OutgoingRequest<'_>,
 ) -> Result<ResponseStream, AttemptError> {
     origin::check_scheme(request.url)?;
+
     let mut url = request.url.clone();
     let mut bearer = request.bearer;
     let mut specified_by = client.specified_by();
     let mut redirect_chain = vec![RedactedUrl::new(&url)];
+
     loop {
         let http_client = client.client_for(pool, &url, specified_by).await?;
         let timeout = client.timeouts().response_head + request.upload_timeout();
         let response = send(request, &http_client, &url, bearer, timeout).await?;
+
         let Some(target) = redirect_location(&response, &url, &request.method)? else {
             return Ok(ResponseStream {
                 redirect_chain,
@@ -216,6 +221,7 @@ pub(crate) async fn send_following_redirects(
                 ..ResponseStream::new(response, url, specified_by)
             });
         };
+
         redirect_chain.push(RedactedUrl::new(&target));
         if redirect_chain.len() > request.max_redirects + 1 {
             return Err(HttpError::TooManyRedirects {
@@ -224,6 +230,7 @@ pub(crate) async fn send_following_redirects(
             }
             .into());
         }
+
         if !origin::is_same_origin(&url, &target) {
             specified_by = SpecifiedBy::ThirdParty;
             // Once dropped, the token is never sent again, even if a later redirect leads back to
@@ -234,8 +241,8 @@ pub(crate) async fn send_following_redirects(
     }
 }
 
-/// The target of a redirect. A redirect without `Location` is treated like any other response, and
-/// so is one that would turn another method into GET.
+/// The target of a redirect. `None` for other responses, for a redirect without `Location`, and for
+/// a redirect that would change the method to GET.
 fn redirect_location(
     response: &reqwest::Response,
     url: &Url,
@@ -248,6 +255,7 @@ fn redirect_location(
     if !is_redirect {
         return Ok(None);
     }
+
     match response.headers().get(LOCATION) {
         Some(location) => origin::redirect_target(url, location.as_bytes()).map(Some),
         None => Ok(None),
@@ -261,8 +269,10 @@ async fn send(
     token: Option<&Secret>,
     timeout: Duration,
 ) -> Result<reqwest::Response, AttemptError> {
-    let (method, mut headers) = (request.method.clone(), request.headers.clone());
+    let method = request.method.clone();
+    let mut headers = request.headers.clone();
     headers.entry(ACCEPT_ENCODING).or_insert(HeaderValue::from_static("identity"));
+
     let mut target = url.clone();
     if let Some(token) = token {
         headers.insert(AUTHORIZATION, bearer_header(token)?);
@@ -270,6 +280,7 @@ async fn send(
         let _ = target.set_username("");
         let _ = target.set_password(None);
     }
+
     tracing::info!("{method} `{}`", RedactedUrl::new(url));
     let mut pending = client.request(method, target).headers(headers);
     if !matches!(request.body, RequestBody::Empty) {
@@ -277,11 +288,14 @@ async fn send(
         pending = pending.header(CONTENT_LENGTH, request.body.size());
         pending = pending.body(request.body.to_reqwest());
     }
+
     let pending = pending.send();
     let response = receive_with_timeout(pending, url, TransportErrorKind::Stalled, timeout).await?;
+
     for secret in token.cloned().into_iter().chain(url_secrets(url)) {
         response.headers().values().for_each(|value| secret.register_if_in(value.as_bytes()));
     }
+
     log_head(&response, url);
     Ok(response)
 }
@@ -328,6 +342,7 @@ const LOGGED_HEADERS: [&str; 12] = [
 fn log_head(response: &reqwest::Response, url: &Url) {
     let status = response.status().as_u16();
     tracing::info!("{status} from `{}` ({:?})", RedactedUrl::new(url), response.version());
+
     for name in LOGGED_HEADERS {
         if let Some(value) = header_str(response.headers(), name) {
             tracing::debug!("  {name}: {value}");

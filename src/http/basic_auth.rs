@@ -26,6 +26,7 @@ pub(crate) fn url_secrets(url: &Url) -> Vec<Secret> {
     let Some(password) = url.password().and_then(unescape) else {
         return Vec::new();
     };
+
     let login = [&unescape(url.username()).unwrap_or_default()[..], &password].join(&b':');
     vec![Secret::new(STANDARD.encode(login)), Secret::new(String::from_utf8_lossy(&password))]
 }
@@ -37,15 +38,18 @@ fn with_credentials(url: &Url, logins: &[BasicCredentials], access: AccessLevel)
     if has_userinfo(&url) {
         return url;
     }
+
     let authority = host_and_port(&url);
     let with_port = url.host_str().zip(url.port_or_known_default());
     let with_port = with_port.map(|(host, port)| format!("{host}:{port}"));
+
     let matches_host = |login: &&BasicCredentials| {
         login.host.is_some() && [&authority, &with_port].contains(&&login.host)
     };
     let is_default =
         |login: &&BasicCredentials| login.host.is_none() && access == AccessLevel::Full;
     let matching = logins.iter().find(matches_host);
+
     if access < AccessLevel::HostCredentials {
         if let (Some(_), Some(host)) = (matching, authority) {
             tracing::warn!(
@@ -54,6 +58,7 @@ fn with_credentials(url: &Url, logins: &[BasicCredentials], access: AccessLevel)
         }
         return url;
     }
+
     if let Some(login) = matching.or_else(|| logins.iter().find(is_default)) {
         set_userinfo(&mut url, &login.username, &login.password);
     }
@@ -62,12 +67,12 @@ fn with_credentials(url: &Url, logins: &[BasicCredentials], access: AccessLevel)
 
 impl Client {
     /// Whether the login for the host must not be sent to `url`.
-    pub fn denies_credentials(&self, url: &Url) -> bool {
+    pub(crate) fn denies_credentials(&self, url: &Url) -> bool {
         self.access_rules().access(self.specified_by(), url) < AccessLevel::HostCredentials
     }
 
     /// Adds the login for its host to `url`, for requests that are part of a download.
-    pub fn url_with_credentials(&self, url: &Url) -> Url {
+    pub(crate) fn url_with_credentials(&self, url: &Url) -> Url {
         with_credentials(
             url,
             self.netrc_credentials(),
@@ -131,7 +136,9 @@ mod tests {
     #[test]
     fn third_party_url_gets_only_the_login_of_its_host() {
         let logins = [(None, "any"), (Some("a.example"), "a")];
-        let (a, b) = ("https://a.example/", "https://b.example/");
+        let a = "https://a.example/";
+        let b = "https://b.example/";
+
         assert_eq!(
             authenticated_url_for(AccessLevel::HostCredentials, a, &logins),
             "https://a:p@a.example/"
@@ -141,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn login_is_sent_over_plain_http_and_to_a_default_port_that_it_names() {
+    fn login_matches_plain_http_and_an_explicit_default_port() {
         let logins = [(Some("a.example"), "a"), (Some("b.example:443"), "b")];
         assert_eq!(authenticated_url("http://a.example/", &logins), "http://a:p@a.example/");
         assert_eq!(authenticated_url("https://b.example:443/", &logins), "https://b:p@b.example/");

@@ -20,7 +20,7 @@ pub(super) struct Certificate<'a> {
     is_version_1: bool,
     /// The index in `der` of the byte that says `CA:TRUE`.
     ca_flag: Option<usize>,
-    /// Also true without a key usage.
+    /// Whether the key usage includes `keyCertSign`. True if the extension is absent.
     has_signing_usage: bool,
 }
 
@@ -62,7 +62,8 @@ impl<'a> Certificate<'a> {
         Ok(())
     }
 
-    /// Whether it may issue certificates. As in Go, one of version 1 may, since it has no flags.
+    /// Whether this certificate may issue others. As in Go, a version 1 certificate may, because
+    /// that version has no extensions.
     pub(super) fn is_ca(&self) -> bool {
         (self.is_version_1 || self.ca_flag.is_some()) && self.has_signing_usage
     }

@@ -20,8 +20,8 @@ use crate::http::tls_config::{LazyTlsConfigs, TlsConfigs};
 use crate::http::transport_error::TransportError;
 use crate::secret::RedactedUrl;
 
-/// Limits the memory of downloads. Each takes one permit, and a range download takes several more,
-/// so none starts while many downloads are running.
+/// Limits the memory of downloads. Each download takes one permit. A range download takes several
+/// more, so it cannot start while many downloads are running.
 const MEMORY_PERMITS: usize = 16;
 
 /// Sends requests to registries, mirrors and file servers. Cheap to clone.
@@ -79,6 +79,7 @@ impl Pool {
         if let Some((_, client)) = clients.iter().find(|(existing, _)| *existing == key) {
             return Ok(client.clone());
         }
+
         let built = self.build(&key, options, self.certificates.get(options)?);
         let client = built.map_err(|error| HttpError::Setup { source: error.into() })?;
         clients.push((key, client.clone()));
@@ -97,6 +98,7 @@ impl Pool {
             | AccessLevel::PrivateNetwork
             | AccessLevel::PublicNetwork => certificates.anonymous,
         };
+
         let mut builder = reqwest::Client::builder()
             .user_agent(options.user_agent())
             .redirect(reqwest::redirect::Policy::none())
@@ -108,12 +110,14 @@ impl Pool {
             }
             None => builder.no_proxy(),
         };
+
         tls.alpn_protocols = vec![b"http/1.1".to_vec()];
         if self.protocol == Protocol::Any {
             tls.alpn_protocols.insert(0, b"h2".to_vec());
         } else {
             builder = builder.http1_only();
         }
+
         builder.tls_backend_preconfigured(tls).build()
     }
 }
@@ -128,6 +132,10 @@ pub(crate) struct AttemptTimeouts {
 }
 
 impl Client {
+    /// Creates a client with its own connection pools. Connects to nothing yet.
+    ///
+    /// # Errors
+    ///
     /// Fails if a CA file, the client certificate or the user agent suffix is invalid.
     pub fn new(options: ClientOptions) -> Result<Self, HttpError> {
         let certificates = Arc::default();
@@ -138,11 +146,13 @@ impl Client {
             memory_permits: Arc::new(Semaphore::new(MEMORY_PERMITS)),
             options,
         };
+
         if inner.options.has_custom_settings() {
-            // Reports invalid ones now rather than at the first request.
+            // Report invalid settings now rather than at the first request.
             let key = PoolKey { access: AccessLevel::Full, proxy: None };
             inner.document_pool.client(key, &inner.options)?;
         }
+
         Ok(Self {
             inner: Arc::new(inner),
             specified_by: SpecifiedBy::User,
@@ -153,51 +163,52 @@ impl Client {
 
     /// The same client for URLs chosen by `specified_by`.
     #[must_use]
-    pub fn with_specified_by(&self, specified_by: SpecifiedBy) -> Self {
+    pub(crate) fn with_specified_by(&self, specified_by: SpecifiedBy) -> Self {
         Self { specified_by, ..self.clone() }
     }
 
     /// The same client for URLs that the server at `receiver` names, and whose responses are passed
     /// on to it.
     #[must_use]
-    pub fn on_behalf_of(&self, receiver: Url) -> Self {
+    pub(crate) fn on_behalf_of(&self, receiver: Url) -> Self {
         Self { receiver: Some(Arc::new(receiver)), ..self.clone() }
     }
 
     /// The same client for downloads that get no login from `.netrc`.
     #[must_use]
-    pub fn without_netrc(&self) -> Self {
+    pub(crate) fn without_netrc(&self) -> Self {
         Self { uses_netrc: false, ..self.clone() }
     }
 
     /// Who chose the URLs of the requests.
-    pub fn specified_by(&self) -> SpecifiedBy {
+    pub(crate) fn specified_by(&self) -> SpecifiedBy {
         self.specified_by
     }
 
     /// The rules for the credentials and networks that requests may use.
-    pub fn access_rules(&self) -> &AccessRules {
+    pub(crate) fn access_rules(&self) -> &AccessRules {
         &self.inner.options.access
     }
 
     /// The access level of a request for `url` if `specified_by` chose the URL. If that is only the
     /// public network, also returns the addresses of the host, as far as this machine can resolve
     /// them. Fails if one of them is private, or if there is neither an address nor a proxy.
-    pub async fn check_access(
+    pub(crate) async fn check_access(
         &self,
         url: &Url,
         specified_by: SpecifiedBy,
     ) -> Result<(AccessLevel, Vec<IpAddr>), HttpError> {
         let rules = self.access_rules();
-        let access = match self.receiver.as_deref().filter(|it| !origin::is_same_origin(it, url)) {
-            Some(receiver) => {
+        let access = match self.receiver.as_deref() {
+            Some(receiver) if !origin::is_same_origin(receiver, url) => {
                 rules.access_on_behalf_of(rules.access(self.specified_by, receiver), url)
             }
-            None => rules.access(specified_by, url),
+            _ => rules.access(specified_by, url),
         };
         if access != AccessLevel::PublicNetwork {
             return Ok((access, Vec::new()));
         }
+
         let ips = resolve_host(url).await;
         if ips.is_empty() && self.inner.options.proxies.for_url(url).is_none() {
             return Err(HttpError::Transport {
@@ -212,6 +223,7 @@ impl Client {
                 host: host_and_port(url).unwrap_or_default(),
             });
         }
+
         Ok((access, ips))
     }
 
@@ -228,6 +240,7 @@ impl Client {
             let url = RedactedUrl::new(url);
             return Err(HttpError::Offline { url });
         }
+
         let (access, _) = self.check_access(url, specified_by).await?;
         pool.client(PoolKey { access, proxy: options.proxies.for_url(url).cloned() }, options)
     }

@@ -14,7 +14,13 @@ impl Client {
     /// otherwise started over. If the digest is known, a partial file from an earlier run is also
     /// resumed; if the result has the wrong digest, the package is downloaded again from the
     /// beginning. Nothing is requested if the file is already complete. When this function returns,
-    /// the file is complete but not synced; [`TempFile::persist`] does that.
+    /// the file is complete but not synced; `TempFile::persist` does that.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the URL or a redirect is not allowed, a network error or an unexpected status
+    /// outlasts the retries, the size is wrong, or `target` cannot be written. A wrong digest is
+    /// not an error: the caller verifies it.
     pub async fn download(
         &self,
         request: &DownloadRequest,
@@ -23,18 +29,21 @@ impl Client {
     ) -> Result<DownloadedFile, HttpError> {
         let request =
             &DownloadRequest { url: self.url_with_credentials(&request.url), ..request.clone() };
+
         if let Some(digest) = request.digest {
             let transfer = Transfer::resume(self, request, target, progress)?;
             let TransferOutcome { downloaded, is_multipart } = transfer.run().await?;
             if !is_multipart || downloaded.digest == digest {
                 return Ok(downloaded);
             }
+
             tracing::info!(
                 "the parts of `{}` do not match, starting over",
                 RedactedUrl::new(&request.url)
             );
             progress.restart();
         }
+
         let transfer = Transfer::start(self, request, target, progress)?;
         Ok(transfer.run().await?.downloaded)
     }

@@ -51,6 +51,7 @@ impl DownloadProgress for NoProgress {
 /// in the URL, or the entry for its host in `.netrc`, is sent to that host as basic authentication.
 #[derive(Debug, Clone)]
 pub struct DownloadRequest {
+    /// Where the first request goes, before any redirect.
     pub url: Url,
     /// The announced digest of the package. If it is known, existing content of the target is
     /// treated as the beginning of the package, and only the rest is requested.
@@ -61,17 +62,19 @@ pub struct DownloadRequest {
     pub bearer: Option<Secret>,
     /// The maximum size in bytes.
     pub max_size: u64,
+    /// A longer redirect chain is an error.
     pub max_redirects: usize,
+    /// How often to try again after a transient error.
     pub retry: RetryPolicy,
 }
 
 /// A downloaded package that has not been verified.
 #[derive(Debug, Clone)]
 pub struct DownloadedFile {
+    /// Computed from the whole file. The caller compares it with the expected one.
     pub digest: Sha256Digest,
+    /// In bytes, including any part that was resumed.
     pub size: u64,
     /// The URL that sent the package, after redirects.
-    pub final_url: Url,
-    /// The `Content-Type`, as sent.
-    pub content_type: Option<String>,
+    pub(crate) final_url: Url,
 }

@@ -26,8 +26,11 @@ pub(crate) struct GzipDecoder {
 impl GzipDecoder {
     /// A decoder, if a response with these headers needs one.
     pub(crate) fn for_headers(headers: &HeaderMap) -> Option<Self> {
-        let is_gzip = header_str(headers, "content-encoding")?.eq_ignore_ascii_case("gzip");
-        is_gzip.then(|| Self {
+        if !header_str(headers, "content-encoding")?.eq_ignore_ascii_case("gzip") {
+            return None;
+        }
+
+        Some(Self {
             decoder: MultiGzDecoder::new(Vec::new()),
             input: Bytes::new(),
             has_started: false,

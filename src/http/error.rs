@@ -105,7 +105,7 @@ pub enum HttpError {
 
 impl HttpError {
     /// The kind of network error, if this is one.
-    pub fn transport_kind(&self) -> Option<TransportErrorKind> {
+    pub(crate) fn transport_kind(&self) -> Option<TransportErrorKind> {
         if let Self::Transport { source, .. } = self { Some(source.kind()) } else { None }
     }
 }

@@ -35,9 +35,10 @@ pub enum OverflowPolicy {
 
 /// A request for a document: a response that is small enough to read into memory.
 #[derive(Debug, Clone)]
-pub struct GetRequest<'a> {
+pub struct DocumentRequest<'a> {
     /// User information in the URL is sent as basic authentication, unless there is a token.
     pub url: Url,
+    /// The media types for the `Accept` header.
     pub accept: Option<&'static str>,
     /// The token for the host of `url`.
     pub bearer: Option<&'a Secret>,
@@ -45,12 +46,15 @@ pub struct GetRequest<'a> {
     pub headers: Vec<(&'static str, String)>,
     /// The maximum size of the body in bytes.
     pub max_size: u64,
+    /// What happens to a body that exceeds the size limit.
     pub overflow: OverflowPolicy,
+    /// A longer redirect chain is an error.
     pub max_redirects: usize,
+    /// How often to try again after a transient error.
     pub retry: RetryPolicy,
 }
 
-impl GetRequest<'_> {
+impl DocumentRequest<'_> {
     /// A request for `url` with a body of at most `max_size` bytes, without a token, with up to ten
     /// redirects and no retries.
     pub fn new(url: Url, max_size: u64) -> Self {
@@ -78,11 +82,13 @@ impl GetRequest<'_> {
         if let Some(accept) = self.accept {
             headers.insert(ACCEPT, HeaderValue::from_static(accept));
         }
+
         for (name, value) in &self.headers {
             let header_error = || HttpError::BadHeader { name: (*name).to_owned() };
             let key = HeaderName::from_bytes(name.as_bytes()).map_err(|_| header_error())?;
             headers.insert(key, HeaderValue::from_str(value).map_err(|_| header_error())?);
         }
+
         let outgoing = OutgoingRequest::get(&self.url, headers, self.bearer, self.max_redirects);
         Ok(OutgoingRequest { method, body, ..outgoing })
     }
@@ -90,22 +96,33 @@ impl GetRequest<'_> {
 
 impl Client {
     /// Gets a document. After the last retry, any status is returned as a response.
-    pub async fn get(&self, request: &GetRequest<'_>) -> Result<Response, HttpError> {
+    ///
+    /// # Errors
+    ///
+    /// Fails if the URL or a redirect is not allowed, a network error outlasts the retries, or the
+    /// body is larger than the request accepts.
+    pub async fn get(&self, request: &DocumentRequest<'_>) -> Result<Response, HttpError> {
         self.send(Method::GET, RequestBody::Empty, request).await
     }
 
     /// Like [`Self::get`], with another method and a body. The request must be idempotent.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`Self::get`], and if a file of the body cannot be read.
     pub async fn send(
         &self,
         method: Method,
         body: RequestBody,
-        request: &GetRequest<'_>,
+        request: &DocumentRequest<'_>,
     ) -> Result<Response, HttpError> {
         let outgoing = request.to_outgoing(method, body)?;
         let mut attempts = Attempts::new(self, &request.url, request.retry);
+
         loop {
             let permit = attempts.acquire_permit().await;
             let result = self.get_once(&outgoing, request).await;
+
             let delay = match &result {
                 Ok(response) if is_transient_status(response.status) => {
                     let retry_after = response.header("retry-after");
@@ -123,10 +140,9 @@ impl Client {
                 Err(error) => attempts.record_failure(error),
             };
             let Some(delay) = delay else {
-                return result
-                    .map(|response| Response { attempts: attempts.count, ..response })
-                    .map_err(|error| error.into_error(attempts.count));
+                return result.map_err(|error| error.into_error(attempts.count));
             };
+
             drop(permit);
             tokio::time::sleep(delay).await;
         }
@@ -135,17 +151,19 @@ impl Client {
     async fn get_once(
         &self,
         outgoing: &OutgoingRequest<'_>,
-        request: &GetRequest<'_>,
+        request: &DocumentRequest<'_>,
     ) -> Result<Response, AttemptError> {
         let timeouts = self.timeouts();
         let work = async {
             let stream = send_following_redirects(self, self.document_pool(), outgoing).await?;
             if outgoing.method == Method::HEAD {
-                // Its `Content-Length` is that of a body which is not sent, so no limit applies.
+                // `Content-Length` describes a body that is not sent, so no size limit applies.
                 return Ok(response_without_body(&stream));
             }
+
             let mut response =
                 read_response(stream, request.max_size, request.overflow, timeouts).await?;
+
             let secrets = request.bearer.cloned().into_iter().chain(url_secrets(&request.url));
             for secret in secrets {
                 if response.is_success() {
@@ -155,8 +173,10 @@ impl Client {
                     response.body = secret.redact_bytes(response.body);
                 }
             }
+
             Ok(response)
         };
+
         let timeout = self.request_timeout().map(|timeout| timeout + outgoing.upload_timeout());
         with_timeout(timeout, &request.url, work).await
     }
@@ -170,6 +190,7 @@ pub(crate) async fn with_timeout<T>(
     let Some(timeout) = timeout else {
         return work.await;
     };
+
     tokio::time::timeout(timeout, work).await.unwrap_or_else(|_| {
         let source = TransportError::timeout(TransportErrorKind::TimedOut, timeout);
         Err(AttemptError::Transport { url: RedactedUrl::new(url), source })
@@ -189,9 +210,11 @@ pub(crate) async fn read_response(
         response.body = read_error_body(&mut stream, max_size, timeouts).await;
         return Ok(response);
     }
+
     if response.content_length.is_some_and(|length| length > max_size) {
         return Err(HttpError::TooLarge { url: RedactedUrl::new(&stream.url), max_size }.into());
     }
+
     response.body = read_body(&mut stream, max_size, overflow, timeouts).await?;
     Ok(response)
 }
@@ -207,7 +230,6 @@ fn response_without_body(stream: &ResponseStream) -> Response {
         headers: header_pairs(headers),
         body: Vec::new(),
         token_sent: stream.token_sent,
-        attempts: 1,
     }
 }
 
@@ -237,6 +259,7 @@ async fn read_body(
 ) -> Result<Vec<u8>, AttemptError> {
     let mut body = Vec::new();
     let ends_with_connection = ends_with_connection(&stream.response);
+
     loop {
         let bytes = match stream.chunk(timeouts.stall).await {
             Ok(Some(bytes)) => bytes,
@@ -245,6 +268,7 @@ async fn read_body(
             Err(error) if ends_with_connection && error.is_unexpected_eof() => return Ok(body),
             Err(error) => return Err(error),
         };
+
         body.extend_from_slice(&bytes);
         if body.len() as u64 > max_size {
             if overflow == OverflowPolicy::Fail {

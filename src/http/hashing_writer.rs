@@ -33,7 +33,7 @@ enum Command {
 /// Writes a package file, and computes the digest of its contents.
 pub(crate) struct HashingWriter {
     commands: Sender<Command>,
-    /// `None` after it has failed.
+    /// `None` after the worker has failed.
     worker: Option<JoinHandle<io::Result<Sha256Digest>>>,
     path: PathBuf,
 }
@@ -57,6 +57,7 @@ impl HashingWriter {
             Ok((file, kept))
         };
         let (file, kept) = open().map_err(DiskError::wrap("write", &path))?;
+
         let (commands, queue) = channel(QUEUE_LEN);
         let worker = spawn_blocking(move || run_worker(file, queue));
         let writer = Self { commands, worker: Some(worker), path };
@@ -121,6 +122,7 @@ fn stopped_error() -> io::Error {
 fn run_worker(mut file: File, mut queue: Receiver<Command>) -> io::Result<Sha256Digest> {
     let mut hasher = Sha256Hasher::new();
     hash_rest(&mut file, &mut hasher)?;
+
     let mut writer = BufWriter::with_capacity(WRITE_SIZE, file);
     let mut batch = Vec::with_capacity(QUEUE_LEN);
     while queue.blocking_recv_many(&mut batch, QUEUE_LEN) > 0 {
@@ -143,6 +145,7 @@ fn run_worker(mut file: File, mut queue: Receiver<Command>) -> io::Result<Sha256
             }
         }
     }
+
     writer.flush()?;
     Ok(Sha256Digest(hasher.finalize().into()))
 }
@@ -169,15 +172,17 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn file_and_digest_hold_what_was_appended_after_the_last_restart() {
+    async fn restart_discards_earlier_bytes_from_file_and_digest() {
         let root = tempfile::tempdir().unwrap();
         let target =
             TempFile::create_beside(&RootedPath::new(root.path()).join("package")).unwrap();
         let mut writer = HashingWriter::start(&target).unwrap();
+
         writer.append(Bytes::from(vec![1; 3 * WRITE_SIZE])).await.unwrap();
         writer.append(Bytes::from_static(b"wrong")).await.unwrap();
         writer.restart().await.unwrap();
         assert_eq!(std::fs::metadata(target.path()).unwrap().len(), 0);
+
         writer.append(Bytes::from_static(b"ri")).await.unwrap();
         writer.append(Bytes::from_static(b"ght")).await.unwrap();
         assert_eq!(writer.finish().await.unwrap(), sha256(b"right"));
@@ -191,14 +196,17 @@ mod tests {
         let (commands, queue) = channel(QUEUE_LEN);
         let worker = spawn_blocking(move || run_worker(file, queue));
         let mut writer = HashingWriter { commands, worker: Some(worker), path: "package".into() };
+
         let big = Bytes::from(vec![0; 2 * WRITE_SIZE]);
         let error = loop {
             if let Err(error) = writer.append(big.clone()).await {
                 break error;
             }
         };
+
         assert_eq!(error.to_string(), "cannot write `package`");
         assert_eq!(error.source.kind(), io::ErrorKind::StorageFull);
+
         let error = writer.finish().await.unwrap_err();
         assert_eq!(error.source.to_string(), "an earlier write has failed");
     }

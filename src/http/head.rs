@@ -16,7 +16,7 @@ use crate::secret::Secret;
 impl Client {
     /// The size of the package at `url`, if its server announces it. Uses the same credentials as a
     /// download, and does not retry.
-    pub async fn content_length(
+    pub(crate) async fn content_length(
         &self,
         url: &Url,
         bearer: Option<&Secret>,
@@ -24,13 +24,17 @@ impl Client {
     ) -> Result<Option<u64>, HttpError> {
         let url = self.url_with_credentials(url);
         let _permit = Attempts::new(self, &url, RetryPolicy::none()).acquire_permit().await;
+
         let headers = HeaderMap::new();
         let outgoing = OutgoingRequest::get(&url, headers, bearer, max_redirects);
         let outgoing = OutgoingRequest { method: Method::HEAD, ..outgoing };
         let pending = send_following_redirects(self, self.package_pool(), &outgoing);
         let stream = with_timeout(self.request_timeout(), &url, pending).await;
         let response = stream.map_err(|error| error.into_error(1))?.response;
-        let length = header_str(response.headers(), "content-length");
-        Ok(length.filter(|_| response.status().is_success()).and_then(|text| text.parse().ok()))
+
+        if !response.status().is_success() {
+            return Ok(None);
+        }
+        Ok(header_str(response.headers(), "content-length").and_then(|text| text.parse().ok()))
     }
 }

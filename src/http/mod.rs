@@ -73,7 +73,7 @@ pub use client::Client;
 pub(crate) use download_request::{DownloadProgress, DownloadedFile};
 pub use download_request::{DownloadRequest, NoProgress};
 pub(crate) use error::{HttpError, allow_host_hint};
-pub use get::{GetRequest, OverflowPolicy};
+pub use get::{DocumentRequest, OverflowPolicy};
 pub(crate) use hashing_writer::MAX_BUFFERED_BYTES;
 pub(crate) use loopback::{is_https_or_loopback, is_loopback};
 pub(crate) use no_proxy::NoProxy;

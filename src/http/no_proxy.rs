@@ -7,7 +7,7 @@ use url::{Host, Url};
 
 /// The value of `NO_PROXY`. Invalid entries are ignored.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct NoProxy(Vec<NoProxyEntry>);
+pub(crate) struct NoProxy(Vec<NoProxyEntry>);
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct NoProxyEntry {
@@ -29,17 +29,22 @@ enum HostPattern {
 
 impl NoProxy {
     /// Parses a comma-separated list.
-    pub fn parse(text: &str) -> Self {
+    pub(crate) fn parse(text: &str) -> Self {
         let entries = text.split(',').map(str::trim);
         Self(entries.filter_map(parse_entry).collect())
     }
 
     /// Whether to reach the host of `url` without a proxy.
     pub(crate) fn matches(&self, url: &Url) -> bool {
+        let Some(host) = url.host() else {
+            return false;
+        };
+
         let port = url.port_or_known_default();
-        let matches_port = |it: &NoProxyEntry| it.port.is_none() || it.port == port;
-        let mut for_port = self.0.iter().filter(|it| matches_port(it));
-        url.host().is_some_and(|host| for_port.any(|it| it.host.matches(&host)))
+        self.0
+            .iter()
+            .filter(|entry| entry.port.is_none() || entry.port == port)
+            .any(|entry| entry.host.matches(&host))
     }
 }
 
@@ -47,6 +52,7 @@ fn parse_entry(text: &str) -> Option<NoProxyEntry> {
     if let Some(host) = parse_network(text) {
         return Some(NoProxyEntry { host, port: None });
     }
+
     let (host, port) = match text.rsplit_once(':') {
         Some((host, "")) => (host, None),
         Some((host, port)) => (host, Some(port.parse().ok()?)),
@@ -56,6 +62,7 @@ fn parse_entry(text: &str) -> Option<NoProxyEntry> {
         Some(host) => host,
         None => parse_domain(host)?,
     };
+
     Some(NoProxyEntry { host, port })
 }
 
@@ -64,7 +71,8 @@ fn parse_network(text: &str) -> Option<HostPattern> {
         Some((text, bits)) => (text, Some(bits.parse::<u8>().ok()?)),
         None => (text, None),
     };
-    let text = text.strip_prefix('[').and_then(|it| it.strip_suffix(']')).unwrap_or(text);
+
+    let text = text.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(text);
     let address: IpAddr = text.parse().ok()?;
     let network = bits.map_or(Ok(address.into()), |bits| IpNet::new(address, bits));
     network.ok().map(HostPattern::Network)

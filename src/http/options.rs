@@ -13,23 +13,24 @@ use crate::secret::Secret;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ClientIdentity {
     /// The PEM file with the certificate and any intermediate certificates.
-    pub certificate: PathBuf,
+    pub(crate) certificate: PathBuf,
     /// The PEM file with the unencrypted private key.
-    pub key: PathBuf,
+    pub(crate) key: PathBuf,
 }
 
 /// A login for basic authentication, from `.netrc`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BasicCredentials {
     /// `HOST` or `HOST:PORT` as in URLs; `None` for every host.
-    pub host: Option<String>,
-    pub username: String,
-    pub password: Secret,
+    pub(crate) host: Option<String>,
+    pub(crate) username: String,
+    pub(crate) password: Secret,
 }
 
 /// The TLS, proxy, timeout and access settings of a client.
 #[derive(Debug, Clone)]
 pub struct ClientOptions {
+    /// The root certificates against which servers are verified.
     pub trust_store: TrustStore,
     /// PEM files with CA certificates to trust in addition to the system's (`--ca-file`).
     pub ca_files: Vec<PathBuf>,
@@ -50,6 +51,7 @@ pub struct ClientOptions {
     pub request_timeout: Option<Duration>,
     /// Appended to `provender/VERSION` in the `User-Agent` header, after a space.
     pub user_agent_suffix: Option<String>,
+    /// Which requests go through which proxy.
     pub proxies: Proxies,
     /// The rules for the credentials and networks that requests may use.
     pub access: Arc<AccessRules>,

@@ -1,4 +1,4 @@
-//! Decides which hosts may receive a token, and which redirects to follow.
+//! Compares origins, which decide where a token may be sent, and checks redirects.
 
 use url::Url;
 
@@ -17,13 +17,15 @@ pub(crate) fn is_safe_reference(from: &Url, to: &Url) -> bool {
     if from.scheme() != "https" || to.scheme() == "https" {
         return true;
     }
-    let host = to.host_str().filter(|_| to.scheme() == "http" && to.host() == from.host());
-    if let Some(host) = host {
-        tracing::warn!(
-            "`{host}` refers to itself with `http://`, so the connection is not encrypted"
-        );
+    if to.scheme() != "http" || to.host() != from.host() {
+        return false;
     }
-    host.is_some()
+    let Some(host) = to.host_str() else {
+        return false;
+    };
+
+    tracing::warn!("`{host}` refers to itself with `http://`, so the connection is not encrypted");
+    true
 }
 
 /// Checks that `url` uses http or https.
@@ -40,6 +42,7 @@ pub(crate) fn redirect_target(base: &Url, location: &[u8]) -> Result<Url, HttpEr
     let Some(target) = target else {
         return Err(HttpError::BadRedirect { from: RedactedUrl::new(base) });
     };
+
     if matches!(target.scheme(), "http" | "https") && is_safe_reference(base, &target) {
         return Ok(target);
     }

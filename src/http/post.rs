@@ -17,15 +17,15 @@ use crate::secret::{RedactedUrl, Secret};
 /// The fields contain the authorization code and its verifier, so they are never logged or sent
 /// elsewhere. Redirects are returned as responses for the caller to interpret (facts/login 3).
 #[derive(Clone)]
-pub struct PostRequest<'a> {
+pub(crate) struct PostRequest<'a> {
     /// The URL, including its query.
-    pub url: Url,
+    pub(crate) url: Url,
     /// Names and values, in the order to send them.
-    pub fields: &'a [(&'a str, &'a str)],
+    pub(crate) fields: &'a [(&'a str, &'a str)],
     /// The id and secret of an OAuth client, for basic authentication (RFC 6749, 2.3.1).
-    pub client_login: Option<(&'a str, &'a Secret)>,
+    pub(crate) client_login: Option<(&'a str, &'a Secret)>,
     /// The maximum size of the response in bytes.
-    pub max_size: u64,
+    pub(crate) max_size: u64,
 }
 
 fn form_encode(text: &str) -> String {
@@ -34,14 +34,17 @@ fn form_encode(text: &str) -> String {
 
 impl Client {
     /// Sends a form and returns the response with any status.
-    pub async fn post_form(&self, request: &PostRequest<'_>) -> Result<Response, HttpError> {
+    pub(crate) async fn post_form(&self, request: &PostRequest<'_>) -> Result<Response, HttpError> {
         origin::check_scheme(&request.url)?;
+
         let form =
             form_urlencoded::Serializer::new(String::new()).extend_pairs(request.fields).finish();
         let timeouts = self.timeouts();
+
         tracing::info!("POST `{}`", RedactedUrl::new(&request.url));
-        let client = self.client_for(self.document_pool(), &request.url, self.specified_by());
-        let client = client.await?;
+        let client =
+            self.client_for(self.document_pool(), &request.url, self.specified_by()).await?;
+
         let work = async {
             let mut builder = client
                 .post(request.url.clone())
@@ -62,9 +65,11 @@ impl Client {
                 timeouts.response_head,
             )
             .await?;
+
             let stream = ResponseStream::new(response, url, self.specified_by());
             read_response(stream, request.max_size, OverflowPolicy::Fail, timeouts).await
         };
+
         let result = with_timeout(self.request_timeout(), &request.url, work).await;
         result.map_err(|error| error.into_error(1))
     }

@@ -17,7 +17,10 @@ pub(crate) async fn resolve_host(url: &Url) -> Vec<IpAddr> {
         Some(Host::Domain(name)) if is_localhost(name) => vec![Ipv4Addr::LOCALHOST.into()],
         Some(Host::Domain(name)) => {
             let resolved = lookup_host((name, 0)).await;
-            resolved.map_or_else(|_| Vec::new(), |resolved| resolved.map(|it| it.ip()).collect())
+            resolved.map_or_else(
+                |_| Vec::new(),
+                |resolved| resolved.map(|address| address.ip()).collect(),
+            )
         }
         None => Vec::new(),
     }
@@ -74,6 +77,7 @@ pub(crate) fn is_private_ip(address: &IpAddr) -> bool {
                 || PRIVATE_V6.iter().any(|network| network.contains(&address))
         }
     };
+
     is_special || local_address_for(address).is_ok_and(|local| is_same_subnet(local, address))
 }
 
@@ -82,6 +86,7 @@ fn unwrap_embedded_ipv4(address: IpAddr) -> IpAddr {
     let IpAddr::V6(v6) = address else {
         return address;
     };
+
     match v6.segments() {
         [0, 0, 0, 0, 0, 0xffff, high, low]
         | [0x64, 0xff9b, 0, 0, 0, 0, high, low]
@@ -98,6 +103,7 @@ fn local_address_for(address: IpAddr) -> std::io::Result<IpAddr> {
         IpAddr::V4(_) => Ipv4Addr::UNSPECIFIED.into(),
         IpAddr::V6(_) => Ipv6Addr::UNSPECIFIED.into(),
     };
+
     let socket = UdpSocket::bind((any, 0))?;
     socket.connect((address, 443))?;
     Ok(socket.local_addr()?.ip())
@@ -118,7 +124,7 @@ impl Resolve for PublicResolver {
     fn resolve(&self, name: Name) -> Resolving {
         Box::pin(async move {
             let resolved: Vec<SocketAddr> = lookup_host((name.as_str(), 0)).await?.collect();
-            if resolved.iter().any(|it| is_private_ip(&it.ip())) {
+            if resolved.iter().any(|address| is_private_ip(&address.ip())) {
                 return Err("the name resolves to a private address".into());
             }
             Ok(Box::new(resolved.into_iter()) as Addrs)
@@ -191,6 +197,7 @@ mod tests {
             let is_same_subnet = is_same_subnet(local.parse().unwrap(), address.parse().unwrap());
             assert_eq!(is_same_subnet, expected, "{local} {address}");
         }
+
         let local = local_address_for(Ipv4Addr::LOCALHOST.into());
         assert_eq!(local.unwrap(), Ipv4Addr::LOCALHOST);
     }

@@ -10,26 +10,29 @@ use crate::secret::Secret;
 /// The proxies by the scheme of a request. The default is none.
 #[derive(Debug, Clone, Default)]
 pub struct Proxies {
-    pub https: Option<ProxyUrl>,
-    pub http: Option<ProxyUrl>,
-    pub no_proxy: NoProxy,
+    pub(crate) https: Option<ProxyUrl>,
+    pub(crate) http: Option<ProxyUrl>,
+    pub(crate) no_proxy: NoProxy,
 }
 
 impl Proxies {
     pub(crate) fn for_url(&self, url: &Url) -> Option<&ProxyUrl> {
-        let proxy = if url.scheme() == "https" { &self.https } else { &self.http };
-        proxy.as_ref().filter(|_| !is_loopback(url) && !self.no_proxy.matches(url))
+        if is_loopback(url) || self.no_proxy.matches(url) {
+            return None;
+        }
+
+        if url.scheme() == "https" { self.https.as_ref() } else { self.http.as_ref() }
     }
 }
 
 /// The URL of a proxy with its login, in the form that the HTTP library reads.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ProxyUrl(Secret);
+pub(crate) struct ProxyUrl(Secret);
 
 impl ProxyUrl {
     /// Parses `[SCHEME://][USER[:PASSWORD]@]HOST[:PORT]`. The login ends at the last `@`, so its
     /// characters need no escapes.
-    pub fn parse(text: &str) -> Option<Self> {
+    pub(crate) fn parse(text: &str) -> Option<Self> {
         let text = text.trim();
         let split = text.split_once("://").filter(|(scheme, _)| !scheme.contains([':', '@']));
         let (scheme, rest) = split.unwrap_or(("http", text));
@@ -41,6 +44,7 @@ impl ProxyUrl {
             "socks4a" => "socks4a",
             _ => "http",
         };
+
         let (userinfo, server) = match rest.rsplit_once('@') {
             Some((userinfo, server)) => {
                 let (user, password) = userinfo.split_once(':').unwrap_or((userinfo, ""));
@@ -48,6 +52,7 @@ impl ProxyUrl {
             }
             None => (String::new(), rest),
         };
+
         let url = Url::parse(&format!("{scheme}://{userinfo}{server}")).ok()?;
         url.has_host().then(|| Self(Secret::new(url)))
     }
@@ -81,14 +86,16 @@ mod tests {
             ("socks5://", None),
         ] {
             let parsed = ProxyUrl::parse(text);
-            assert_eq!(parsed.as_ref().map(|it| it.0.expose()), expected, "{text}");
+            assert_eq!(parsed.as_ref().map(|proxy| proxy.0.expose()), expected, "{text}");
         }
     }
 
     #[test]
     fn proxy_is_chosen_by_scheme_and_never_for_loopback() {
-        let (https, no_proxy) = (ProxyUrl::parse("proxy.corp"), NoProxy::parse(".inner.corp"));
+        let https = ProxyUrl::parse("proxy.corp");
+        let no_proxy = NoProxy::parse(".inner.corp");
         let proxies = Proxies { https, http: None, no_proxy };
+
         for (url, has_proxy) in [
             ("https://example.com/", true),
             ("https://inner.corp/", true),

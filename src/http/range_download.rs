@@ -46,7 +46,8 @@ const CONNECTIONS: usize = 4;
 /// The memory permits that a range download takes in addition to its own.
 const RANGE_DOWNLOAD_PERMITS: u32 = 8;
 
-/// Bytes are passed on in parts of this size, because their receiver limits their number.
+/// A range is passed on in chunks of this size, because the writer's queue limits the number of
+/// chunks, not their size.
 const CHUNK_SIZE: usize = 256 << 10;
 
 /// The server that sends a package, and what identifies the file there.
@@ -71,22 +72,23 @@ impl RangeSource {
         Self {
             client: client.with_specified_by(stream.specified_by),
             url: stream.url.clone(),
-            bearer: bearer.filter(|_| stream.token_sent).cloned(),
+            bearer: if stream.token_sent { bearer.cloned() } else { None },
             validator: validator.clone(),
             total,
         }
     }
 
     /// The size of the whole package.
-    pub fn total(&self) -> u64 {
+    pub(crate) fn total(&self) -> u64 {
         self.total
     }
 
     /// The last `count` bytes of the package; `None` if the server does not send them.
-    pub async fn fetch_tail(&self, count: u64) -> Option<Bytes> {
+    pub(crate) async fn fetch_tail(&self, count: u64) -> Option<Bytes> {
         if !self.rate_limiter().supports_ranges() {
             return None;
         }
+
         let tail = self.fetch(self.total.saturating_sub(count)..self.total).await;
         let tail = tail.inspect_err(|error| {
             tracing::info!(
@@ -107,18 +109,22 @@ impl RangeSource {
         // A host that limits requests gets no additional ones.
         let _permit =
             self.rate_limiter().acquire().now_or_never().ok_or_else(|| self.wrong_range_error())?;
+
         let mut headers = HeaderMap::new();
         self.validator.request_range(&mut headers, &range);
         let bearer = self.bearer.as_ref();
         let outgoing = OutgoingRequest::get(&self.url, headers, bearer, 0);
         let stream =
             send_following_redirects(&self.client, self.client.package_pool(), &outgoing).await?;
+
         let headers = stream.response.headers();
-        let (first, last, total) = (range.start, range.end - 1, Some(self.total));
+        let requested =
+            ContentRange { first: range.start, last: range.end - 1, total: Some(self.total) };
         let is_requested_range = stream.response.status() == 206
             && !stream.is_compressed()
-            && ContentRange::from_headers(headers) == Some(ContentRange { first, last, total })
+            && ContentRange::from_headers(headers) == Some(requested)
             && self.validator.matches(headers);
+
         if is_requested_range {
             self.read(stream, range.end - range.start).await
         } else {
@@ -130,9 +136,11 @@ impl RangeSource {
         let stall_timeout = self.client.timeouts().stall;
         let mut monitor = SpeedMonitor::start(0);
         let mut buffer = BytesMut::with_capacity(usize::try_from(size).unwrap_or_default());
+
         loop {
             let chunk = stream.chunk(stall_timeout).await?;
             buffer.extend_from_slice(chunk.as_deref().unwrap_or_default());
+
             let received = buffer.len() as u64;
             if received > size
                 || monitor.is_too_slow(received, stall_timeout)
@@ -162,13 +170,15 @@ struct RangeRequest {
 
 impl RangeRequest {
     fn spawn(source: &Arc<RangeSource>, range: Range<u64>) -> Self {
-        let (source, is_complete) = (Arc::clone(source), Arc::new(AtomicBool::new(false)));
+        let source = Arc::clone(source);
+        let is_complete = Arc::new(AtomicBool::new(false));
         let completed = Arc::clone(&is_complete);
         let task = async move {
             let bytes = source.fetch(range).await?;
             completed.store(true, Ordering::Relaxed);
             Ok(bytes)
         };
+
         Self { task: tokio::spawn(task.in_current_span()), is_complete }
     }
 }
@@ -202,6 +212,7 @@ impl RangeDownload {
             return None;
         }
         let permit = source.client.try_acquire_memory(RANGE_DOWNLOAD_PERMITS)?;
+
         tracing::info!(
             "fetching `{}` over {CONNECTIONS} connections",
             RedactedUrl::new(&source.url)
@@ -248,6 +259,7 @@ impl RangeDownload {
                 .await
                 .unwrap_or_else(|_| Err(self.source.wrong_range_error()))?;
         }
+
         Ok(Some(self.current.split_to(CHUNK_SIZE.min(self.current.len()))))
     }
 

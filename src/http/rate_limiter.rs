@@ -25,6 +25,7 @@ impl HostRateLimiters {
     pub(crate) fn for_url(&self, url: &Url) -> Arc<RateLimiter> {
         let port = url.port_or_known_default().unwrap_or_default();
         let host = format!("{}:{port}", url.host_str().unwrap_or_default());
+
         let mut hosts = self.hosts.lock();
         Arc::clone(hosts.entry(host).or_default())
     }
@@ -44,9 +45,9 @@ struct State {
     max_in_flight: usize,
     in_flight: usize,
     not_before: Option<Instant>,
-    /// Successful responses since `max_in_flight` last changed, and how many are needed to raise
-    /// it.
+    /// Successful responses since `max_in_flight` last changed.
     successes: usize,
+    /// How many successes raise `max_in_flight` by one.
     threshold: usize,
     /// Whether packages may be fetched in ranges.
     supports_ranges: bool,
@@ -125,6 +126,7 @@ impl State {
     fn record_rate_limit(&mut self, now: Instant, until: Instant) {
         self.max_in_flight = (self.max_in_flight.min(self.in_flight) / 2).max(1);
         self.successes = 0;
+
         // Reports about requests that were sent together count as one.
         if self.not_before.is_none_or(|time| time <= now) {
             self.threshold = (self.threshold * 2).clamp(1, MAX_THRESHOLD);
@@ -147,6 +149,7 @@ impl State {
         if self.in_flight >= self.max_in_flight {
             return Readiness::AfterRelease;
         }
+
         self.in_flight += 1;
         Readiness::Now
     }
@@ -171,10 +174,13 @@ mod tests {
 
     #[test]
     fn rate_limited_host_waits_for_retry_after() {
-        let (mut state, now) = (State::default(), Instant::now());
+        let mut state = State::default();
+        let now = Instant::now();
         let seconds = |count| now + Duration::from_secs(count);
+
         state.record_rate_limit(now, seconds(20));
         state.record_rate_limit(now, seconds(5));
+
         assert_eq!(state.try_acquire(now), Readiness::At(seconds(20)));
         assert_eq!(state.try_acquire(seconds(19)), Readiness::At(seconds(20)));
         assert_eq!(state.try_acquire(seconds(20)), Readiness::Now);
@@ -184,7 +190,9 @@ mod tests {
     async fn each_host_and_port_has_its_own_limiter() {
         let limiters = HostRateLimiters::default();
         let limiter_for = |url: &str| limiters.for_url(&url.parse().unwrap());
+
         limiter_for("https://example.com/a").record_rate_limit(Duration::from_secs(60));
+
         assert!(acquire_now(&limiter_for("https://example.com:443/b")).is_none());
         assert!(acquire_now(&limiter_for("https://example.com:8443/a")).is_some());
         assert!(acquire_now(&limiter_for("https://other.example.com/a")).is_some());
@@ -195,12 +203,15 @@ mod tests {
         let limiter = Arc::new(RateLimiter::default());
         let mut permits: Vec<_> = (0..8).filter_map(|_| acquire_now(&limiter)).collect();
         assert_eq!(permits.len(), 8);
+
         limiter.record_rate_limit(Duration::ZERO);
         assert!(acquire_now(&limiter).is_none());
+
         permits.truncate(3);
         permits.extend(acquire_now(&limiter));
         assert_eq!(permits.len(), 4, "half of eight");
         assert!(acquire_now(&limiter).is_none());
+
         limiter.record_success();
         permits.extend(acquire_now(&limiter));
         assert_eq!(permits.len(), 5);
@@ -208,7 +219,8 @@ mod tests {
 
     #[test]
     fn repeated_rate_limits_slow_down_recovery() {
-        let (mut state, now) = (State::default(), Instant::now());
+        let mut state = State::default();
+        let now = Instant::now();
         let wait = Duration::from_secs(1);
         let successes_until_raise = |state: &mut State| {
             let before = state.max_in_flight;
@@ -217,6 +229,7 @@ mod tests {
                 state.max_in_flight > before
             })
         };
+
         let mut counts = Vec::new();
         for round in 0..8 {
             let sent = now + 2 * round * wait;
@@ -224,6 +237,7 @@ mod tests {
             state.record_rate_limit(sent, sent + wait);
             counts.extend(successes_until_raise(&mut state));
         }
+
         assert_eq!(counts, [1, 2, 4, 8, 16, 32, 64, 64]);
     }
 
@@ -232,6 +246,7 @@ mod tests {
         let limiter = Arc::new(RateLimiter::default());
         let permit = acquire_now(&limiter).unwrap();
         limiter.record_rate_limit(Duration::ZERO);
+
         let waiting = tokio::spawn(Arc::clone(&limiter).acquire());
         tokio::task::yield_now().await;
         drop(permit);

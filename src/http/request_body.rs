@@ -16,26 +16,33 @@ const CHUNK_SIZE: u64 = 256 << 10;
 /// The body of a request. Each attempt sends it from the start.
 #[derive(Debug, Clone, Default)]
 pub enum RequestBody {
+    /// No content, as for `GET`.
     #[default]
     Empty,
+    /// Content that is held in memory.
     Bytes(Bytes),
     /// A file of `size` bytes, which is streamed.
     File {
+        /// Must stay readable until the last attempt.
         path: PathBuf,
+        /// In bytes.
         size: u64,
     },
-    /// `head`, followed by files with their sizes. `sent` counts the bytes, from which the caller
-    /// has to notice a stalled connection.
+    /// `head`, followed by files with their sizes. `sent` counts the bytes sent so far. The caller
+    /// must watch this counter to detect a stalled connection.
     Monitored {
+        /// Sent before the first file.
         head: Bytes,
+        /// Paths and sizes in bytes, in the order in which they are sent.
         files: Vec<(PathBuf, u64)>,
+        /// The progress in bytes.
         sent: Arc<AtomicU64>,
     },
 }
 
 impl RequestBody {
     /// In bytes.
-    pub fn size(&self) -> u64 {
+    pub(crate) fn size(&self) -> u64 {
         match self {
             Self::Empty => 0,
             Self::Bytes(bytes) => bytes.len() as u64,

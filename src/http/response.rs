@@ -9,23 +9,21 @@ use crate::secret::RedactedUrl;
 /// limit.
 #[derive(Debug, Clone)]
 pub struct Response {
-    pub status: u16,
+    pub(crate) status: u16,
     /// The URL that sent the response, after redirects. Relative URLs in the body start from it.
-    pub final_url: Url,
+    pub(crate) final_url: Url,
     /// Every requested URL, including redirects. The final URL is last.
-    pub redirect_chain: Vec<RedactedUrl>,
+    pub(crate) redirect_chain: Vec<RedactedUrl>,
     /// The `Content-Type`, as sent.
-    pub content_type: Option<String>,
+    pub(crate) content_type: Option<String>,
     /// The `Content-Length`, if sent for a body that is not compressed.
-    pub content_length: Option<u64>,
+    pub(crate) content_length: Option<u64>,
     /// All headers with text values, in the order of the response, with lower-case names.
-    pub headers: Vec<(String, String)>,
+    pub(crate) headers: Vec<(String, String)>,
     /// For statuses other than 2xx, it may be cut short.
     pub body: Vec<u8>,
     /// Whether the token was sent to the final URL.
-    pub token_sent: bool,
-    /// The number of attempts, including the first.
-    pub attempts: u32,
+    pub(crate) token_sent: bool,
 }
 
 impl Response {
@@ -34,6 +32,7 @@ impl Response {
         self.headers.iter().find(|(other, _)| other == name).map(|(_, value)| value.as_str())
     }
 
+    /// Whether the status is 200 to 299.
     pub fn is_success(&self) -> bool {
         (200..=299).contains(&self.status)
     }

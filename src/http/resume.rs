@@ -18,6 +18,7 @@ impl Validator {
         {
             return None;
         }
+
         match headers.get("etag") {
             Some(tag) if tag.as_bytes().starts_with(b"\"") => Some(Self(tag.clone())),
             // With a weak tag, the server does not guarantee the same bytes.
@@ -32,7 +33,11 @@ impl Validator {
         let modified = httpdate::parse_http_date(header_str(headers, "last-modified")?).ok()?;
         let now = httpdate::parse_http_date(header_str(headers, "date")?).ok()?;
         let age = now.duration_since(modified).ok()?;
-        (age.as_secs() >= 1).then(|| headers.get("last-modified").cloned().map(Self))?
+        if age.as_secs() < 1 {
+            return None;
+        }
+
+        headers.get("last-modified").cloned().map(Self)
     }
 
     /// Adds the headers to request everything from `offset` on, if the file is still the same.
@@ -49,10 +54,9 @@ impl Validator {
 
     /// Whether a partial response belongs to the same file, according to its headers.
     pub(crate) fn matches(&self, headers: &HeaderMap) -> bool {
-        ["etag", "last-modified"].iter().all(|name| {
-            let is_same_kind = (*name == "etag") == self.0.as_bytes().starts_with(b"\"");
-            !is_same_kind || headers.get(*name).is_none_or(|value| *value == self.0)
-        })
+        let is_entity_tag = self.0.as_bytes().starts_with(b"\"");
+        let name = if is_entity_tag { "etag" } else { "last-modified" };
+        headers.get(name).is_none_or(|value| *value == self.0)
     }
 }
 
@@ -86,6 +90,7 @@ impl ContentRange {
             last: parse_number(last)?,
             total: if total == "*" { None } else { Some(parse_number(total)?) },
         };
+
         let is_valid = range.first <= range.last && range.last < range.total.unwrap_or(u64::MAX);
         (unit.eq_ignore_ascii_case("bytes") && is_valid).then_some(range)
     }
@@ -102,7 +107,7 @@ impl ContentRange {
 
 fn parse_number(text: &str) -> Option<u64> {
     let is_digits = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
-    is_digits.then(|| text.parse().ok())?
+    if is_digits { text.parse().ok() } else { None }
 }
 
 #[cfg(test)]
@@ -122,6 +127,7 @@ mod tests {
     fn only_strong_validators_count() {
         let earlier = ("last-modified", "Sun, 06 Nov 1994 08:49:30 GMT");
         let same = ("last-modified", "Sun, 06 Nov 1994 08:49:37 GMT");
+
         for (pairs, expected) in [
             (vec![("etag", "\"a\"")], Some("\"a\"")),
             (vec![("etag", "W/\"a\"")], None),
@@ -143,6 +149,7 @@ mod tests {
         let valid = ContentRange { first: 5, last: 9, total: Some(10) };
         assert_eq!(range("bytes 5-9/10"), Some(valid));
         assert_eq!(range("bytes 5-9/*"), Some(ContentRange { total: None, ..valid }));
+
         for value in [
             "bytes 9-5/10",
             "bytes 5-10/10",
@@ -169,6 +176,7 @@ mod tests {
         ] {
             assert_eq!(range.is_remainder(5, Some(10)), continues, "{range:?}");
         }
+
         assert!(range(5, 9, Some(10)).is_remainder(5, None));
         assert!(!range(5, 8, Some(10)).is_remainder(5, None));
     }

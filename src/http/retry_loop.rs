@@ -39,18 +39,21 @@ impl<'a> Attempts<'a> {
         self.failures = failures;
     }
 
-    /// How long to wait after `error` before the next attempt; `None` if there is none.
+    /// How long to wait after `error` before the next attempt; `None` if the request is not retried.
     pub(crate) fn record_failure(&mut self, error: &AttemptError) -> Option<Duration> {
         self.failures += 1;
+
         let retry_after = error.retry_after();
         let is_final = self.failures > self.retry.retries || !error.is_transient();
         if is_final || self.retry.exceeds_max_retry_after(self.url, retry_after) {
             return None;
         }
+
         let delay = self.retry.next_delay(self.url, self.failures, &error.reason(), retry_after);
         if error.is_rate_limit() {
             self.rate_limiter.record_rate_limit(delay);
         }
+
         self.count += 1;
         Some(delay)
     }

@@ -1,4 +1,4 @@
-//! The limits and delays of retries, and the statuses worth one (facts/providers 2.6, 2.7).
+//! The limits and delays of retries, and which statuses are retried (facts/providers 2.6, 2.7).
 //! `retry_loop` applies them.
 
 use std::collections::hash_map::RandomState;
@@ -23,12 +23,13 @@ pub struct RetryPolicy {
 }
 
 impl RetryPolicy {
+    /// One attempt, whose error is final.
     pub const fn none() -> Self {
         Self::new(0)
     }
 
     /// Retries after 1 s, 2 s, 4 s and so on, up to 30 s.
-    pub const fn new(retries: u32) -> Self {
+    pub(crate) const fn new(retries: u32) -> Self {
         Self {
             retries,
             base_delay: Duration::from_secs(1),
@@ -39,7 +40,7 @@ impl RetryPolicy {
 
     /// Retries after 0.5 s, 1 s, 2 s and so on. The waits are shorter because the host name may be
     /// misspelled.
-    pub const fn for_discovery(retries: u32) -> Self {
+    pub(crate) const fn for_discovery(retries: u32) -> Self {
         Self { base_delay: Duration::from_millis(500), ..Self::new(retries) }
     }
 
@@ -81,6 +82,7 @@ impl RetryPolicy {
         if let Some(retry_after) = retry_after {
             return retry_after;
         }
+
         let factor = 2u32.saturating_pow(attempts.saturating_sub(1));
         let half = self.base_delay.saturating_mul(factor).min(self.max_delay) / 2;
         half + half.mul_f64(f64::from(random) / f64::from(u32::MAX))
@@ -98,11 +100,16 @@ pub(crate) fn parse_retry_after(
     value: Option<&str>,
     now: SystemTime,
 ) -> Option<Duration> {
-    let value = value.filter(|_| matches!(status, 429 | 503))?.trim();
+    if !matches!(status, 429 | 503) {
+        return None;
+    }
+
+    let value = value?.trim();
     if !value.is_empty() && value.bytes().all(|byte| byte.is_ascii_digit()) {
         // A number that does not fit is longer than any reasonable wait.
         return Some(value.parse().map_or(Duration::MAX, Duration::from_secs));
     }
+
     let date = httpdate::parse_http_date(value).ok()?;
     Some(date.duration_since(now).unwrap_or(Duration::ZERO))
 }
@@ -133,6 +140,7 @@ mod tests {
         let delay = |seconds| policy.delay(1, Some(Duration::from_secs(seconds)), 0).as_secs();
         assert_eq!(delay(0), 0);
         assert_eq!(delay(45), 45);
+
         let url: Url = "https://example.com/".parse().unwrap();
         let exceeds_max_retry_after =
             |seconds| policy.exceeds_max_retry_after(&url, Some(Duration::from_secs(seconds)));
@@ -158,6 +166,7 @@ mod tests {
             let expected = expected.map(Duration::from_secs);
             assert_eq!(parse_retry_after(status, value, now), expected, "{value:?}");
         }
+
         let huge = Some("99999999999999999999999");
         assert_eq!(parse_retry_after(429, huge, now), Some(Duration::MAX));
     }

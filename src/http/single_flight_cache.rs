@@ -9,8 +9,8 @@ use std::sync::Arc;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::OnceCell;
 
-/// By default, the cache is cleared at this size. A mirror can have any number of packages, and each is needed
-/// for a short time only.
+/// By default, the cache is cleared at this size. A mirror can have any number of packages, and
+/// each is needed for a short time only.
 const MAX_ENTRIES: usize = 1000;
 
 type Cell<V> = Arc<OnceCell<Arc<V>>>;
@@ -24,7 +24,7 @@ pub struct SingleFlightCache<K, V> {
 
 impl<K, V> SingleFlightCache<K, V> {
     /// A cache that is cleared at `max_entries` keys.
-    pub fn with_max_entries(max_entries: usize) -> Self {
+    pub(crate) fn with_max_entries(max_entries: usize) -> Self {
         Self { cells: Mutex::default(), max_entries }
     }
 }
@@ -38,7 +38,11 @@ impl<K, V> Default for SingleFlightCache<K, V> {
 impl<K: Eq + Hash, V> SingleFlightCache<K, V> {
     /// The value for `key`. Calls `init` if there is none yet. If another task is computing it,
     /// waits for that task, and calls `init` if it failed. Errors are not cached.
-    pub async fn get_or_try_init<E, F>(&self, key: K, init: impl FnOnce() -> F) -> Result<Arc<V>, E>
+    pub(crate) async fn get_or_try_init<E, F>(
+        &self,
+        key: K,
+        init: impl FnOnce() -> F,
+    ) -> Result<Arc<V>, E>
     where
         F: Future<Output = Result<V, E>>,
     {
@@ -49,6 +53,7 @@ impl<K: Eq + Hash, V> SingleFlightCache<K, V> {
             }
             Arc::clone(cells.entry(key).or_default())
         };
+
         cell.get_or_try_init(|| async { init().await.map(Arc::new) }).await.cloned()
     }
 
@@ -61,17 +66,16 @@ impl<K: Eq + Hash, V> SingleFlightCache<K, V> {
     where
         K: Clone,
     {
-        let is_match = |cell: &Cell<V>| cell.get().is_some_and(|value| condition(value));
-        self.cells().iter().filter(|(_, cell)| is_match(cell)).map(|(key, _)| key.clone()).collect()
-    }
-
-    pub fn clear(&self) {
-        self.cells().clear();
+        self.cells()
+            .iter()
+            .filter(|(_, cell)| cell.get().is_some_and(|value| condition(value)))
+            .map(|(key, _)| key.clone())
+            .collect()
     }
 
     /// Like [`Self::get_or_try_init`], but caches whatever `init` returns, even a `Result` with an
     /// error.
-    pub async fn get_or_init<F: Future<Output = V>>(
+    pub(crate) async fn get_or_init<F: Future<Output = V>>(
         &self,
         key: K,
         init: impl FnOnce() -> F,
@@ -98,12 +102,15 @@ mod tests {
             calls.fetch_add(1, Ordering::Relaxed);
             async move { value }
         };
+
         assert_eq!(cache.get_or_try_init("a", || init(Err(()))).await, Err(()));
+
         let (one, other) = tokio::join!(
             cache.get_or_try_init("a", || init(Ok(7))),
             cache.get_or_try_init("a", || init(Ok(8))),
         );
         assert_eq!((*one.unwrap(), *other.unwrap()), (7, 7));
+
         assert_eq!(*cache.get_or_try_init("b", || init(Ok(9))).await.unwrap(), 9);
         assert_eq!(calls.load(Ordering::Relaxed), 3);
     }
@@ -115,16 +122,19 @@ mod tests {
             assert_eq!(*cache.get_or_init(key, || async { key }).await, key);
             assert!(cache.cells.lock().len() <= MAX_ENTRIES);
         }
+
         assert_eq!(*cache.get_or_init(3 * MAX_ENTRIES, || async { 0 }).await, 3 * MAX_ENTRIES);
     }
 
     #[tokio::test]
     async fn errors_stored_as_values_are_shared() {
         let cache = SingleFlightCache::default();
+
         let (one, other) = tokio::join!(
             cache.get_or_init("a", || async { Err::<u32, _>("dead") }),
             cache.get_or_init("a", || async { Ok(1) }),
         );
+
         assert_eq!((*one, *other), (Err("dead"), Err("dead")));
         assert_eq!(*cache.get_or_init("a", || async { Ok(2) }).await, Err("dead"));
     }

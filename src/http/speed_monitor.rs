@@ -25,8 +25,10 @@ impl SpeedMonitor {
     /// Whether the rest of a file of `total` bytes would take longer than `limit` at the speed so
     /// far.
     pub(crate) fn would_take_longer_than(&self, offset: u64, total: u64, limit: Duration) -> bool {
-        let (received, remaining) =
-            (offset.saturating_sub(self.start_offset), total.saturating_sub(offset));
+        let received = offset.saturating_sub(self.start_offset);
+        let remaining = total.saturating_sub(offset);
+
+        // Tests `elapsed * remaining / received > limit` without dividing.
         let needed = self.started_at.elapsed().as_nanos().saturating_mul(remaining.into());
         received >= Self::MIN_SAMPLE_BYTES
             && needed > limit.as_nanos().saturating_mul(received.into())
@@ -38,6 +40,7 @@ impl SpeedMonitor {
         if self.period_start.elapsed() < period {
             return false;
         }
+
         let received = offset.saturating_sub(self.period_offset);
         *self = Self {
             started_at: self.started_at,

@@ -1,4 +1,4 @@
-//! The cryptography of TLS: that of `ring`, plus the keys that Go accepts and `ring` does not.
+//! The TLS algorithms: everything in `ring`, plus the keys that Go accepts and `ring` does not.
 //!
 //! These are P-521, SHA-512 with the other curves, and RSA keys below 2048 bits.
 
@@ -75,25 +75,40 @@ static ALGORITHMS: WebPkiSupportedAlgorithms = WebPkiSupportedAlgorithms {
     ],
 };
 
-static P256_SHA512: Ecdsa = Ecdsa(alg_id::ECDSA_P256, alg_id::ECDSA_SHA512, p256_sha512);
-static P384_SHA512: Ecdsa = Ecdsa(alg_id::ECDSA_P384, alg_id::ECDSA_SHA512, p384_sha512);
-static P521_SHA256: Ecdsa = Ecdsa(alg_id::ECDSA_P521, alg_id::ECDSA_SHA256, p521_with::<Sha256>);
-static P521_SHA384: Ecdsa = Ecdsa(alg_id::ECDSA_P521, alg_id::ECDSA_SHA384, p521_with::<Sha384>);
-static P521_SHA512: Ecdsa = Ecdsa(alg_id::ECDSA_P521, alg_id::ECDSA_SHA512, p521_with::<Sha512>);
+static P256_SHA512: Ecdsa =
+    Ecdsa { curve: alg_id::ECDSA_P256, hash: alg_id::ECDSA_SHA512, verify: p256_sha512 };
+static P384_SHA512: Ecdsa =
+    Ecdsa { curve: alg_id::ECDSA_P384, hash: alg_id::ECDSA_SHA512, verify: p384_sha512 };
+static P521_SHA256: Ecdsa =
+    Ecdsa { curve: alg_id::ECDSA_P521, hash: alg_id::ECDSA_SHA256, verify: p521_with::<Sha256> };
+static P521_SHA384: Ecdsa =
+    Ecdsa { curve: alg_id::ECDSA_P521, hash: alg_id::ECDSA_SHA384, verify: p521_with::<Sha384> };
+static P521_SHA512: Ecdsa =
+    Ecdsa { curve: alg_id::ECDSA_P521, hash: alg_id::ECDSA_SHA512, verify: p521_with::<Sha512> };
 
-static PSS_SHA256: Rsa = Rsa(ring::RSA_PSS_2048_8192_SHA256_LEGACY_KEY, pss::<Sha256>);
-static PSS_SHA384: Rsa = Rsa(ring::RSA_PSS_2048_8192_SHA384_LEGACY_KEY, pss::<Sha384>);
-static PSS_SHA512: Rsa = Rsa(ring::RSA_PSS_2048_8192_SHA512_LEGACY_KEY, pss::<Sha512>);
-static PKCS1_SHA256: Rsa = Rsa(ring::RSA_PKCS1_2048_8192_SHA256, pkcs1::<Sha256>);
-static PKCS1_SHA384: Rsa = Rsa(ring::RSA_PKCS1_2048_8192_SHA384, pkcs1::<Sha384>);
-static PKCS1_SHA512: Rsa = Rsa(ring::RSA_PKCS1_2048_8192_SHA512, pkcs1::<Sha512>);
+static PSS_SHA256: Rsa =
+    Rsa { ring: ring::RSA_PSS_2048_8192_SHA256_LEGACY_KEY, verify_short: pss::<Sha256> };
+static PSS_SHA384: Rsa =
+    Rsa { ring: ring::RSA_PSS_2048_8192_SHA384_LEGACY_KEY, verify_short: pss::<Sha384> };
+static PSS_SHA512: Rsa =
+    Rsa { ring: ring::RSA_PSS_2048_8192_SHA512_LEGACY_KEY, verify_short: pss::<Sha512> };
+static PKCS1_SHA256: Rsa =
+    Rsa { ring: ring::RSA_PKCS1_2048_8192_SHA256, verify_short: pkcs1::<Sha256> };
+static PKCS1_SHA384: Rsa =
+    Rsa { ring: ring::RSA_PKCS1_2048_8192_SHA384, verify_short: pkcs1::<Sha384> };
+static PKCS1_SHA512: Rsa =
+    Rsa { ring: ring::RSA_PKCS1_2048_8192_SHA512, verify_short: pkcs1::<Sha512> };
 
 /// Verifies a signature, given the key, the message and the signature.
 type Verify<Key, Error> = fn(&Key, &[u8], &[u8]) -> Result<(), Error>;
 
-/// The identifiers of a curve and of a hash, and the verification for them.
+/// ECDSA with a combination of curve and hash that `ring` lacks.
 #[derive(Debug)]
-struct Ecdsa(AlgorithmIdentifier, AlgorithmIdentifier, Verify<[u8], p521::ecdsa::Error>);
+struct Ecdsa {
+    curve: AlgorithmIdentifier,
+    hash: AlgorithmIdentifier,
+    verify: Verify<[u8], p521::ecdsa::Error>,
+}
 
 impl SignatureVerificationAlgorithm for Ecdsa {
     fn verify_signature(
@@ -102,15 +117,15 @@ impl SignatureVerificationAlgorithm for Ecdsa {
         message: &[u8],
         signature: &[u8],
     ) -> Result<(), InvalidSignature> {
-        self.2(key, message, signature).map_err(|_| InvalidSignature)
+        (self.verify)(key, message, signature).map_err(|_| InvalidSignature)
     }
 
     fn public_key_alg_id(&self) -> AlgorithmIdentifier {
-        self.0
+        self.curve
     }
 
     fn signature_alg_id(&self) -> AlgorithmIdentifier {
-        self.1
+        self.hash
     }
 }
 
@@ -135,13 +150,18 @@ fn p521_with<D: Digest>(
     let hash = D::digest(message);
     let mut padded = [0; P521_LEN];
     padded[P521_LEN - hash.len()..].copy_from_slice(&hash);
+
     let signature = p521::ecdsa::Signature::from_der(signature)?;
     p521::ecdsa::VerifyingKey::from_sec1_bytes(key)?.verify_prehash(&padded, &signature)
 }
 
-/// An algorithm of `ring`, and the same verification for short keys.
+/// An RSA algorithm of `ring`, extended to short keys.
 #[derive(Debug)]
-struct Rsa(&'static dyn SignatureVerificationAlgorithm, Verify<RsaPublicKey, rsa::Error>);
+struct Rsa {
+    ring: &'static dyn SignatureVerificationAlgorithm,
+    /// Used instead of `ring` for keys with a length in [`SHORT_RSA`].
+    verify_short: Verify<RsaPublicKey, rsa::Error>,
+}
 
 impl SignatureVerificationAlgorithm for Rsa {
     fn verify_signature(
@@ -151,24 +171,27 @@ impl SignatureVerificationAlgorithm for Rsa {
         signature: &[u8],
     ) -> Result<(), InvalidSignature> {
         match short_rsa_key(key) {
-            Some(key) => self.1(&key, message, signature).map_err(|_| InvalidSignature),
-            None => self.0.verify_signature(key, message, signature),
+            Some(key) => {
+                (self.verify_short)(&key, message, signature).map_err(|_| InvalidSignature)
+            }
+            None => self.ring.verify_signature(key, message, signature),
         }
     }
 
     fn public_key_alg_id(&self) -> AlgorithmIdentifier {
-        self.0.public_key_alg_id()
+        self.ring.public_key_alg_id()
     }
 
     fn signature_alg_id(&self) -> AlgorithmIdentifier {
-        self.0.signature_alg_id()
+        self.ring.signature_alg_id()
     }
 }
 
 fn short_rsa_key(der: &[u8]) -> Option<RsaPublicKey> {
     let key = rsa::pkcs1::RsaPublicKey::from_der(der).ok()?;
-    let [modulus, exponent] =
-        [key.modulus, key.public_exponent].map(|it| BigUint::from_bytes_be(it.as_bytes()));
+    let modulus = BigUint::from_bytes_be(key.modulus.as_bytes());
+    let exponent = BigUint::from_bytes_be(key.public_exponent.as_bytes());
+
     RsaPublicKey::new(modulus, exponent).ok().filter(|key| SHORT_RSA.contains(&key.n().bits()))
 }
 
@@ -204,6 +227,7 @@ impl SupportedKxGroup for P521Group {
         rustls::crypto::ring::default_provider().secure_random.fill(&mut bytes)?;
         // Leaves 521 bits. The chance that they are not a valid key is below 2^-260.
         bytes[0] &= 1;
+
         let secret = p521::SecretKey::from_slice(&bytes);
         let secret = secret.map_err(|_| rustls::Error::FailedToGetRandomBytes)?;
         let public = secret.public_key().to_encoded_point(false);

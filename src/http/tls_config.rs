@@ -103,8 +103,9 @@ fn build_config(
     let Some(identity) = identity else {
         return Ok(config.with_no_client_auth());
     };
-    let (chain, key) =
-        (read_certificates(&identity.certificate)?, read_private_key(&identity.key)?);
+
+    let chain = read_certificates(&identity.certificate)?;
+    let key = read_private_key(&identity.key)?;
     config.with_client_auth_cert(chain, key).map_err(|error| HttpError::BadIdentity {
         certificate: identity.certificate.clone(),
         key: identity.key.clone(),
@@ -120,6 +121,7 @@ pub(crate) fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'stati
         path: path.to_owned(),
         source: error.into(),
     })?;
+
     if certificates.is_empty() {
         return Err(HttpError::NoCertificate { path: path.to_owned() });
     }
@@ -157,9 +159,12 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let path = root.path().join("ca.pem");
         let mut roots = empty_verifier();
+
         assert!(matches!(add_ca_file(&mut roots, &path), Err(HttpError::Disk(_))));
+
         std::fs::write(&path, "no PEM at all").unwrap();
         assert!(matches!(add_ca_file(&mut roots, &path), Err(HttpError::NoCertificate { .. })));
+
         let garbage = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n";
         std::fs::write(&path, garbage).unwrap();
         assert!(matches!(add_ca_file(&mut roots, &path), Err(HttpError::BadCertificate { .. })));
@@ -175,19 +180,21 @@ mod tests {
             rcgen::generate_simple_self_signed(names).unwrap().cert.pem()
         };
         std::fs::write(&path, format!("comment\n{}\n{}", pem("a.test"), pem("b.test"))).unwrap();
+
         let mut roots = empty_verifier();
         add_ca_file(&mut roots, &path).unwrap();
         assert_eq!(roots.count(), 2);
     }
 
     #[test]
-    fn identity_needs_a_certificate_and_the_key_to_it() {
+    fn identity_needs_a_certificate_and_its_matching_key() {
         let root = tempfile::tempdir().unwrap();
         let write = |name: &str, text: &str| {
             let path = root.path().join(name);
             std::fs::write(&path, text).unwrap();
             path
         };
+
         let names = || vec!["a.test".to_owned()];
         let own = rcgen::generate_simple_self_signed(names()).unwrap();
         let other = rcgen::generate_simple_self_signed(names()).unwrap();
@@ -199,13 +206,17 @@ mod tests {
                 ClientIdentity { certificate: certificate.to_owned(), key: key.to_owned() };
             build_config(&Arc::new(empty_verifier()), Some(&identity)).map(drop)
         };
+
         assert!(build(&certificate, &key).is_ok());
         let error = build(&certificate, &other_key).unwrap_err();
         assert!(matches!(error, HttpError::BadIdentity { .. }), "{error}");
+
         let error = build(&certificate, &certificate).unwrap_err();
         assert!(matches!(error, HttpError::NoPrivateKey { .. }), "{error}");
+
         let error = build(&key, &key).unwrap_err();
         assert!(matches!(error, HttpError::NoCertificate { .. }), "{error}");
+
         let error = build(&root.path().join("none"), &key).unwrap_err();
         assert_eq!(error.exit_code(), ExitCode::Local);
     }

@@ -25,7 +25,7 @@ use crate::http::certificate::Certificate;
 #[derive(Debug)]
 pub(crate) struct CertificateVerifier {
     roots: RootCertStore,
-    /// All trusted certificates, also those of servers, which cannot issue others.
+    /// All trusted certificates. Unlike `roots`, this includes certificates that are not CAs.
     trusted: HashSet<CertificateDer<'static>>,
     algorithms: WebPkiSupportedAlgorithms,
     /// The system's verifier, for what `trusted` does not cover.
@@ -40,8 +40,8 @@ impl CertificateVerifier {
 
     pub(crate) fn trust(&mut self, certificate: CertificateDer<'static>) -> Result<(), Error> {
         if !self.trusted.contains(&certificate) {
-            // `webpki` lets every root issue certificates, so the others are only parsed (promise
-            // 5).
+            // `webpki` lets every root issue certificates. A certificate that is not a CA is
+            // therefore validated, but not kept as a root (promise 5).
             let mut discarded = RootCertStore::empty();
             let roots = if is_ca(&certificate) { &mut self.roots } else { &mut discarded };
             roots.add(certificate.clone())?;
@@ -76,7 +76,8 @@ impl CertificateVerifier {
         let adapt = |&inner| OriginalBytesVerifier { inner, edited: &edited, original: leaf };
         let adapted: Vec<_> = self.algorithms.all.iter().map(adapt).collect();
         let algorithms: Vec<&dyn SignatureVerificationAlgorithm> =
-            adapted.iter().map(|it| it as _).collect();
+            adapted.iter().map(|algorithm| algorithm as _).collect();
+
         let leaf = ParsedCertificate::try_from(&edited)?;
         verify_server_cert_signed_by_trust_anchor(
             &leaf,
@@ -101,6 +102,7 @@ impl CertificateVerifier {
             Err(Error::InvalidCertificate(reason)) if is_trusted && is_issuer_error(&reason) => {}
             verified => verified?,
         }
+
         verify_server_name(&ParsedCertificate::try_from(leaf)?, name)?;
         Ok(ServerCertVerified::assertion())
     }
@@ -241,11 +243,14 @@ mod tests {
         let root = params("ca.test", ca).self_signed(&ca_key).unwrap();
         let impostor = params("ca.test", ca).self_signed(&other_key).unwrap();
         let issuer = Issuer::new(params("ca.test", ca), ca_key);
+
         for is_ca in [ca, IsCa::Ca(BasicConstraints::Constrained(0)), IsCa::ExplicitNoCa] {
             let valid = params("a.test", is_ca);
-            let (mut expired, mut for_clients) = (valid.clone(), valid.clone());
+            let mut expired = valid.clone();
             expired.not_after = rcgen::date_time_ymd(2001, 1, 1);
+            let mut for_clients = valid.clone();
             for_clients.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
+
             for (params, is_valid) in [(valid, true), (expired, false), (for_clients, false)] {
                 let self_signed = params.self_signed(&key).unwrap();
                 let from_ca = params.signed_by(&key, &issuer).unwrap();
@@ -261,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn trusted_certificate_of_a_server_issues_no_others() {
+    fn trusted_server_certificate_cannot_act_as_a_ca() {
         let key = KeyPair::generate().unwrap();
         let plain = params("other.test", IsCa::ExplicitNoCa);
 
@@ -306,8 +311,10 @@ mod tests {
         for file in std::fs::read_dir(dir).unwrap() {
             let path = file.unwrap().path();
             let mut chain = CertificateDer::pem_file_iter(&path).unwrap().map(Result::unwrap);
-            let (root, leaf) = (chain.next().unwrap(), chain.next().unwrap());
+            let root = chain.next().unwrap();
+            let leaf = chain.next().unwrap();
             assert!(accepts(&root, &leaf, "a.test"), "{}", path.display());
+
             let mut forged = leaf.to_vec();
             *forged.last_mut().unwrap() ^= 1;
             assert!(!accepts(&root, &forged.into(), "a.test"), "{}", path.display());

@@ -56,7 +56,6 @@ pub(crate) struct Transfer<'a> {
     /// The size announced by the server.
     total: Option<u64>,
     final_url: Url,
-    content_type: Option<String>,
 }
 
 /// A complete file, which may still be the wrong one.
@@ -89,6 +88,7 @@ impl<'a> Transfer<'a> {
         if offset > 0 {
             progress.resume(offset);
         }
+
         Ok(Self { allows_ranges: true, ..Self::new(client, request, progress, sink, offset) })
     }
 
@@ -114,7 +114,6 @@ impl<'a> Transfer<'a> {
             validator: None,
             total: None,
             final_url: request.url.clone(),
-            content_type: None,
         }
     }
 
@@ -123,6 +122,7 @@ impl<'a> Transfer<'a> {
         if self.is_complete().await? {
             return self.finish().await;
         }
+
         let mut attempts = Attempts::new(self.client, &self.request.url, self.request.retry);
         loop {
             let permit = self.acquire_permit(&attempts).await;
@@ -130,10 +130,12 @@ impl<'a> Transfer<'a> {
                 attempts.record_success();
                 return self.finish().await;
             };
+
             // Some servers send a wrong length, or do not end the body properly.
             if error.is_transient() && self.is_complete().await? {
                 return self.finish().await;
             }
+
             if self.record_progress() {
                 attempts.reset_failures(self.restarts);
             }
@@ -144,6 +146,7 @@ impl<'a> Transfer<'a> {
                 }
                 return Err(error.into_error(attempts.count));
             };
+
             drop(permit);
             self.progress.while_waiting(tokio::time::sleep(delay).boxed()).await;
         }
@@ -155,6 +158,7 @@ impl<'a> Transfer<'a> {
         if let Some(permit) = (&mut acquiring).now_or_never() {
             return permit;
         }
+
         let mut acquired = None;
         self.progress.while_waiting(async { acquired = Some(acquiring.await) }.boxed()).await;
         match acquired {
@@ -179,11 +183,13 @@ impl<'a> Transfer<'a> {
             if let Some(source) = self.range_source(&stream) {
                 self.progress.on_ranges_available(source, self.offset);
             }
+
             let Some(ranges) = self.write_body(stream).await? else { break };
             if self.write_ranges(ranges).await? {
                 break;
             }
         }
+
         self.check_complete()
     }
 
@@ -197,11 +203,16 @@ impl<'a> Transfer<'a> {
             None => self.restart().await?,
         }
         let is_range_request = !headers.is_empty();
-        let (url, max_redirects) = (&self.request.url, self.request.max_redirects);
-        let outgoing =
-            OutgoingRequest::get(url, headers, self.request.bearer.as_ref(), max_redirects);
+
+        let outgoing = OutgoingRequest::get(
+            &self.request.url,
+            headers,
+            self.request.bearer.as_ref(),
+            self.request.max_redirects,
+        );
         let stream =
             send_following_redirects(self.client, self.client.package_pool(), &outgoing).await?;
+
         match stream.response.status().as_u16() {
             200 => self.accept_full_response(&stream).await?,
             206 if is_range_request => self.accept_partial_response(&stream)?,
@@ -211,6 +222,7 @@ impl<'a> Transfer<'a> {
                 return Err(AttemptError::from_status(&stream.url, status, retry_after));
             }
         }
+
         Ok(stream)
     }
 
@@ -220,6 +232,7 @@ impl<'a> Transfer<'a> {
         self.is_from_earlier_run = false;
         self.is_multipart = false;
         self.total = None;
+
         if self.offset > 0 {
             tracing::info!("starting `{}` over", RedactedUrl::new(&self.request.url));
             self.offset = 0;
@@ -233,11 +246,13 @@ impl<'a> Transfer<'a> {
     /// Processes the headers of a response with the whole package.
     async fn accept_full_response(&mut self, stream: &ResponseStream) -> Result<(), AttemptError> {
         self.restart().await?;
+
         let headers = stream.response.headers();
         self.total = stream.content_length();
-        self.validator = Validator::from_headers(headers).filter(|_| !stream.is_compressed());
-        self.content_type = header_str(headers, "content-type").map(str::to_owned);
+        self.validator =
+            if stream.is_compressed() { None } else { Validator::from_headers(headers) };
         self.final_url = stream.url.clone();
+
         if let Some(total) = self.total {
             self.check_size(total)?;
             if let Some(expected) = self.request.expected_size.filter(|size| *size != total) {
@@ -245,6 +260,7 @@ impl<'a> Transfer<'a> {
             }
             self.progress.set_total(total);
         }
+
         Ok(())
     }
 
@@ -258,6 +274,7 @@ impl<'a> Transfer<'a> {
             Some(validator) => validator.matches(headers),
             None => self.is_from_earlier_run,
         };
+
         match range {
             Some(range) if is_same && !stream.is_compressed() => {
                 tracing::info!(
@@ -265,6 +282,7 @@ impl<'a> Transfer<'a> {
                     RedactedUrl::new(&stream.url),
                     self.offset
                 );
+
                 self.is_multipart = true;
                 let total = range.last + 1;
                 self.check_size(total)?;
@@ -297,10 +315,12 @@ impl<'a> Transfer<'a> {
         let stall_timeout = self.client.timeouts().stall;
         let mut monitor = SpeedMonitor::start(self.offset);
         let mut prefetched: Option<RangeDownload> = None;
+
         loop {
             let Some(mut bytes) = stream.chunk(stall_timeout).await? else { return Ok(None) };
+
             if let Some(ranges) =
-                prefetched.take_if(|it| it.bytes_until_start(self.offset) <= bytes.len())
+                prefetched.take_if(|ranges| ranges.bytes_until_start(self.offset) <= bytes.len())
             {
                 if ranges.is_ready() {
                     bytes.truncate(ranges.bytes_until_start(self.offset));
@@ -309,6 +329,7 @@ impl<'a> Transfer<'a> {
                 }
                 prefetched = ranges.skip_first();
             }
+
             self.write_chunk(bytes).await?;
             self.check_speed(&mut monitor)?;
             if prefetched.is_none() {
@@ -321,6 +342,7 @@ impl<'a> Transfer<'a> {
         if !monitor.is_too_slow(self.offset, self.client.timeouts().stall) {
             return Ok(());
         }
+
         let url = RedactedUrl::new(&self.final_url);
         Err(AttemptError::Transport { url, source: TransportError::too_slow() })
     }
@@ -338,14 +360,19 @@ impl<'a> Transfer<'a> {
         ) {
             return None;
         }
+
         RangeDownload::try_start(self.range_source(stream)?, self.offset)
     }
 
     /// Where to get other parts of the package, if they can be checked.
     fn range_source(&self, stream: &ResponseStream) -> Option<RangeSource> {
-        let (validator, total) = (self.validator.as_ref()?, self.total?);
+        if !self.allows_ranges {
+            return None;
+        }
+
+        let validator = self.validator.as_ref()?;
         let bearer = self.request.bearer.as_ref();
-        self.allows_ranges.then(|| RangeSource::new(self.client, stream, bearer, validator, total))
+        Some(RangeSource::new(self.client, stream, bearer, validator, self.total?))
     }
 
     /// Writes the ranges to the sink. Returns whether all of them arrived.
@@ -358,8 +385,8 @@ impl<'a> Transfer<'a> {
                 Ok(None) => return Ok(true),
                 Err(error) => {
                     ranges.abandon(&error.reason());
-                    // This does not count as an attempt, so it must not happen again, even if the
-                    // next request leads to another host.
+                    // A failed range does not count as a retry, so ranges must stay off to avoid a
+                    // loop, even if the next request is redirected to another host.
                     self.allows_ranges = false;
                     return Ok(false);
                 }
@@ -371,6 +398,7 @@ impl<'a> Transfer<'a> {
     async fn write_chunk(&mut self, bytes: Bytes) -> Result<(), HttpError> {
         let count = bytes.len() as u64;
         self.check_size(self.offset.saturating_add(count))?;
+
         self.sink.append(bytes).await?;
         self.offset += count;
         self.progress.advance(count);
@@ -422,7 +450,6 @@ impl<'a> Transfer<'a> {
             digest: self.sink.finish().await?,
             size: self.offset,
             final_url: self.final_url,
-            content_type: self.content_type,
         };
         Ok(TransferOutcome { downloaded, is_multipart: self.is_multipart })
     }

@@ -6,7 +6,7 @@ use std::{fmt, io};
 
 /// Kinds of network errors.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum TransportErrorKind {
+pub(crate) enum TransportErrorKind {
     Dns,
     /// No server is listening.
     ConnectionRefused,
@@ -86,7 +86,7 @@ pub struct TransportError {
 struct Detail(String);
 
 impl TransportError {
-    pub fn kind(&self) -> TransportErrorKind {
+    pub(crate) fn kind(&self) -> TransportErrorKind {
         self.kind
     }
 
@@ -182,10 +182,10 @@ fn innermost_detail(error: &reqwest::Error) -> Option<Detail> {
 
 fn classify(error: &reqwest::Error) -> TransportErrorKind {
     let causes = causes(error);
-    let find_tls = |cause: &&(dyn Error + 'static)| cause.downcast_ref::<rustls::Error>().cloned();
-    if let Some(tls) = causes.iter().find_map(find_tls) {
-        return classify_tls(&tls);
+    if let Some(tls) = causes.iter().find_map(|cause| cause.downcast_ref::<rustls::Error>()) {
+        return classify_tls(tls);
     }
+
     if error.is_dns() {
         return TransportErrorKind::Dns;
     }
@@ -197,6 +197,7 @@ fn classify(error: &reqwest::Error) -> TransportErrorKind {
             TransportErrorKind::Stalled
         };
     }
+
     let io = causes.iter().find_map(|cause| cause.downcast_ref::<io::Error>());
     match io {
         Some(io) => classify_io(io.kind()),
@@ -223,6 +224,7 @@ fn classify_tls(error: &rustls::Error) -> TransportErrorKind {
     if *error == certificate_required {
         return TransportErrorKind::ClientCertificateRequired;
     }
+
     let rustls::Error::InvalidCertificate(reason) = error else {
         return TransportErrorKind::Tls;
     };
@@ -230,6 +232,7 @@ fn classify_tls(error: &rustls::Error) -> TransportErrorKind {
     if matches!(reason, rustls::CertificateError::Other(_)) {
         return TransportErrorKind::UnsupportedCertificate;
     }
+
     // If a private authority was replaced by one with the same name, the signature is invalid.
     if matches!(
         reason,
@@ -300,6 +303,7 @@ mod tests {
         ] {
             assert_eq!(classify_tls(&Error::InvalidCertificate(error)), kind);
         }
+
         assert_eq!(classify_tls(&Error::DecryptError), TransportErrorKind::Tls);
         let certificate_required =
             Error::AlertReceived(rustls::AlertDescription::CertificateRequired);

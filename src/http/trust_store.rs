@@ -43,7 +43,7 @@ pub struct TrustStore {
 
 impl TrustStore {
     /// The store for these values of `SSL_CERT_FILE` and `SSL_CERT_DIR`.
-    pub fn new(file: Option<&str>, dirs: Option<&str>) -> Self {
+    pub(crate) fn new(file: Option<&str>, dirs: Option<&str>) -> Self {
         let bundles = match file {
             Some(file) => vec![file.into()],
             None if HAS_PLATFORM_VERIFIER => Vec::new(),
@@ -63,12 +63,14 @@ impl TrustStore {
         let files = entries.map(|entry| entry.path()).filter(|path| path.is_file());
         let bundle = self.bundles.iter().find(|path| path.exists());
         let mut files: Vec<_> = files.chain(bundle.cloned()).collect();
+
         // Most entries of these directories are links to the same files.
         for file in &mut files {
             *file = crate::fs::canonicalize(&file).unwrap_or_else(|_| file.clone());
         }
         files.sort();
         files.dedup();
+
         files.iter().flat_map(|file| read_certificates(file)).collect()
     }
 }
@@ -78,6 +80,7 @@ fn read_certificates(path: &Path) -> Vec<CertificateDer<'static>> {
         tracing::info!("skipping CA certificates: {error}");
         Vec::new()
     });
+
     // Each block is parsed alone, so that a damaged one does not hide the next.
     let parse =
         |block: &str| CertificateDer::from_pem_slice([PEM_HEADER, block].concat().as_bytes());
@@ -93,6 +96,7 @@ mod tests {
         let default_store = TrustStore::new(None, None);
         let with_file = TrustStore::new(Some("a"), None);
         let with_dir = TrustStore::new(None, Some("b"));
+
         assert_eq!((with_file.bundles, with_file.dirs), (vec!["a".into()], default_store.dirs));
         assert_eq!((with_dir.bundles, with_dir.dirs), (default_store.bundles, vec!["b".into()]));
     }
@@ -113,8 +117,10 @@ mod tests {
             std::fs::create_dir_all(path.parent().unwrap()).unwrap();
             std::fs::write(path, text).unwrap();
         }
-        let dirs = ["one", "missing", "bundle", "two"].map(|it| root.path().join(it));
+
+        let dirs = ["one", "missing", "bundle", "two"].map(|name| root.path().join(name));
         let dirs = std::env::join_paths(dirs).unwrap();
+
         for (bundle, count) in [("bundle", 4), ("missing", 2), ("one", 2)] {
             let store = TrustStore::new(root.path().join(bundle).to_str(), dirs.to_str());
             assert_eq!(store.certificates().len(), count, "{bundle}");

@@ -147,6 +147,7 @@ impl<'de, A: MapAccess<'de>> MapAccess<'de> for CaseInsensitive<A> {
         let Some(Key(key)) = self.inner.next_key()? else {
             return Ok(None);
         };
+
         let field = self.fields.iter().copied().find(|field| is_same_name(&key, field));
         seed.deserialize(field.unwrap_or(&key).into_deserializer()).map(Some)
     }

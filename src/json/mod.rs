@@ -19,7 +19,7 @@ use serde::de::{DeserializeOwned, Error as _};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
 
-use crate::address::{Hostname, Platform, ProviderAddr, ServicePath};
+use crate::address::{Hostname, Platform, ProviderAddr};
 use crate::diagnostic::{Classification, Classify, ExitCode};
 use crate::hash::{CommitId, PackageHash, Sha256Digest};
 use crate::json::case_insensitive::CaseInsensitive;
@@ -27,7 +27,7 @@ use crate::secret::RedactedUrl;
 use crate::version::{ModuleVersion, Version};
 
 /// Reads a document that is a single JSON value.
-pub fn from_slice<'de, T: Deserialize<'de>>(document: &'de [u8]) -> Result<T, JsonError> {
+pub(crate) fn from_slice<'de, T: Deserialize<'de>>(document: &'de [u8]) -> Result<T, JsonError> {
     let (value, mut parser) = read(document)?;
     parser.end().map_err(JsonError::Syntax)?;
     Ok(value)
@@ -35,7 +35,9 @@ pub fn from_slice<'de, T: Deserialize<'de>>(document: &'de [u8]) -> Result<T, Js
 
 /// Reads the first JSON value and ignores what follows, as the tools do with the responses of
 /// registries and mirrors (facts/providers 2.5, 8.5).
-pub fn from_first_value<'de, T: Deserialize<'de>>(document: &'de [u8]) -> Result<T, JsonError> {
+pub(crate) fn from_first_value<'de, T: Deserialize<'de>>(
+    document: &'de [u8],
+) -> Result<T, JsonError> {
     read(document).map(|(value, _)| value)
 }
 
@@ -45,17 +47,19 @@ fn read<'de, T: Deserialize<'de>>(document: &'de [u8]) -> Result<(T, Parser<'de>
     if document.trim_ascii().is_empty() {
         return Err(JsonError::Empty);
     }
+
     let mut parser = Parser::from_slice(document);
     let error = match T::deserialize(CaseInsensitive::new(&mut parser)) {
         Ok(value) => return Ok((value, parser)),
         Err(error) if error.is_data() => error,
         Err(error) => return Err(JsonError::Syntax(error)),
     };
+
     // Tracking the path allocates for each key, so only a failure pays for it.
     let mut parser = Parser::from_slice(document);
     let tracked = serde_path_to_error::deserialize::<_, T>(CaseInsensitive::new(&mut parser)).err();
     let reason = redact_value(&error.to_string());
-    Err(match tracked.filter(|it| it.path().iter().len() > 0) {
+    Err(match tracked.filter(|tracked| tracked.path().iter().len() > 0) {
         Some(tracked) => JsonError::invalid(&tracked.path().to_string(), &reason),
         None => JsonError::Unexpected { source: truncate(&reason).into() },
     })
@@ -64,10 +68,11 @@ fn read<'de, T: Deserialize<'de>>(document: &'de [u8]) -> Result<(T, Parser<'de>
 /// Removes the value from a message such as `invalid type: string "x", expected an object`.
 fn redact_value(message: &str) -> String {
     let mismatch =
-        message.strip_prefix("invalid type: ").and_then(|it| it.rsplit_once(", expected "));
+        message.strip_prefix("invalid type: ").and_then(|rest| rest.rsplit_once(", expected "));
     let Some((found, expected)) = mismatch else {
         return message.to_owned();
     };
+
     let kind = found.split(['"', '`']).next().unwrap_or_default().trim_end();
     format!("found {kind}, expected {expected}")
 }
@@ -79,7 +84,7 @@ pub(super) fn truncate(text: &impl ToString) -> String {
 }
 
 /// For `deserialize_with`: reads `null` as the default value, as Go does.
-pub fn null_as_default<'de, D, T>(deserializer: D) -> Result<T, D::Error>
+pub(crate) fn null_as_default<'de, D, T>(deserializer: D) -> Result<T, D::Error>
 where
     D: Deserializer<'de>,
     T: Deserialize<'de> + Default,
@@ -88,7 +93,7 @@ where
 }
 
 /// For `deserialize_with`: reads any invalid value as `None`, where the tools ignore it too.
-pub fn invalid_as_none<'de, D, T>(deserializer: D) -> Result<Option<T>, D::Error>
+pub(crate) fn invalid_as_none<'de, D, T>(deserializer: D) -> Result<Option<T>, D::Error>
 where
     D: Deserializer<'de>,
     T: DeserializeOwned,
@@ -102,8 +107,9 @@ where
 /// # Panics
 ///
 /// If `value` has a map whose keys are not strings.
-pub fn to_go_string(value: &(impl Serialize + ?Sized)) -> String {
+pub(crate) fn to_go_string(value: &(impl Serialize + ?Sized)) -> String {
     let plain = serde_json::to_string(value).expect("keys are strings");
+
     let mut escaped = String::with_capacity(plain.len());
     for c in plain.chars() {
         match c {
@@ -144,18 +150,11 @@ macro_rules! serde_as_string {
     )*};
 }
 
-serde_as_string!(
-    CommitId,
-    ModuleVersion,
-    Version,
-    PackageHash,
-    Platform,
-    ServicePath,
-    Sha256Digest
-);
+serde_as_string!(CommitId, ModuleVersion, Version, PackageHash, Platform, Sha256Digest);
 
 /// Why a JSON document cannot be used.
 #[derive(Debug, thiserror::Error)]
+#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum JsonError {
     #[error("the document is empty")]
     Empty,
@@ -172,17 +171,13 @@ pub enum JsonError {
     },
     #[error("the document contains too many values")]
     TooManyValues,
-    #[error(
-        "the text differs from what `provender` writes, so other programs may read it differently"
-    )]
-    NotCanonical,
     #[error("the document has format version `{found}`, but this program only supports version 1")]
     FormatVersion { found: String },
 }
 
 impl JsonError {
     /// The error for the value at `path`. Long texts are cut.
-    pub fn invalid(path: &str, reason: &impl ToString) -> Self {
+    pub(crate) fn invalid(path: &str, reason: &impl ToString) -> Self {
         Self::Invalid { path: truncate(&path), source: truncate(reason).into() }
     }
 }
@@ -196,8 +191,7 @@ impl Classify for JsonError {
             | Self::Syntax(_)
             | Self::Unexpected { .. }
             | Self::Invalid { .. }
-            | Self::TooManyValues
-            | Self::NotCanonical => ExitCode::Local.into(),
+            | Self::TooManyValues => ExitCode::Local.into(),
         }
     }
 }
@@ -244,6 +238,7 @@ mod tests {
             let message = with_causes(&parse(text).unwrap_err());
             assert!(message.contains(expected) && !message.contains("hunter2"), "{message}");
         }
+
         assert!(from_first_value::<Example>(b"{} x").is_ok());
     }
 

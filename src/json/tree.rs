@@ -28,7 +28,7 @@ pub(crate) enum JsonTree {
 
 /// Why a text cannot be parsed into a tree.
 #[derive(Debug, thiserror::Error)]
-pub enum JsonTreeError {
+pub(crate) enum JsonTreeError {
     /// The text is not JSON, or there is more text after the first value.
     #[error(transparent)]
     Syntax(#[from] serde_json::Error),
@@ -65,6 +65,7 @@ impl JsonTree {
     ) -> Result<Self, JsonTreeError> {
         let remaining_depth = depth.checked_sub(1).ok_or(JsonTreeError::TooDeep)?;
         let text = raw.get();
+
         match text.as_bytes().first() {
             Some(b'"') => Ok(Self::String(serde_json::from_str(text)?)),
             Some(b'[') => {
@@ -76,12 +77,12 @@ impl JsonTree {
             }
             Some(b'{') => {
                 let members = json_members(text.as_bytes())?;
-                let member = |(key, raw): (String, &RawValue)| {
-                    Ok::<_, JsonTreeError>((key, Self::from_raw(raw, remaining_depth, duplicates)?))
-                };
                 let count = members.len();
-                let members = members.into_iter().map(member);
+                let members = members.into_iter().map(|(key, raw)| {
+                    Ok::<_, JsonTreeError>((key, Self::from_raw(raw, remaining_depth, duplicates)?))
+                });
                 let members: BTreeMap<_, _> = members.collect::<Result<_, _>>()?;
+
                 if duplicates == DuplicateKeys::Reject && members.len() < count {
                     return Err(serde_json::Error::custom("an object has a duplicate key").into());
                 }
@@ -126,6 +127,7 @@ fn print_all<T>(
     mut print: impl FnMut(&mut String, T),
 ) {
     out.push(open);
+
     let mut is_empty = true;
     for item in items {
         out.push_str(if is_empty { "\n" } else { ",\n" });
@@ -133,6 +135,7 @@ fn print_all<T>(
         print(out, item);
         is_empty = false;
     }
+
     if !is_empty {
         out.push('\n');
         out.push_str(&"  ".repeat(depth));

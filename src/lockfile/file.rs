@@ -45,9 +45,9 @@ pub(crate) fn no_lock_file(path: &Path) -> Diagnostic {
     } else {
         "pass the path of the file itself, e.g. `infra/.terraform.lock.hcl`".into()
     };
-    ExitCode::Local
-        .error(format!("the lock file `{}` does not exist", path.user_display()))
-        .hint(hint)
+
+    let message = format!("the lock file `{}` does not exist", path.user_display());
+    ExitCode::Local.error(message).hint(hint)
 }
 
 /// The text of a lock file of either kind.
@@ -64,7 +64,8 @@ impl LockFileText {
         path: &Path,
         read_root: Option<&ReadRoot>,
     ) -> Result<Option<Self>, DiskError> {
-        // Behind a link through `/proc`, another process may find a file (promise 3).
+        // A link through `/proc` does not count as a missing file, because it may lead to a file in
+        // another process (promise 3).
         if !path.exists() && fs::ResolvedPath::resolve(path).is_ok() {
             return Ok(None);
         }
@@ -76,6 +77,7 @@ impl LockFileText {
             }
             None => LinkedFile { bytes: fs::read_capped(path, MAX_HCL_BYTES)?, outside: None },
         };
+
         Ok(Some(Self {
             text: String::from_utf8_lossy(&bytes).replace("\r\n", "\n"),
             outside_error,
@@ -94,6 +96,7 @@ impl LockFileText {
             let source = source.without_snippets_if(path.is_symlink());
             return LockFileError::Invalid { name, path: path.to_owned(), source };
         };
+
         let error =
             ExitCode::Local.error(format!("the lock file `{}` is invalid", path.user_display()));
         let hint = "files outside the repository are not quoted; for details, replace the link with a copy";

@@ -68,6 +68,7 @@ pub(crate) async fn authorize(
     let listener = CallbackListener::bind(login.service.ports.clone()).await;
     let listener = listener.context("cannot wait for the browser")?;
     let port = listener.port();
+
     let state = OAuthState::from_random(random_bytes()?);
     let verifier = PkceVerifier::from_random(random_bytes()?);
     let request = AuthorizationRequest {
@@ -79,9 +80,11 @@ pub(crate) async fn authorize(
         challenge: &verifier.challenge(),
     };
     let url = request.url();
+
     let mut server = CallbackServer::start(listener, state.clone());
-    let pasted =
-        (!open_browser(login, dialog, &url)).then(|| prompt_for_redirect_url(dialog, port));
+    let is_opened = open_browser(login, dialog, &url);
+    let pasted = if is_opened { None } else { Some(prompt_for_redirect_url(dialog, port)) };
+
     let waiting = wait_for_callback(&mut server, pasted, port, &state);
     let Ok(received) = tokio::time::timeout(login.timeout, waiting).await else {
         let seconds = login.timeout.as_secs();
@@ -91,6 +94,7 @@ pub(crate) async fn authorize(
         let error = error.hint("allow more time with `--timeout DURATION`");
         return Err(error.hint("if the browser is on another machine, use `--no-browser`"));
     };
+
     let (callback, callback_request) = received?;
     let code = match callback {
         Callback::Code { code, issuers } => {
@@ -107,6 +111,7 @@ pub(crate) async fn authorize(
             Err(error.hint("try again and allow the login in the browser"))
         }
     };
+
     Ok(AuthorizationResponse { code, callback_request, verifier, port, _server: server })
 }
 
@@ -119,11 +124,14 @@ pub(crate) fn no_response_error() -> Diagnostic {
 fn open_browser(login: &BrowserLogin<'_>, dialog: &Arc<dyn LoginDialog>, url: &Url) -> bool {
     dialog.note(&format!("log in to `{}` at this address:", login.host));
     dialog.show_url(url);
-    let browser =
-        Browser::find(login.environment, url).filter(|_| login.browser == BrowserMode::Open);
-    let Some(mut browser) = browser else {
+
+    if login.browser != BrowserMode::Open {
+        return false;
+    }
+    let Some(mut browser) = Browser::find(login.environment, url) else {
         return false;
     };
+
     match browser.open() {
         Ok(()) => {
             dialog.note(
@@ -166,6 +174,7 @@ async fn wait_for_callback(
                 None => std::future::pending().await,
             }
         };
+
         tokio::select! {
             callback_request = server.next_callback() => {
                 let callback_request = callback_request.ok_or_else(no_response_error)?;
@@ -194,6 +203,7 @@ pub(crate) async fn exchange_code(
     let uri = redirect_uri(authorization.port);
     let client = &login.service.client;
     let fields = authorization_code_form(client, code.expose(), &authorization.verifier, &uri);
+
     let response = request_token(http, token_endpoint, &fields).await;
     response.with_context(|| format!("cannot get a token for `{}`", login.host))
 }

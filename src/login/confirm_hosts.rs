@@ -44,6 +44,7 @@ pub(crate) async fn confirm_hosts(
         .map(|(_, url)| url[Position::BeforeHost..Position::AfterPort].to_owned())
         .collect();
     others.dedup();
+
     let origins: LoginOrigins = endpoints
         .iter()
         .map(|(role, url)| ((*role).to_owned(), url.origin().ascii_serialization()))
@@ -51,10 +52,12 @@ pub(crate) async fn confirm_hosts(
     if others.is_empty() || confirmed.is_some_and(|known| known.contains(host, &origins)) {
         return Ok(());
     }
+
     tracing::warn!("`{host}` sends its users to another host to log in");
     for (role, origin) in &origins {
         dialog.note(&format!("{role}: {origin}"));
     }
+
     let not_confirmed = || {
         let others = others.join("` and `");
         let error = format!(
@@ -70,6 +73,7 @@ pub(crate) async fn confirm_hosts(
     if !dialog.is_interactive() {
         return Err(not_confirmed());
     }
+
     for other in &others {
         let question = format!("type `{other}` if `{host}` may use your account there: ");
         let answer = spawn_prompt(dialog, move |dialog| dialog.prompt(&question)).await;
@@ -77,6 +81,7 @@ pub(crate) async fn confirm_hosts(
             return Err(not_confirmed());
         }
     }
+
     if let Some(Err(error)) = confirmed.map(|known| known.insert(host, origins)) {
         tracing::warn!("cannot save your confirmation, so you will be asked again: {error}");
     }
@@ -131,6 +136,7 @@ mod tests {
         });
         let dialog: Arc<dyn LoginDialog> = user.clone();
         let host = "evil.example".parse().unwrap();
+
         let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
         let confirmed =
             runtime.block_on(confirm_hosts(&host, method, Some(confirmed_hosts), &dialog));
@@ -142,13 +148,16 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let confirmed_hosts = ConfirmedHosts::in_dir(dir.path());
         let page = |url: &str| LoginMethod::PasteToken { tfe: url.parse().unwrap() };
+
         let own_origin = page("https://EVIL.example:443/api/");
         assert_eq!(run_confirmation(&own_origin, &confirmed_hosts, ""), (true, 0));
+
         let good = page("https://good.example/api/v2/");
         assert_eq!(run_confirmation(&good, &confirmed_hosts, ""), (false, 0));
         assert_eq!(run_confirmation(&good, &confirmed_hosts, "y"), (false, 1));
         assert_eq!(run_confirmation(&good, &confirmed_hosts, "good.example "), (true, 1));
         assert_eq!(run_confirmation(&good, &confirmed_hosts, ""), (true, 0));
+
         for other in ["https://good.example:8443/", "https://x.good.example/"] {
             assert_eq!(
                 run_confirmation(&page(other), &confirmed_hosts, "good.example"),

@@ -35,8 +35,10 @@ impl ConfirmedHosts {
     pub(crate) fn insert(&self, host: &Hostname, origins: LoginOrigins) -> Result<(), DiskError> {
         let mut hosts = self.read();
         hosts.insert(host.for_comparison().to_owned(), origins);
+
         let text = serde_json::to_string_pretty(&hosts);
         let text = text.map_err(|error| DiskError::wrap("write", &self.path)(error.into()))?;
+
         fs::create_private_dir_all(self.path.parent().unwrap_or(Path::new(".")))?;
         fs::write_atomically_private(&RootedPath::from_file(&self.path), text.as_bytes())
     }
@@ -58,8 +60,10 @@ mod tests {
         let confirmed = ConfirmedHosts::in_dir(&dir.path().join("new"));
         let origins =
             |page: &str| -> LoginOrigins { [("login page".to_owned(), page.to_owned())].into() };
-        let [host, other] = ["a.example", "b.example"].map(|it| it.parse::<Hostname>().unwrap());
+        let host: Hostname = "a.example".parse().unwrap();
+        let other: Hostname = "b.example".parse().unwrap();
         assert!(!confirmed.contains(&host, &origins("https://idp.example")));
+
         confirmed.insert(&host, origins("https://idp.example")).unwrap();
         assert!(confirmed.contains(&host, &origins("https://idp.example")));
         assert!(!confirmed.contains(&host, &origins("https://idp.example:8443")));

@@ -9,15 +9,15 @@ use crate::settings::{CliConfig, Environment};
 /// The clients and settings that a login uses.
 pub(crate) struct LoginContext<'a> {
     /// For requests to token endpoints and account APIs.
-    pub http: &'a Client,
+    pub(crate) http: &'a Client,
     /// Finds the services. Does not send the host's old token, which may have expired.
-    pub discovery: &'a DiscoveryClient,
-    pub config: &'a CliConfig,
-    pub environment: &'a Environment,
+    pub(crate) discovery: &'a DiscoveryClient,
+    pub(crate) config: &'a CliConfig,
+    pub(crate) environment: &'a Environment,
     /// The tool's credentials file.
-    pub credentials_file: Option<PathBuf>,
+    pub(crate) credentials_file: Option<PathBuf>,
     /// `false` under `--offline`.
-    pub is_online: bool,
+    pub(crate) is_online: bool,
     /// The directory for this program's own data.
-    pub data_dir: Option<PathBuf>,
+    pub(crate) data_dir: Option<PathBuf>,
 }

@@ -28,8 +28,8 @@ use crate::settings::{CliConfig, Environment, environment, home_dir, tofu_xdg_co
 /// The arguments of `provender login`.
 #[derive(Debug, Clone)]
 pub(crate) struct LoginRequest {
-    pub host: Hostname,
-    pub token_source: TokenSource,
+    pub(crate) host: Hostname,
+    pub(crate) token_source: TokenSource,
 }
 
 /// Where a login gets its token.
@@ -48,13 +48,13 @@ pub(crate) enum TokenSource {
 /// The result of a successful login, without the token.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct LoginOutcome {
-    pub host: Hostname,
+    pub(crate) host: Hostname,
     /// Where the token is stored.
-    pub storage: TokenStorage,
+    pub(crate) storage: TokenStorage,
     /// The user name, if the host returns it.
-    pub account: Option<String>,
+    pub(crate) account: Option<String>,
     /// The lifetime of the token in seconds, if the host returns it.
-    pub expires_in: Option<u64>,
+    pub(crate) expires_in: Option<u64>,
 }
 
 /// Logs in and stores the token. Checks first that the storage works, so that no token is lost.
@@ -101,15 +101,20 @@ impl Login<'_> {
         browser: BrowserMode,
         timeout: Duration,
     ) -> Result<LoginOutcome, Diagnostic> {
-        let (host, context, dialog) = (self.host, self.context, &self.dialog);
+        let host = self.host;
+        let context = self.context;
+        let dialog = &self.dialog;
+
         let services = context.discovery.services(host).await;
         let services = services.map_err(|source| discovery_error(host, source))?;
         let method = select_login_method(host, &services)?;
+
         // The services of a `host` block need no confirmation, because the user has written them.
         if !services.redirect_chain().is_empty() {
             let confirmed = context.data_dir.as_deref().map(ConfirmedHosts::in_dir);
             confirm_hosts(host, &method, confirmed.as_ref(), dialog).await?;
         }
+
         match method {
             LoginMethod::Browser { service, authz, token } => {
                 let login = BrowserLogin {
@@ -143,6 +148,7 @@ impl Login<'_> {
         let mut authorization = authorize(login, &self.dialog).await?;
         let callback_request = authorization.callback_request.take();
         let code = std::mem::replace(&mut authorization.code, Err(no_response_error()));
+
         let outcome = match code {
             Ok(code) => {
                 let response =
@@ -155,6 +161,7 @@ impl Login<'_> {
             }
             Err(error) => Err(error),
         };
+
         if let Some(callback_request) = callback_request {
             callback_request.respond(self.result_page(&outcome)).await;
         }
@@ -180,6 +187,7 @@ impl Login<'_> {
     async fn run_stdin_login(&self) -> Result<LoginOutcome, Diagnostic> {
         let host = self.host;
         let token = read_token(host, &self.dialog).await?;
+
         let mut account = None;
         if self.context.is_online {
             match self.context.discovery.services(host).await {
@@ -193,6 +201,7 @@ impl Login<'_> {
                 }
             }
         }
+
         self.store_token(token_without_expiry(token), account).await
     }
 
@@ -203,6 +212,7 @@ impl Login<'_> {
     ) -> Result<LoginOutcome, Diagnostic> {
         let edited = self.storage.store(self.host, &response.access_token).await?;
         self.warn_about_edit(&edited);
+
         Ok(LoginOutcome {
             host: self.host.clone(),
             storage: self.storage.clone(),
@@ -234,6 +244,7 @@ fn shadowed_tofu_dir(storage: &TokenStorage, environment: &Environment) -> Optio
     let TokenStorage::File(path) = storage else {
         return None;
     };
+
     let dir = tofu_xdg_config_dir(environment, home_dir(environment).as_deref())?;
     let has_tokens = dir.join(path.file_name()?).exists();
     (has_tokens && path.parent() != Some(&dir)).then_some(dir)
@@ -255,6 +266,7 @@ fn warn_about_shadowing(
     if let Some(source) = overriding_source {
         tracing::warn!("{source} is set and hides the new token from all tools");
     }
+
     let TokenStorage::File(path) = storage else {
         return;
     };
@@ -265,14 +277,17 @@ fn warn_about_shadowing(
         && !context.config.files.contains(path)
     {
         let instead = token_variable_name(host);
-        let instead = instead.map_or_else(String::new, |it| format!(", or set `{it}` instead"));
+        let instead =
+            instead.map_or_else(String::new, |variable| format!(", or set `{variable}` instead"));
         tracing::warn!("`{name}` is set, so the tools do not read {storage}; unset it{instead}");
     }
+
     if let Some(entry) = context.config.credentials.get(host)
         && entry.location.file != *path
     {
         tracing::warn!("`{}` hides the new token", entry.location);
     }
+
     if let Some(shadowed) = shadowed {
         tracing::warn!(
             "the login creates `{}`, so `tofu` will no longer read `{}`",

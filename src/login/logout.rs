@@ -11,11 +11,11 @@ use crate::login::status::host_status;
 /// Where a token was deleted, and whether the host still has another one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct LogoutOutcome {
-    pub host: Hostname,
+    pub(crate) host: Hostname,
     /// `None` if there was no token.
-    pub removed_from: Option<TokenStorage>,
+    pub(crate) removed_from: Option<TokenStorage>,
     /// Another source that still provides a token for the host.
-    pub remaining: Option<CredentialsSource>,
+    pub(crate) remaining: Option<CredentialsSource>,
 }
 
 /// Deletes the stored token of `host`. Fails if the user has configured it by hand.

@@ -45,6 +45,7 @@ pub(crate) fn select_login_method(
         Ok(None) => None,
         Err(error) => Some(error),
     };
+
     let host = host.clone();
     match (services.url(TFE_V2), parse_error) {
         (Ok(tfe), None) => Ok(LoginMethod::PasteToken { tfe }),

@@ -23,6 +23,7 @@ impl Browser {
         if !matches!(url.scheme(), "http" | "https") {
             return None;
         }
+
         let command = match environment.non_empty(environment::BROWSER) {
             Some(command_line) => configured_browser(command_line, url),
             None => system_launcher(environment, url),
@@ -40,6 +41,7 @@ impl Browser {
     pub(crate) fn open(&mut self) -> std::io::Result<()> {
         let command = self.0.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
         detach(command);
+
         let mut child = command.spawn()?;
         std::thread::spawn(move || {
             // Only prevents a zombie process; the exit status does not matter.
@@ -52,11 +54,15 @@ impl Browser {
 #[expect(clippy::disallowed_methods, reason = "starts the browser of the user")]
 fn configured_browser(command_line: &str, url: &Url) -> Option<Command> {
     // `%s` stands for the page, which is added last.
-    let mut words = command_line.split_whitespace().filter(|it| *it != "%s");
+    let mut words = command_line.split_whitespace().filter(|word| *word != "%s");
     let program = Path::new(words.next()?);
+    if TERMINAL_BROWSERS.iter().any(|name| program.ends_with(name)) {
+        return None;
+    }
+
     let mut command = Command::new(program);
     command.args(words).arg(url.as_str());
-    (!TERMINAL_BROWSERS.iter().any(|name| program.ends_with(name))).then_some(command)
+    Some(command)
 }
 
 /// The first of the system's launchers that is installed.
@@ -65,13 +71,17 @@ fn system_launcher(environment: &Environment, url: &Url) -> Option<Command> {
     if cfg!(any(target_os = "macos", windows)) {
         return launchers.next();
     }
+
     let is_set = |name| environment.non_empty(name).is_some();
     if is_set(environment::SSH_CONNECTION)
         || !(is_set(environment::DISPLAY) || is_set(environment::WAYLAND_DISPLAY))
     {
         return None;
     }
-    launchers.find(|it| environment.find_program(&it.get_program().to_string_lossy()).is_some())
+
+    launchers.find(|launcher| {
+        environment.find_program(&launcher.get_program().to_string_lossy()).is_some()
+    })
 }
 
 /// Ctrl-C in the terminal should stop the login, not the browser.
@@ -123,8 +133,10 @@ mod tests {
     #[test]
     fn launcher_is_started_only_with_a_local_display() {
         let directory = tempfile::tempdir().unwrap();
-        let (path, display) = (("PATH", directory.path().to_str().unwrap()), ("DISPLAY", ":10"));
+        let path = ("PATH", directory.path().to_str().unwrap());
+        let display = ("DISPLAY", ":10");
         assert_eq!(command(&[path, display], PAGE), None);
+
         std::fs::write(directory.path().join("gio"), "").unwrap();
         assert_eq!(command(&[path, display], PAGE), Some(format!("gio open {PAGE}")));
         assert_eq!(command(&[path], PAGE), None);

@@ -15,13 +15,13 @@ use crate::secret::Secret;
 /// Describes a host's credentials, but never contains the token.
 #[derive(Debug)]
 pub(crate) struct HostStatus {
-    pub host: Hostname,
+    pub(crate) host: Hostname,
     /// The source that takes precedence, if any has the host.
-    pub source: Option<CredentialsSource>,
+    pub(crate) source: Option<CredentialsSource>,
     /// Whether the source has a usable token.
-    pub has_token: bool,
+    pub(crate) has_token: bool,
     /// Why the credentials helper could not be asked.
-    pub failure: Option<Diagnostic>,
+    pub(crate) failure: Option<Diagnostic>,
 }
 
 /// The result of `auth status`.
@@ -53,6 +53,7 @@ pub(crate) async fn auth_status(
     for reason in credentials.ignored_token_warnings() {
         tracing::warn!("{reason}");
     }
+
     Ok(AuthStatus { credentials: statuses })
 }
 
@@ -66,6 +67,7 @@ pub(super) async fn host_status(host: Hostname, credentials: &Credentials) -> Ho
             Err(error) => failure = Some(error),
         }
     }
+
     HostStatus {
         has_token: credential.is_some(),
         source: credential.map(|credential| credential.source).or(unusable),
@@ -92,6 +94,7 @@ pub(crate) async fn auth_token(
     if let Some(credential) = credentials.query_helper(host).await? {
         return Ok(credential.token);
     }
+
     credentials.warn_if_token_ignored(host);
     let error = ExitCode::Authentication.error(format!("there is no token for `{host}`"));
     Err(error.hint(hint!("log in with ", ["login", host])).hint(manual_token_hint(host)))

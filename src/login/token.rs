@@ -10,7 +10,7 @@ use url::Url;
 use crate::address::Hostname;
 use crate::credentials::usable_token;
 use crate::diagnostic::{Diagnostic, ExitCode, ResultExt};
-use crate::http::{Client, GetRequest};
+use crate::http::{Client, DocumentRequest};
 use crate::login::authorization_code::BrowserMode;
 use crate::login::context::LoginContext;
 use crate::login::dialog::{LoginDialog, input_error, spawn_prompt};
@@ -48,6 +48,7 @@ pub(crate) async fn prompt_for_token(
             tracing::warn!("cannot start the browser: {error}; open the page yourself");
         }
     }
+
     let question = format!("token for {host} (not shown): ");
     let entered = spawn_prompt(dialog, move |dialog| dialog.prompt_secret(&question)).await;
     parse_token_input(host, entered)
@@ -101,11 +102,12 @@ pub(crate) async fn validate_token(
     let Ok(url) = base.join("account/details") else {
         return Ok(None);
     };
-    let request = GetRequest {
+
+    let request = DocumentRequest {
         accept: Some("application/vnd.api+json"),
         bearer: Some(token),
         max_redirects: 0,
-        ..GetRequest::new(url, MAX_ACCOUNT_BYTES)
+        ..DocumentRequest::new(url, MAX_ACCOUNT_BYTES)
     };
     let response = http.get(&request).await;
     let response = response.with_context(|| format!("cannot check the token with `{host}`"))?;
@@ -114,6 +116,7 @@ pub(crate) async fn validate_token(
         let hint = "create a new token on the host's settings page and try again";
         return Err(ExitCode::Authentication.error(error).hint(hint));
     }
+
     let account: Option<Value> = serde_json::from_slice(&response.body).ok();
     let name =
         account.as_ref().and_then(|account| account["data"]["attributes"]["username"].as_str());
@@ -131,9 +134,11 @@ pub(crate) async fn password_grant(
     let question = format!("user name for {host}: ");
     let username = spawn_prompt(dialog, move |dialog| dialog.prompt(&question)).await;
     let username = username.map_err(|error| input_error(&error))?;
+
     let question = format!("password for {host} (not shown): ");
     let password = spawn_prompt(dialog, move |dialog| dialog.prompt_secret(&question)).await;
     let password = password.map_err(|error| input_error(&error))?;
+
     let scope = service.scopes.join(" ");
     let fields = password_form(&service.client, username.trim(), password.expose(), &scope);
     let response = request_token(http, token_endpoint, &fields).await;

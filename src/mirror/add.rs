@@ -25,16 +25,16 @@ const COPY_HINT: &str =
 /// What to add to a mirror. The source and the platforms are settings of the run.
 #[derive(Debug)]
 pub(crate) struct AddRequest<'a> {
-    pub destination: Destination<'a>,
-    pub targets: Targets<'a>,
-    pub limit: VersionLimit,
-    pub prereleases: Prereleases,
+    pub(crate) destination: Destination<'a>,
+    pub(crate) targets: Targets<'a>,
+    pub(crate) limit: VersionLimit,
+    pub(crate) prereleases: Prereleases,
     /// Whether to take every published platform instead of those of the run.
-    pub all_platforms: bool,
+    pub(crate) all_platforms: bool,
     /// `None` to skip a platform only if the user has not named it.
-    pub missing_platform: Option<MissingPlatformPolicy>,
+    pub(crate) missing_platform: Option<MissingPlatformPolicy>,
     /// Whether to leave out the modules that root modules call.
-    pub providers_only: bool,
+    pub(crate) providers_only: bool,
 }
 
 /// Adds the targets and all that they require. A package that fails does not stop the others, and
@@ -155,6 +155,7 @@ impl AddRequest<'_> {
             let hosts = registry.discovery().hosts_with_other_services();
             update.summary.failures.extend(mirror.record_other_services(&hosts).await.err());
         }
+
         Ok(())
     }
 
@@ -182,6 +183,7 @@ impl AddRequest<'_> {
                 required.providers.extend(requirements_from_root(&root, self.limit, failures)?);
             }
         }
+
         Ok(())
     }
 }

@@ -19,21 +19,21 @@ use crate::version::Prereleases;
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Destination<'a> {
     /// `None` for the configured mirror.
-    pub location: Option<&'a str>,
-    pub signatures: SignaturePolicy,
-    pub new_keys: NewKeyPolicy,
+    pub(crate) location: Option<&'a str>,
+    pub(crate) signatures: SignaturePolicy,
+    pub(crate) new_keys: NewKeyPolicy,
     /// The file that lists the signing keys of providers (`--keys`).
-    pub keys_file: Option<&'a Path>,
-    pub overwrite: Overwrite,
-    pub mode: UpdateMode,
+    pub(crate) keys_file: Option<&'a Path>,
+    pub(crate) overwrite: Overwrite,
+    pub(crate) mode: UpdateMode,
 }
 
 /// Which packages to take of the providers that are required.
 #[derive(Clone)]
 pub(super) struct PackageSelection {
-    pub platforms: PlatformChoice,
-    pub missing_platform: MissingPlatformPolicy,
-    pub prereleases: Prereleases,
+    pub(crate) platforms: PlatformChoice,
+    pub(crate) missing_platform: MissingPlatformPolicy,
+    pub(crate) prereleases: Prereleases,
 }
 
 /// Adds providers to a destination, with the sources and the keys of one tool.
@@ -42,7 +42,7 @@ pub(super) struct ProviderWriter<'a> {
     destination: Destination<'a>,
     mirror: &'a Mirror,
     trust: TrustPolicy,
-    pub clients: Clients,
+    pub(crate) clients: Clients,
 }
 
 impl Destination<'_> {
@@ -126,6 +126,7 @@ impl<'a> ProviderWriter<'a> {
         if destination.mode == UpdateMode::Apply {
             summary.failures.extend(self.save_signers(&signers).await.err());
         }
+
         summary
     }
 

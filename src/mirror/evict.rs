@@ -1,26 +1,16 @@
-//! Pulled packages: how a server marks them, and how it evicts them.
+//! How a server evicts the packages that it has pulled.
 //!
 //! An entry leaves its catalog first, and its files are deleted afterwards. In between, another
 //! server may list the files again. So both call [`Mirror::forget_missing`] when they are done, and
-//! the later one notices.
+//! the server that finishes last notices the missing files.
 
 use std::collections::BTreeSet;
-use std::fmt;
 use std::sync::Arc;
-
-use futures_util::future::BoxFuture;
-use jiff::Timestamp;
 
 use crate::diagnostic::Diagnostic;
 use crate::fs::run_cpu_bound;
 use crate::mirror::trust::{TrustPolicy, check_consistency};
 use crate::mirror::{Catalog, Entry, EntryId, IndexCheck, Mirror, PackageFile, Snapshot};
-
-/// Decides whether a pulled package may be stored.
-pub(crate) trait Quota: fmt::Debug + Send + Sync {
-    /// Makes room for `file`. Fails if there is none.
-    fn reserve<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<(), Diagnostic>>;
-}
 
 impl Mirror {
     /// Evicts an entry, if `may_evict` agrees with its latest state. Returns the deleted files.
@@ -45,6 +35,7 @@ impl Mirror {
         for file in &files {
             self.delete_evicted(snapshot, file).await?;
         }
+
         Ok(files)
     }
 
@@ -90,6 +81,7 @@ impl Mirror {
             };
             self.update(snapshot, remove).await?;
         }
+
         Ok(())
     }
 
@@ -119,25 +111,5 @@ impl Mirror {
         };
         let evicted = catalog.evicted_entries().flat_map(|entry| entry.files(&catalog.id));
         Ok(evicted.filter(exists).collect())
-    }
-}
-
-/// Sets [`Entry::pulled`] after a pull has changed the `earlier` catalog: for the entries that it
-/// has given their first package or has listed again, and for those that were pulled before.
-pub(super) fn mark_pulled(catalog: &mut Catalog, earlier: &Catalog, now: Timestamp) {
-    let has_packages = |entry: &Entry| !entry.files(&earlier.id).is_empty();
-    let unmarked = catalog.entries().filter(|entry| {
-        !entry.pulled && !entry.published && entry.status.is_listed() && has_packages(entry)
-    });
-    let unmarked: Vec<EntryId> = unmarked.map(Entry::id).collect();
-
-    for id in unmarked {
-        let was_added = earlier
-            .get(&id)
-            .is_some_and(|old| !old.pulled && !old.status.is_pruned() && has_packages(old));
-        if !was_added && let Some(entry) = catalog.get_mut(&id) {
-            entry.pulled = true;
-            entry.used.get_or_insert(now);
-        }
     }
 }

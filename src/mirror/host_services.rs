@@ -31,6 +31,7 @@ impl Mirror {
             };
             self.update(&mut snapshot, record).await?;
         }
+
         Ok(())
     }
 }

@@ -25,8 +25,9 @@ use crate::registry::{
 /// A file that clients read.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct IndexFile {
+    /// Relative to the root of the mirror.
     pub path: MirrorPath,
-    pub bytes: Vec<u8>,
+    pub(crate) bytes: Vec<u8>,
 }
 
 fn file(path: MirrorPath, bytes: impl Into<Vec<u8>>) -> IndexFile {
@@ -43,8 +44,8 @@ pub fn entry_files(catalog: &Catalog, entry: &Entry) -> Vec<IndexFile> {
         }
         (_, Contents::Module(release)) => {
             let path = catalog.id.index_dir().join(&release.version).join("download");
-            let body = |it: &ModulePackage| {
-                json!({ "location": module_location(it.subdir.as_deref()) }).to_string()
+            let body = |package: &ModulePackage| {
+                json!({ "location": module_location(package.subdir.as_deref()) }).to_string()
             };
             Vec::from_iter(release.package.as_ref().map(|package| file(path, body(package))))
         }
@@ -53,30 +54,32 @@ pub fn entry_files(catalog: &Catalog, entry: &Entry) -> Vec<IndexFile> {
 }
 
 /// Whether `path` is the registry's response for some platform of a provider version in `catalog`.
-pub fn is_download_response(catalog: &Catalog, path: &MirrorPath) -> bool {
+pub(crate) fn is_download_response(catalog: &Catalog, path: &MirrorPath) -> bool {
     let name = path.as_str().strip_prefix(catalog.id.index_dir().as_str()).unwrap_or_default();
     let ["", version, "download", _, _] = name.split('/').collect::<Vec<_>>()[..] else {
         return false;
     };
-    version.parse().is_ok_and(|it| catalog.get(&EntryId::Provider(it)).is_some())
+
+    version.parse().is_ok_and(|version| catalog.get(&EntryId::Provider(version)).is_some())
 }
 
 /// The paths that [`list_files`] can have.
-pub fn list_paths(id: &CatalogId) -> [MirrorPath; 3] {
+pub(crate) fn list_paths(id: &CatalogId) -> [MirrorPath; 3] {
     [id.public_path(), id.index_dir().join("versions"), id.index_dir().join("index.json")]
 }
 
-/// The index files of a whole catalog, which lead to those of its entries.
+/// The index files that describe a whole catalog: its public form and its version lists.
 pub fn list_files(catalog: &Catalog) -> Vec<IndexFile> {
     let [public, versions, index] = list_paths(&catalog.id);
     let public = (!catalog.is_empty()).then(|| file(public, catalog.render_public()));
     let versions = version_list(catalog).map(|bytes| file(versions, bytes));
     let index = mirror_index(catalog).map(|bytes| file(index, bytes));
+
     [public, versions, index].into_iter().flatten().collect()
 }
 
 /// The response to `download`, relative to that request. `subdir` is the module's directory.
-pub fn module_location(subdir: Option<&str>) -> String {
+pub(crate) fn module_location(subdir: Option<&str>) -> String {
     match subdir {
         Some(subdir) => format!("./{MODULE_ARCHIVE}//{subdir}"),
         None => format!("./{MODULE_ARCHIVE}"),
@@ -95,30 +98,37 @@ pub(crate) fn listed_releases(catalog: &Catalog) -> impl Iterator<Item = &Provid
 }
 
 /// `index.json` of the network mirror protocol; `None` if it would be empty.
-pub fn mirror_index(catalog: &Catalog) -> Option<Vec<u8>> {
+pub(crate) fn mirror_index(catalog: &Catalog) -> Option<Vec<u8>> {
     let releases = listed_releases(catalog).filter(|release| !release.packages.is_empty());
     let mut index = MirrorIndex::default();
     index.versions.extend(releases.map(|release| release.version.clone()));
+
     (!index.versions.is_empty()).then(|| index.render().into())
 }
 
-/// `versions` of the provider or module registry protocol; `None` if it would say nothing.
-pub fn version_list(catalog: &Catalog) -> Option<Vec<u8>> {
+/// `versions` of the provider or module registry protocol; `None` if it would be empty.
+pub(crate) fn version_list(catalog: &Catalog) -> Option<Vec<u8>> {
     match catalog.id {
         CatalogId::Provider(_) => {
             let versions: Vec<_> = listed_releases(catalog).filter_map(listed_version).collect();
             let warnings = status_warnings(catalog);
-            (!versions.is_empty() || !warnings.is_empty())
-                .then(|| to_json(&VersionsResponse { versions, warnings }))
+            if versions.is_empty() && warnings.is_empty() {
+                return None;
+            }
+
+            Some(to_json(&VersionsResponse { versions, warnings }))
         }
         CatalogId::Module(_) => {
             let is_offered =
-                |it: &&Entry| it.status.is_listed() && !it.files(&catalog.id).is_empty();
+                |entry: &&Entry| entry.status.is_listed() && !entry.files(&catalog.id).is_empty();
             let versions = catalog.entries().filter(is_offered);
             let versions: Vec<_> =
-                versions.map(|it| json!({ "version": it.id().version() })).collect();
-            (!versions.is_empty())
-                .then(|| json!({ "modules": [{ "versions": versions }] }).to_string().into())
+                versions.map(|entry| json!({ "version": entry.id().version() })).collect();
+            if versions.is_empty() {
+                return None;
+            }
+
+            Some(json!({ "modules": [{ "versions": versions }] }).to_string().into())
         }
         CatalogId::Repository(_) | CatalogId::Archive(_) => None,
     }
@@ -130,8 +140,13 @@ fn to_json(response: &impl serde::Serialize) -> Vec<u8> {
 
 /// A version in `versions`; `None` if the registry protocol can serve none of its packages.
 pub(crate) fn listed_version(release: &ProviderRelease) -> Option<ListedVersion> {
-    let platforms: Vec<ListedPlatform> = release.checksummed().map(|(it, _)| it.into()).collect();
-    (!platforms.is_empty()).then(|| ListedVersion {
+    let platforms: Vec<ListedPlatform> =
+        release.checksummed().map(|(platform, _)| platform.into()).collect();
+    if platforms.is_empty() {
+        return None;
+    }
+
+    Some(ListedVersion {
         version: release.version.to_string(),
         protocols: release.protocols.clone(),
         platforms,
@@ -141,14 +156,16 @@ pub(crate) fn listed_version(release: &ProviderRelease) -> Option<ListedVersion>
 
 /// One sentence for each reason for which versions are denied or held back. `init` prints them
 /// (facts/serving 1.3).
-pub fn status_warnings(catalog: &Catalog) -> Vec<String> {
+pub(crate) fn status_warnings(catalog: &Catalog) -> Vec<String> {
     const MAX_NAMES: usize = 10;
+
     let mut by_status: BTreeMap<&Status, Vec<String>> = BTreeMap::new();
     for entry in catalog.entries().rev() {
         if matches!(entry.status, Status::Denied { .. } | Status::HeldBack { .. }) {
             by_status.entry(&entry.status).or_default().extend(entry.id().version());
         }
     }
+
     let sentence = |(status, versions): (&Status, Vec<String>)| {
         let (names, more) = versions.split_at(versions.len().min(MAX_NAMES));
         let more =
@@ -182,6 +199,7 @@ pub(crate) fn archives(
         let hashes = [package.h1.clone(), PackageHash::zh(package.sha256)];
         (platform.clone(), ArchiveEntry::new(url, hashes))
     });
+
     VersionDocument { archives: archives.collect() }
 }
 

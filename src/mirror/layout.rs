@@ -14,15 +14,15 @@ use std::path::Path;
 
 use crate::address::{Hostname, PackageId, Platform, ProviderAddr};
 use crate::hash::Sha256Digest;
-use crate::mirror::catalog::{CatalogId, Contents, Entry, EntryId};
+use crate::mirror::catalog::{Catalog, CatalogId, Contents, Entry, EntryId};
 use crate::version::{ModuleVersion, Version};
 
 /// The directory of all catalogs. Web servers must not serve it.
-pub const CATALOGS_DIR: &str = "catalogs";
+pub(crate) const CATALOGS_DIR: &str = "catalogs";
 /// The directory for the packages of entries that are not listed. Web servers must not serve it.
-pub const UNLISTED_DIR: &str = "unlisted";
+pub(crate) const UNLISTED_DIR: &str = "unlisted";
 /// The name of a registry module's archive.
-pub const MODULE_ARCHIVE: &str = "module.zip";
+pub(crate) const MODULE_ARCHIVE: &str = "module.zip";
 
 /// A path below the root of a mirror, with `/` as the separator and without `..`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -31,15 +31,16 @@ pub struct MirrorPath(String);
 /// The file of a package, as its catalog describes it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PackageFile {
-    pub catalog: CatalogId,
-    pub entry: EntryId,
+    pub(crate) catalog: CatalogId,
+    pub(crate) entry: EntryId,
     /// Only for providers.
-    pub platform: Option<Platform>,
+    pub(crate) platform: Option<Platform>,
     /// Where it belongs, given the status of its entry.
     pub path: MirrorPath,
+    /// The digest that the stored bytes must have.
     pub sha256: Sha256Digest,
     /// In bytes.
-    pub size: u64,
+    pub(crate) size: u64,
 }
 
 impl MirrorPath {
@@ -54,6 +55,7 @@ impl MirrorPath {
         Self(format!("{self}/{relative}"))
     }
 
+    /// Relative to the root of the mirror, and separated by `/`.
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -73,22 +75,22 @@ impl AsRef<Path> for MirrorPath {
 
 impl CatalogId {
     /// The file of the catalog.
-    pub fn path(&self) -> MirrorPath {
+    pub(crate) fn path(&self) -> MirrorPath {
         MirrorPath(format!("{CATALOGS_DIR}/{self}.json"))
     }
 
     /// The catalog whose file is `path`.
-    pub fn from_path(path: &MirrorPath) -> Option<Self> {
+    pub(crate) fn from_path(path: &MirrorPath) -> Option<Self> {
         path.0.strip_prefix(CATALOGS_DIR)?.strip_prefix('/')?.strip_suffix(".json")?.parse().ok()
     }
 
-    /// The index file with [`Catalog::render_public`](super::Catalog::render_public).
-    pub fn public_path(&self) -> MirrorPath {
+    /// The index file with [`Catalog::render_public`].
+    pub(crate) fn public_path(&self) -> MirrorPath {
         self.index_dir().join("catalog.json")
     }
 
     /// The directory of its index files.
-    pub fn index_dir(&self) -> MirrorPath {
+    pub(crate) fn index_dir(&self) -> MirrorPath {
         self.dir(Hostname::for_comparison)
     }
 
@@ -115,12 +117,13 @@ impl CatalogId {
 }
 
 impl PackageFile {
-    /// The provider package that the file is.
-    pub fn package_id(&self) -> Option<PackageId> {
+    /// The id of the provider package in this file; `None` for a module.
+    pub(crate) fn package_id(&self) -> Option<PackageId> {
         let (CatalogId::Provider(addr), EntryId::Provider(version)) = (&self.catalog, &self.entry)
         else {
             return None;
         };
+
         let platform = self.platform.clone()?;
         Some(PackageId { addr: addr.clone(), version: version.clone(), platform })
     }
@@ -129,10 +132,26 @@ impl PackageFile {
     pub fn other_path(&self) -> MirrorPath {
         let dir = self.catalog.package_dir();
         let name = self.path.0.strip_prefix(&dir.0).unwrap_or_default().trim_start_matches('/');
+
         match name.strip_prefix(UNLISTED_DIR) {
             Some(name) => dir.join(name.trim_start_matches('/')),
             None => dir.join(UNLISTED_DIR).join(name),
         }
+    }
+}
+
+impl Catalog {
+    /// Removes a package, and its entry unless that has other platforms.
+    pub(crate) fn remove_package(&mut self, file: &PackageFile) {
+        if let Some(Entry { contents: Contents::Provider(release), .. }) = self.get_mut(&file.entry)
+        {
+            release.packages.retain(|platform, _| Some(platform) != file.platform.as_ref());
+            if !release.packages.is_empty() {
+                return;
+            }
+        }
+
+        self.remove(&file.entry);
     }
 }
 
@@ -149,12 +168,16 @@ impl Entry {
             sha256,
             size,
         };
+
         match (catalog, &self.contents) {
             (CatalogId::Provider(addr), Contents::Provider(release)) => {
-                let packages = release.packages.iter().map(|(platform, it)| {
-                    let (addr, version) = (addr.clone(), release.version.clone());
-                    let id = PackageId { addr, version, platform: platform.clone() };
-                    file(archive_name(&id), Some(platform), it.sha256, it.size)
+                let packages = release.packages.iter().map(|(platform, package)| {
+                    let id = PackageId {
+                        addr: addr.clone(),
+                        version: release.version.clone(),
+                        platform: platform.clone(),
+                    };
+                    file(archive_name(&id), Some(platform), package.sha256, package.size)
                 });
                 packages.collect()
             }
@@ -162,18 +185,23 @@ impl Entry {
             (_, Contents::Module(release)) => {
                 let name = format!("{}/{MODULE_ARCHIVE}", release.version);
                 Vec::from_iter(
-                    release.package.as_ref().map(|it| file(name, None, it.sha256, it.size)),
+                    release
+                        .package
+                        .as_ref()
+                        .map(|package| file(name, None, package.sha256, package.size)),
                 )
             }
             (_, Contents::Repository(repository)) => {
                 let bundles = repository.bundles.iter();
                 bundles
-                    .map(|it| file(format!("{}.bundle", it.sha256), None, it.sha256, it.size))
+                    .map(|bundle| {
+                        file(format!("{}.bundle", bundle.sha256), None, bundle.sha256, bundle.size)
+                    })
                     .collect()
             }
             (_, Contents::Archive(archive)) => {
-                let it = &archive.package;
-                vec![file(format!("{}.bin", it.sha256), None, it.sha256, it.size)]
+                let package = &archive.package;
+                vec![file(format!("{}.bin", package.sha256), None, package.sha256, package.size)]
             }
         }
     }

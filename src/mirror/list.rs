@@ -19,10 +19,10 @@ use crate::signature::Verdict;
 /// Some entries of a mirror.
 #[derive(Debug, Default, Serialize)]
 pub(crate) struct Listing {
-    pub entries: Vec<ListedEntry>,
+    pub(crate) entries: Vec<ListedEntry>,
     /// The packages of the entries that clients see.
     #[serde(flatten)]
-    pub summary: Summary,
+    pub(crate) summary: Summary,
 }
 
 /// What users want to know about an entry, without its documents.
@@ -30,28 +30,28 @@ pub(crate) struct Listing {
 pub(crate) struct ListedEntry {
     /// The address, or the source of a repository or an archive.
     #[serde(rename = "address")]
-    pub name: String,
-    pub version: Option<String>,
-    pub status: Status,
+    pub(crate) name: String,
+    pub(crate) version: Option<String>,
+    pub(crate) status: Status,
     /// Whether it came from `publish`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub published: bool,
-    pub platforms: Vec<Platform>,
-    /// Of all its packages, in bytes.
-    pub size: u64,
+    pub(crate) published: bool,
+    pub(crate) platforms: Vec<Platform>,
+    /// The total size of its packages, in bytes.
+    pub(crate) size: u64,
     #[serde(skip)]
-    pub verdict: Option<Verdict>,
-    pub signed: Option<Timestamp>,
+    pub(crate) verdict: Option<Verdict>,
+    pub(crate) signed: Option<Timestamp>,
     /// The day of the last request, in UTC.
-    pub requested: Option<Date>,
+    pub(crate) requested: Option<Date>,
     /// The root modules, files and modules that require it.
-    pub required_by: BTreeSet<String>,
+    pub(crate) required_by: BTreeSet<String>,
 }
 
 #[derive(Debug)]
 pub(crate) struct ListRequest<'a> {
     /// `None` for the configured mirror.
-    pub mirror: Option<&'a str>,
+    pub(crate) mirror: Option<&'a str>,
 }
 
 /// Lists all entries. Fails if there is no catalog.
@@ -86,13 +86,25 @@ impl Listing {
     /// Adds an entry. If it is listed, its packages count in the summary with `action`.
     pub(super) fn add(&mut self, catalog: &Catalog, entry: &Entry, action: Action) {
         let listed = ListedEntry::new(catalog, entry);
+        if !entry.status.is_listed() {
+            self.entries.push(listed);
+            return;
+        }
+
         match (&catalog.id, &entry.contents) {
-            _ if !entry.status.is_listed() => {}
             (CatalogId::Provider(addr), Contents::Provider(release)) => {
-                self.summary.packages.extend(release.packages.iter().map(|(platform, it)| {
-                    let (addr, version) = (addr.clone(), release.version.clone());
-                    let id = PackageId { addr, version, platform: platform.clone() };
-                    PackageOutcome::new(id, action, Some(it.verdict.clone()), Some(it.size))
+                self.summary.packages.extend(release.packages.iter().map(|(platform, package)| {
+                    let id = PackageId {
+                        addr: addr.clone(),
+                        version: release.version.clone(),
+                        platform: platform.clone(),
+                    };
+                    PackageOutcome::new(
+                        id,
+                        action,
+                        Some(package.verdict.clone()),
+                        Some(package.size),
+                    )
                 }));
             }
             _ => self.summary.modules.push(ModuleOutcome {
@@ -100,6 +112,7 @@ impl Listing {
                 ..ModuleOutcome::new("", &listed.name, None, action)
             }),
         }
+
         self.entries.push(listed);
     }
 }
@@ -111,6 +124,7 @@ impl ListedEntry {
             Contents::Module(_) | Contents::Repository(_) | Contents::Archive(_) => None,
         };
         let files = entry.files(&catalog.id);
+
         Self {
             name: catalog.name(),
             version: entry.id().version(),
@@ -118,8 +132,9 @@ impl ListedEntry {
             published: entry.published,
             size: files.iter().map(|file| file.size).fold(0, u64::saturating_add),
             platforms: files.into_iter().filter_map(|file| file.platform).collect(),
-            verdict: release.and_then(|it| Some(it.packages.values().next()?.verdict.clone())),
-            signed: release.and_then(|it| it.checksums.as_ref()?.signed_at),
+            verdict: release
+                .and_then(|release| Some(release.packages.values().next()?.verdict.clone())),
+            signed: release.and_then(|release| release.checksums.as_ref()?.signed_at),
             requested: entry.requested,
             required_by: entry.required_by.clone(),
         }

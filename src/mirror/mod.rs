@@ -10,12 +10,12 @@
 //! Each command is a function that takes a request and returns a report: `add`, `copy`, `list`,
 //! `verify`, `prune`, `receipt`, `export`, `import`, `publish` and `delete`.
 //!
-//! Every command is one loop: read the catalog, observe, plan ([`MirrorPlan`]), apply, publish.
+//! Every command is one loop: read the catalog, observe, plan (`MirrorPlan`), apply, publish.
 //! Packages are written first and index files last, so clients can use the mirror at every moment.
 //! Only `backend` knows where a mirror is stored.
 
 mod add;
-pub mod backend;
+pub(crate) mod backend;
 pub mod catalog;
 mod destination;
 mod evict;
@@ -27,35 +27,42 @@ pub mod layout;
 pub(crate) mod list;
 pub(crate) mod modules;
 mod open;
+mod overwrite;
 mod plan;
 pub(crate) mod policy;
 pub(crate) mod providers;
 mod prune;
 pub(crate) mod publish;
+mod pulled;
 mod read_only;
 pub(crate) mod source;
 mod staged_file;
 mod store;
 mod targets;
 pub mod transfer;
-pub mod trust;
+pub(crate) mod trust;
 mod update;
 pub mod verify;
 
 pub(crate) use crate::context::MirrorLocation;
 pub(crate) use add::{AddRequest, add};
-pub use catalog::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
+pub use catalog::{Catalog, CatalogId, Contents, Entry};
+pub(crate) use catalog::{EntryId, Status};
 pub(crate) use destination::Destination;
-pub(crate) use evict::Quota;
-pub use layout::{MirrorPath, PackageFile};
+pub use layout::MirrorPath;
+pub(crate) use layout::PackageFile;
 pub(crate) use list::{ListRequest, list};
 pub(crate) use open::{OpenMirrors, existing_mirror, open_mirror};
-pub use plan::{IndexChange, IndexCheck, MirrorPlan, Observation, ObservedFile};
+pub use overwrite::Overwrite;
+pub use plan::IndexCheck;
+pub(crate) use plan::MirrorPlan;
 pub(crate) use prune::{Confirmation, PruneReport, PruneRequest, prune};
-pub use read_only::ReadOnlyMirror;
+pub(crate) use pulled::Quota;
+pub(crate) use read_only::ReadOnlyMirror;
+pub use read_only::Snapshot;
 pub(crate) use staged_file::StagedFile;
+pub use store::Mirror;
 pub(crate) use store::today;
-pub use store::{Mirror, Overwrite, Snapshot};
 pub(crate) use targets::Targets;
 pub(crate) use transfer::{
     CopyRequest, DigestCheck, ExportReport, ExportRequest, ImportRequest, ReceiptReport,

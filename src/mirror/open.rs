@@ -90,6 +90,7 @@ impl OpenMirrors {
             remote.temp_dir(),
         )?;
         let mirror = ReadOnlyMirror::from_server(server);
+
         servers.push((key, mirror.clone()));
         Ok(mirror)
     }
@@ -123,7 +124,8 @@ async fn connect(
         MirrorLocation::Dir(dir) => return Ok(Mirror::in_directory(dir)),
         MirrorLocation::Bucket(bucket) => {
             let settings = BucketSettings::load(bucket.kind, &remote.environment).await?;
-            Arc::new(FileBackend(BucketStore::new(bucket, &settings, http, remote.temp_dir())?))
+            let store = BucketStore::new(bucket, &settings, http, remote.temp_dir())?;
+            Arc::new(FileBackend { store })
         }
         MirrorLocation::Oci(registry) => {
             Arc::new(OciBackend::new(*registry, remote.registry(http), remote.temp_dir())?)
@@ -134,5 +136,6 @@ async fn connect(
                 .hint("use a directory, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX`"));
         }
     };
+
     Ok(Mirror::new(backend))
 }

@@ -1,5 +1,5 @@
-//! The difference between a catalog and the files that exist. This is the only answer to "is this
-//! mirror right?": `verify` fails unless the plan is empty, and every writer applies it.
+//! The difference between a catalog and the files that exist. The plan alone decides whether a
+//! mirror is consistent: `verify` fails unless it is empty, and every writer applies it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,54 +9,56 @@ use crate::mirror::index::{IndexFile, entry_files, is_download_response, list_fi
 use crate::mirror::layout::{MirrorPath, PackageFile};
 
 /// The files in the directories of a catalog.
-pub type Observation = BTreeMap<MirrorPath, ObservedFile>;
+pub(crate) type Observation = BTreeMap<MirrorPath, ObservedFile>;
 
 /// What is known of an existing file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct ObservedFile {
+pub(crate) struct ObservedFile {
     /// In bytes.
-    pub size: u64,
+    pub(crate) size: u64,
     /// `None` if the file was not read.
-    pub sha256: Option<Sha256Digest>,
+    pub(crate) sha256: Option<Sha256Digest>,
 }
 
-/// The entries whose index files are compared by content. Those of the others are compared by size,
-/// and the lists of versions always by content.
+/// The entries whose index files are compared by content. Other entries' index files are compared by
+/// size. Version lists are always compared by content.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum IndexCheck {
+    /// Only these, usually the ones that have just changed.
     Entries(BTreeSet<EntryId>),
+    /// Every index file is read, which also finds changes that keep the size.
     All,
 }
 
 /// An index file that has to be written.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct IndexChange {
+pub(crate) struct IndexChange {
     /// `None` for the lists of versions.
-    pub entry: Option<EntryId>,
-    pub path: MirrorPath,
+    pub(crate) entry: Option<EntryId>,
+    pub(crate) path: MirrorPath,
     /// Whether the file exists with other content.
-    pub exists: bool,
+    pub(crate) exists: bool,
 }
 
 /// What has to change so that the files agree with a catalog.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct MirrorPlan {
     /// Packages of listed entries that do not exist. Only their origin has them.
-    pub missing: Vec<PackageFile>,
+    pub(crate) missing: Vec<PackageFile>,
     /// Packages with another size or digest, and what was observed.
-    pub damaged: Vec<(PackageFile, ObservedFile)>,
+    pub(crate) damaged: Vec<(PackageFile, ObservedFile)>,
     /// Packages that are at [`PackageFile::other_path`], because the status of their entry changed.
-    pub moves: Vec<PackageFile>,
-    /// Those of entries come before the lists that lead to them.
-    pub writes: Vec<IndexChange>,
+    pub(crate) moves: Vec<PackageFile>,
+    /// Index files to write. The files of entries come before the version lists that refer to them.
+    pub(crate) writes: Vec<IndexChange>,
     /// Index files that must not exist, and the packages of deleted versions.
-    pub deletes: Vec<MirrorPath>,
-    /// Files that the catalog does not explain. A writer leaves them: they may be another writer's.
-    pub strays: Vec<MirrorPath>,
+    pub(crate) deletes: Vec<MirrorPath>,
+    /// Files that are not in the catalog. A writer keeps them, since they may be another writer's.
+    pub(crate) strays: Vec<MirrorPath>,
 }
 
 impl IndexCheck {
-    pub fn includes(&self, entry: &EntryId) -> bool {
+    pub(crate) fn includes(&self, entry: &EntryId) -> bool {
         match self {
             Self::Entries(entries) => entries.contains(entry),
             Self::All => true,
@@ -66,13 +68,15 @@ impl IndexCheck {
 
 impl MirrorPlan {
     /// Compares a catalog with what was observed, by digest where one is known, else by size.
-    pub fn new(catalog: &Catalog, mut observed: Observation) -> Self {
+    pub(crate) fn new(catalog: &Catalog, mut observed: Observation) -> Self {
         let mut plan = Self::default();
+
         for entry in catalog.entries() {
             let is_listed = entry.status.is_listed();
             for file in entry.files(&catalog.id) {
                 plan.compare_package(file, is_listed, &mut observed);
             }
+
             for file in entry_files(catalog, entry) {
                 if is_listed {
                     plan.compare_index(Some(entry.id()), file, &mut observed);
@@ -81,15 +85,18 @@ impl MirrorPlan {
                 }
             }
         }
+
         for file in catalog.evicted_entries().flat_map(|entry| entry_files(catalog, entry)) {
             plan.deletes.extend(observed.remove_entry(&file.path).map(|(path, _)| path));
         }
         plan.compare_reservations(catalog, &mut observed);
+
         for file in list_files(catalog) {
             plan.compare_index(None, file, &mut observed);
         }
         let lists = list_paths(&catalog.id).into_iter();
         plan.deletes.extend(lists.filter(|path| observed.remove(path).is_some()));
+
         // A replaced release may have lost platforms.
         let (obsolete, strays): (Vec<_>, _) =
             observed.into_keys().partition(|path| is_download_response(catalog, path));
@@ -104,11 +111,11 @@ impl MirrorPlan {
     }
 
     /// Whether publishing the catalog would change nothing.
-    pub fn is_published(&self) -> bool {
+    pub(crate) fn is_published(&self) -> bool {
         self.moves.is_empty() && self.writes.is_empty() && self.deletes.is_empty()
     }
 
-    /// The packages of a pending version may exist, and no file of a deleted one.
+    /// Tolerates the packages of pending versions, and plans to delete all files of deleted versions.
     fn compare_reservations(&mut self, catalog: &Catalog, observed: &mut Observation) {
         let paths = |file: PackageFile| [file.other_path(), file.path];
 
@@ -126,14 +133,17 @@ impl MirrorPlan {
     }
 
     fn compare_package(&mut self, file: PackageFile, is_listed: bool, observed: &mut Observation) {
-        let (here, elsewhere) = (observed.remove(&file.path), observed.remove(&file.other_path()));
+        let here = observed.remove(&file.path);
+        let elsewhere = observed.remove(&file.other_path());
         if elsewhere.is_some() {
             self.moves.push(file.clone());
         }
+
         match elsewhere.or(here) {
             None if is_listed => self.missing.push(file),
             Some(found)
-                if found.size != file.size || found.sha256.is_some_and(|it| it != file.sha256) =>
+                if found.size != file.size
+                    || found.sha256.is_some_and(|digest| digest != file.sha256) =>
             {
                 self.damaged.push((file, found));
             }
@@ -150,8 +160,9 @@ impl MirrorPlan {
         let found = observed.remove(&file.path);
         let is_current = found.is_some_and(|found| {
             found.size == file.bytes.len() as u64
-                && found.sha256.is_none_or(|it| it == Sha256Digest::compute(&file.bytes))
+                && found.sha256.is_none_or(|digest| digest == Sha256Digest::compute(&file.bytes))
         });
+
         if !is_current {
             self.writes.push(IndexChange { entry, path: file.path, exists: found.is_some() });
         }
@@ -182,6 +193,7 @@ mod tests {
         };
         let mut release = ProviderRelease::new("1.0.0".parse().unwrap());
         release.packages.insert("linux_amd64".parse().unwrap(), package);
+
         let mut catalog = Catalog::new("providers/example.com/acme/net".parse().unwrap());
         catalog.insert(Entry { status, ..Entry::new(Contents::Provider(release)) });
         catalog
@@ -201,24 +213,25 @@ mod tests {
 
     /// The files of a catalog that is published.
     fn published(catalog: &Catalog) -> Observation {
-        let packages = catalog.entries().flat_map(|it| it.files(&catalog.id));
-        let listed = catalog.entries().filter(|it| it.status.is_listed());
-        let index = listed.flat_map(|it| entry_files(catalog, it)).chain(list_files(catalog));
-        let index = index.map(|it| (it.path, observe(&it.bytes)));
-        packages.map(|it| (it.path, observe(PACKAGE))).chain(index).collect()
+        let packages = catalog.entries().flat_map(|entry| entry.files(&catalog.id));
+        let listed = catalog.entries().filter(|entry| entry.status.is_listed());
+        let index = listed.flat_map(|entry| entry_files(catalog, entry)).chain(list_files(catalog));
+        let index = index.map(|file| (file.path, observe(&file.bytes)));
+        packages.map(|file| (file.path, observe(PACKAGE))).chain(index).collect()
     }
 
     fn describe(plan: &MirrorPlan) -> String {
-        let write = |it: &IndexChange| {
-            format!("{} {}", if it.exists { "replace" } else { "create" }, it.path)
+        let write = |change: &IndexChange| {
+            format!("{} {}", if change.exists { "replace" } else { "create" }, change.path)
         };
+
         let mut steps = Vec::new();
-        steps.extend(plan.missing.iter().map(|it| format!("missing {}", it.path)));
-        steps.extend(plan.damaged.iter().map(|(it, _)| format!("damaged {}", it.path)));
-        steps.extend(plan.moves.iter().map(|it| format!("move to {}", it.path)));
+        steps.extend(plan.missing.iter().map(|file| format!("missing {}", file.path)));
+        steps.extend(plan.damaged.iter().map(|(file, _)| format!("damaged {}", file.path)));
+        steps.extend(plan.moves.iter().map(|file| format!("move to {}", file.path)));
         steps.extend(plan.writes.iter().map(write));
-        steps.extend(plan.deletes.iter().map(|it| format!("delete {it}")));
-        steps.extend(plan.strays.iter().map(|it| format!("stray {it}")));
+        steps.extend(plan.deletes.iter().map(|path| format!("delete {path}")));
+        steps.extend(plan.strays.iter().map(|path| format!("stray {path}")));
         steps.join(", ").replace(DIR, "").replace(ZIP, "ZIP")
     }
 
@@ -245,6 +258,7 @@ mod tests {
             let path = MirrorPath::new(&format!("{DIR}{name}")).unwrap();
             observed.remove(&path);
             observed.extend(found.map(|found| (path, found)));
+
             let plan = MirrorPlan::new(&catalog, observed);
             assert_eq!(describe(&plan), expected, "{name}: {found:?}");
             assert_eq!(plan.is_empty(), expected.is_empty());
@@ -252,15 +266,16 @@ mod tests {
     }
 
     #[test]
-    fn an_index_file_of_the_right_size_is_compared_by_digest() {
+    fn index_file_of_the_right_size_is_compared_by_digest() {
         let mut observed = published(&listed());
         let path = MirrorPath::new(&format!("{DIR}1.0.0.json")).unwrap();
         observed.get_mut(&path).unwrap().sha256 = Some(Sha256Digest::compute(b"other"));
+
         assert_eq!(describe(&MirrorPlan::new(&listed(), observed)), "replace 1.0.0.json");
     }
 
     #[test]
-    fn a_new_status_moves_packages_and_writes_entries_before_lists() {
+    fn status_change_moves_packages_and_writes_entries_before_lists() {
         for (before, after, expected) in [
             (
                 listed(),

@@ -26,7 +26,8 @@ pub(crate) struct PolicyRun {
     policy: Arc<ReleasePolicy>,
     mode: WriteMode,
     outcomes: BTreeSet<PolicyOutcome>,
-    /// Whether the rules deny all that the mirror lists. The run may add something that they allow.
+    /// Whether the rules deny every listed version. They are then applied after the run, which may add
+    /// a version that they allow.
     is_postponed: bool,
 }
 
@@ -39,8 +40,14 @@ impl PolicyRun {
         mode: WriteMode,
     ) -> Result<Self, Diagnostic> {
         policy.hide_warnings();
-        let (mirror, outcomes) = (mirror.clone(), BTreeSet::new());
-        let mut run = Self { mirror, policy, mode, outcomes, is_postponed: false };
+
+        let mut run = Self {
+            mirror: mirror.clone(),
+            policy,
+            mode,
+            outcomes: BTreeSet::new(),
+            is_postponed: false,
+        };
         run.is_postponed = !run.apply_rules(false).await?;
         Ok(run)
     }
@@ -61,9 +68,11 @@ impl PolicyRun {
                 Err(error) => summary.failures.push(error),
             }
         }
+
         for (id, skipped) in self.skipped_versions(summary) {
             summary.failures.extend(self.record_skipped(&id, &skipped).await.err());
         }
+
         summary.policy.append(&mut self.outcomes);
     }
 
@@ -73,7 +82,9 @@ impl PolicyRun {
         if policy.rules.blocks().next().is_none() {
             return Ok(true);
         }
-        let (mut affected, mut was_any_listed) = (Vec::new(), false);
+
+        let mut affected = Vec::new();
+        let mut was_any_listed = false;
         let mirror = self.mirror.clone();
         let mut catalogs = mirror.read_all().await?;
         while let Some(Snapshot { catalog, .. }) = catalogs.try_next().await? {
@@ -81,15 +92,20 @@ impl PolicyRun {
             apply_rules(&mut after, &policy.rules);
             was_any_listed |= lists_a_version(&catalog);
             is_any_left |= lists_a_version(&after);
+
             // An interrupted run may have changed the catalog, but not the index files.
-            if catalog.entries().any(|it| find_rule(&catalog.id, &it.id(), &policy.rules).is_some())
+            if catalog
+                .entries()
+                .any(|entry| find_rule(&catalog.id, &entry.id(), &policy.rules).is_some())
             {
                 affected.push(after.id);
             }
         }
+
         if was_any_listed && !is_any_left {
             return Ok(false);
         }
+
         for id in affected {
             let mut snapshot = mirror.read(&id).await?;
             self.change(&mut snapshot, |catalog| apply_rules(catalog, &policy.rules)).await?;
@@ -100,12 +116,14 @@ impl PolicyRun {
     /// The versions that selection has passed over. Catalogs with new packages are included, because
     /// these may supersede a version that was held back.
     fn skipped_versions(&self, summary: &Summary) -> BTreeMap<CatalogId, Vec<Entry>> {
-        let providers = summary.packages.iter().filter(|it| it.action == Action::Mirrored);
-        let providers = providers.map(|it| CatalogId::Provider(it.id.addr.clone()));
+        let providers =
+            summary.packages.iter().filter(|package| package.action == Action::Mirrored);
+        let providers = providers.map(|package| CatalogId::Provider(package.id.addr.clone()));
         let mut skipped: BTreeMap<_, Vec<Entry>> = BTreeMap::new();
         for id in providers {
             skipped.entry(id).or_default();
         }
+
         for release in self.policy.rejected_releases() {
             let Some((id, entry)) = skipped_entry(&release) else { continue };
             if !release.is_denied() && is_added(summary, &release) {
@@ -118,6 +136,7 @@ impl PolicyRun {
                 skipped.entry(id).or_default().push(entry);
             }
         }
+
         skipped
     }
 
@@ -128,9 +147,11 @@ impl PolicyRun {
     ) -> Result<(), Diagnostic> {
         let mut snapshot = self.mirror.read(id).await?;
         let now = Timestamp::now();
-        if skipped.is_empty() && !snapshot.catalog.entries().any(|it| is_old_enough(it, now)) {
+        if skipped.is_empty() && !snapshot.catalog.entries().any(|entry| is_old_enough(entry, now))
+        {
             return Ok(());
         }
+
         self.change(&mut snapshot, |catalog| record_skipped(catalog, skipped, now)).await
     }
 
@@ -140,9 +161,10 @@ impl PolicyRun {
         change: impl Fn(&mut Catalog) -> Vec<PolicyOutcome>,
     ) -> Result<(), Diagnostic> {
         let outcomes = match self.mode {
-            WriteMode::Write => self.mirror.update(snapshot, |it| Ok(change(it))).await?,
+            WriteMode::Write => self.mirror.update(snapshot, |catalog| Ok(change(catalog))).await?,
             WriteMode::DryRun => change(&mut Catalog::clone(&snapshot.catalog)),
         };
+
         self.outcomes.extend(outcomes);
         Ok(())
     }
@@ -167,6 +189,7 @@ pub(crate) fn check_denied(
     if find_rule(&catalog.id, id, rules).is_some_and(|rule| rule.action == RuleAction::Allow) {
         return Ok(());
     }
+
     let reason = BlockReason::Denied { reason: reason.clone(), file: "in this mirror".to_owned() };
     Err(BlockedRelease::new(&catalog.name(), &id.version().unwrap_or_default(), reason))
 }
@@ -181,14 +204,16 @@ pub(crate) async fn warn_about_typos(
     if rules.blocks().next().is_none() {
         return Ok(());
     }
+
     let mut known = KnownProviders::new();
     for id in mirror.backend().catalog_ids().await? {
         if let CatalogId::Provider(addr) = id {
             known.insert(addr, None);
         }
     }
+
     for (addr, versions) in offered {
-        // The registry may have withdrawn some.
+        // Include the stored versions, because the registry may have withdrawn some.
         let catalog = mirror.read(&CatalogId::Provider(addr.clone())).await?.catalog;
         let stored = catalog.entries().filter_map(|entry| match entry.id() {
             EntryId::Provider(version) => Some(version),
@@ -196,9 +221,11 @@ pub(crate) async fn warn_about_typos(
         });
         known.insert(addr.clone(), Some(stored.chain(versions.iter().cloned()).collect()));
     }
+
     for typo in rules.likely_typos(&known) {
         tracing::warn!("{typo}");
     }
+
     Ok(())
 }
 
@@ -241,11 +268,14 @@ pub(super) fn apply_rules(catalog: &mut Catalog, rules: &ReleaseRules) -> Vec<Po
             (RuleAction::Allow, Status::Denied { .. } | Status::HeldBack { .. }) => Status::Listed,
             (RuleAction::Allow, Status::Listed | Status::Pruned { .. }) => return None,
         };
+
         let is_changed = status != entry.status || entry.denial_imported.is_some();
         is_changed.then(|| Entry { status, denial_imported: None, ..entry.clone() })
     };
+
     let changed: Vec<Entry> = catalog.entries().filter_map(change).collect();
     let outcomes = changed.iter().map(|entry| outcome(catalog, entry)).collect();
+
     for entry in changed {
         if entry.status.is_listed() && entry.files(&catalog.id).is_empty() {
             catalog.remove(&entry.id());
@@ -253,6 +283,7 @@ pub(super) fn apply_rules(catalog: &mut Catalog, rules: &ReleaseRules) -> Vec<Po
             catalog.insert(entry);
         }
     }
+
     outcomes
 }
 
@@ -260,13 +291,14 @@ pub(super) fn apply_rules(catalog: &mut Catalog, rules: &ReleaseRules) -> Vec<Po
 /// too new. Returns the skipped versions that clients cannot select.
 fn record_skipped(catalog: &mut Catalog, skipped: &[Entry], now: Timestamp) -> Vec<PolicyOutcome> {
     let expired: Vec<_> =
-        catalog.entries().filter(|it| is_old_enough(it, now)).map(Entry::id).collect();
+        catalog.entries().filter(|entry| is_old_enough(entry, now)).map(Entry::id).collect();
     for id in &expired {
         catalog.remove(id);
     }
+
     let mut outcomes = Vec::new();
     for entry in skipped {
-        let stored = catalog.get(&entry.id()).map(|it| &it.status);
+        let stored = catalog.get(&entry.id()).map(|stored| &stored.status);
         let is_new = stored.is_none_or(|status| matches!(status, Status::HeldBack { .. }));
         if is_new || stored == Some(&entry.status) {
             outcomes.push(outcome(catalog, entry));
@@ -275,6 +307,7 @@ fn record_skipped(catalog: &mut Catalog, skipped: &[Entry], now: Timestamp) -> V
             catalog.insert(entry.clone());
         }
     }
+
     outcomes
 }
 
@@ -290,9 +323,10 @@ fn lists_a_version(catalog: &Catalog) -> bool {
 /// Whether a run has added a release, or would add it.
 fn is_added(summary: &Summary, release: &BlockedRelease) -> bool {
     let is_new = |action| matches!(action, Action::Mirrored | Action::WouldFetch);
-    let mut packages = summary.packages.iter().filter(|it| is_new(it.action));
-    packages.any(|it| {
-        it.id.version.to_string() == release.version && it.id.addr.to_string() == release.addr
+    let mut packages = summary.packages.iter().filter(|package| is_new(package.action));
+    packages.any(|package| {
+        package.id.version.to_string() == release.version
+            && package.id.addr.to_string() == release.addr
     })
 }
 
@@ -306,12 +340,14 @@ fn skipped_entry(release: &BlockedRelease) -> Option<(CatalogId, Entry)> {
         let release = ModuleRelease { version: release.version.parse().ok()?, package: None };
         (CatalogId::Module(addr), Contents::Module(release))
     };
+
     let status = match &release.reason {
         BlockReason::Denied { reason, .. } => Status::Denied { reason: reason.clone() },
         BlockReason::TooNew { .. } | BlockReason::AfterCutoff { .. } => {
             Status::HeldBack { until: release.until() }
         }
     };
+
     Some((id, Entry { status, ..Entry::new(contents) }))
 }
 
@@ -321,6 +357,7 @@ pub(super) fn outcome(catalog: &Catalog, entry: &Entry) -> PolicyOutcome {
         status @ Status::HeldBack { .. } => (PolicyDecision::HeldBack, status.to_string()),
         Status::Listed | Status::Pruned { .. } => (PolicyDecision::Allowed, "allowed".to_owned()),
     };
+
     let version = entry.id().version().unwrap_or_default();
     PolicyOutcome { address: catalog.name(), decision, description, version }
 }
@@ -372,10 +409,11 @@ mod tests {
     }
 
     #[test]
-    fn the_last_matching_rule_decides_the_status() {
+    fn last_matching_rule_decides_the_status() {
         let deny = format!("deny \"{ADDR}\" {{ reason = \"new\" }}\n");
         let allow = format!("allow \"{ADDR}@1.0.0\" {{}}\n");
         let pruned = Status::Pruned { at: day(1) };
+
         for (text, before, after) in [
             (deny.clone(), Status::Listed, Some(denied("new"))),
             (deny.clone(), pruned.clone(), Some(denied("new"))),
@@ -391,6 +429,7 @@ mod tests {
         ] {
             let mut catalog = catalog(Some(before.clone()));
             let outcomes = apply_rules(&mut catalog, &rules(&text));
+
             assert_eq!(status(&catalog), after, "{text}{before:?}");
             assert_eq!(outcomes.is_empty(), Some(&before) == after.as_ref(), "{text}{before:?}");
         }
@@ -411,6 +450,7 @@ mod tests {
             let case = format!("{before:?}, {skipped:?}");
             let mut catalog = catalog(before);
             let outcomes = record_skipped(&mut catalog, skipped.map(entry).as_slice(), day(10));
+
             assert_eq!((status(&catalog), !outcomes.is_empty()), (after, is_reported), "{case}");
         }
     }

@@ -5,10 +5,17 @@ use std::sync::Arc;
 use crate::diagnostic::{Diagnostic, ExitCode, Hint, hint};
 use crate::fs::{LocalCopy, run_blocking, run_cpu_bound, sha256_file};
 use crate::hash::Sha256Digest;
-use crate::mirror::backend::{HttpBackend, MirrorRead, PullClient};
+use crate::mirror::backend::{HttpBackend, MirrorRead, PullClient, Revision};
 use crate::mirror::catalog::{Catalog, CatalogId};
 use crate::mirror::layout::PackageFile;
-use crate::mirror::store::Snapshot;
+
+/// A catalog as it was read. One that does not exist is empty, and has no revision.
+#[derive(Debug, Clone)]
+pub struct Snapshot {
+    /// May be outdated, if another writer has stored a newer revision.
+    pub catalog: Arc<Catalog>,
+    pub(crate) revision: Option<Revision>,
+}
 
 /// A mirror that is open for reading. Clones share the backend.
 #[derive(Debug, Clone)]
@@ -28,7 +35,7 @@ impl ReadOnlyMirror {
         Self { server: Some(Arc::clone(&server)), backend: server }
     }
 
-    pub fn backend(&self) -> &dyn MirrorRead {
+    pub(crate) fn backend(&self) -> &dyn MirrorRead {
         &*self.backend
     }
 
@@ -43,17 +50,23 @@ impl ReadOnlyMirror {
         }
     }
 
-    /// Reads a catalog. Fails with exit code 10 if it is damaged.
+    /// Reads a catalog.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the storage cannot be read, and with exit code 10 if the catalog is damaged.
     pub async fn read(&self, id: &CatalogId) -> Result<Snapshot, Diagnostic> {
         let Some((bytes, revision)) = self.backend.read_catalog(id).await? else {
             return Ok(Snapshot { catalog: Arc::new(Catalog::new(id.clone())), revision: None });
         };
+
         let damaged = || {
             let path = self.backend.display_path(&id.path());
             ExitCode::Verification
                 .error(format!("the catalog `{path}` is damaged"))
                 .hint("restore it from a backup, or delete it and mirror its packages again")
         };
+
         match run_blocking(move || Catalog::parse(&bytes)).await {
             Ok(catalog) if catalog.id == *id => {
                 Ok(Snapshot { catalog: Arc::new(catalog), revision: Some(revision) })
@@ -64,17 +77,21 @@ impl ReadOnlyMirror {
     }
 
     /// Reads a catalog again if it has changed. Returns whether it had.
-    pub async fn refresh(&self, snapshot: &mut Snapshot) -> Result<bool, Diagnostic> {
+    pub(crate) async fn refresh(&self, snapshot: &mut Snapshot) -> Result<bool, Diagnostic> {
         let id = snapshot.catalog.id.clone();
         if self.backend.revision(&id).await? == snapshot.revision {
             return Ok(false);
         }
+
         *snapshot = self.read(&id).await?;
         Ok(true)
     }
 
     /// Finds a package at its path, or at the one that it had before its status changed.
-    pub async fn locate(&self, file: &PackageFile) -> Result<Option<PackageFile>, Diagnostic> {
+    pub(crate) async fn locate(
+        &self,
+        file: &PackageFile,
+    ) -> Result<Option<PackageFile>, Diagnostic> {
         for path in [file.path.clone(), file.other_path()] {
             let file = PackageFile { path, ..file.clone() };
             if self.backend.size(&file).await?.is_some() {
@@ -91,19 +108,21 @@ impl ReadOnlyMirror {
     }
 
     /// A package on this machine's disk. Fails with exit code 10 if it differs from its catalog.
-    pub async fn fetch_verified(&self, file: &PackageFile) -> Result<LocalCopy, Diagnostic> {
+    pub(crate) async fn fetch_verified(&self, file: &PackageFile) -> Result<LocalCopy, Diagnostic> {
         let path = self.backend.display_path(&file.path);
         let error = |problem: &str| {
             ExitCode::Verification.error(format!("`{path}` {problem}")).hint(self.repair_hint())
         };
+
         let found = self.locate(file).await?.ok_or_else(|| error("is missing"))?;
         let copy = self.backend.fetch(&found).await?;
+
         let (digest, copy) = run_cpu_bound(move || (sha256_file(&copy), copy)).await;
         if digest? == file.sha256 { Ok(copy) } else { Err(error("differs from its catalog")) }
     }
 
     /// The digest of a stored package.
-    pub async fn digest(&self, file: &PackageFile) -> Result<Sha256Digest, Diagnostic> {
+    pub(crate) async fn digest(&self, file: &PackageFile) -> Result<Sha256Digest, Diagnostic> {
         let copy = self.backend.fetch(file).await?;
         Ok(run_cpu_bound(move || sha256_file(&copy)).await?)
     }

@@ -10,9 +10,9 @@ use crate::mirror::{CatalogId, Entry, Mirror, Overwrite};
 /// A temporary file that a backend can store.
 pub(crate) struct StagedFile {
     pub(super) content: TempFile,
-    pub sha256: Sha256Digest,
+    pub(crate) sha256: Sha256Digest,
     /// In bytes.
-    pub size: u64,
+    pub(crate) size: u64,
 }
 
 impl StagedFile {

@@ -12,12 +12,13 @@ use jiff::tz::Offset;
 
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs::TempFile;
-use crate::mirror::backend::{MirrorWrite, Revision};
+use crate::mirror::backend::MirrorWrite;
 use crate::mirror::catalog::{Catalog, CatalogId, EntryId};
-use crate::mirror::evict::{Quota, mark_pulled};
 use crate::mirror::layout::PackageFile;
+use crate::mirror::overwrite::Overwrite;
 use crate::mirror::plan::{IndexCheck, MirrorPlan};
-use crate::mirror::read_only::ReadOnlyMirror;
+use crate::mirror::pulled::{Quota, mark_pulled};
+use crate::mirror::read_only::{ReadOnlyMirror, Snapshot};
 
 /// How often a change is tried while other writers come first.
 const MAX_ATTEMPTS: u32 = 200;
@@ -31,24 +32,8 @@ const WRITER_TIMEOUT: Duration = Duration::from_secs(2);
 pub struct Mirror {
     backend: Arc<dyn MirrorWrite>,
     read_only: ReadOnlyMirror,
-    /// Only for the pull of a server.
+    /// Set only while a server pulls; see [`Self::for_pull`].
     quota: Option<Arc<dyn Quota>>,
-}
-
-/// A catalog as it was read. One that does not exist is empty, and has no revision.
-#[derive(Debug, Clone)]
-pub struct Snapshot {
-    pub catalog: Arc<Catalog>,
-    pub revision: Option<Revision>,
-}
-
-/// What to do if a package exists with other bytes.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Overwrite {
-    /// Fail with exit code 10.
-    Refuse,
-    /// Replace it, for a repair.
-    Replace,
 }
 
 impl Deref for Mirror {
@@ -60,7 +45,7 @@ impl Deref for Mirror {
 }
 
 impl Mirror {
-    pub fn new(backend: Arc<dyn MirrorWrite>) -> Self {
+    pub(crate) fn new(backend: Arc<dyn MirrorWrite>) -> Self {
         let read_only = ReadOnlyMirror::new(backend.clone());
         Self { backend, read_only, quota: None }
     }
@@ -71,6 +56,7 @@ impl Mirror {
         Self { quota: Some(quota), ..self.clone() }
     }
 
+    /// The storage. Writing to it directly does not update catalogs or index files.
     pub fn backend(&self) -> &dyn MirrorWrite {
         &*self.backend
     }
@@ -80,17 +66,23 @@ impl Mirror {
     }
 
     /// Reads all catalogs in order, a few at a time.
-    pub async fn read_all(
+    pub(crate) async fn read_all(
         &self,
     ) -> Result<BoxStream<'_, Result<Snapshot, Diagnostic>>, Diagnostic> {
         const READ_AHEAD: usize = 4;
+
         let ids = stream::iter(self.backend.catalog_ids().await?);
         Ok(ids.map(move |id| async move { self.read(&id).await }).buffered(READ_AHEAD).boxed())
     }
 
-    /// Changes a catalog by compare-and-swap, then [publishes](Self::publish) it. Store the
+    /// Changes a catalog by compare-and-swap, then publishes it. Store the
     /// packages first. `change` runs again if another writer came first, and `snapshot` is current
     /// afterwards. Each call takes time in proportion to the catalog, so collect changes.
+    ///
+    /// # Errors
+    ///
+    /// Fails if `change` or the storage fails, the stored catalog is damaged, or other writers come
+    /// first in every attempt.
     pub async fn update<T>(
         &self,
         snapshot: &mut Snapshot,
@@ -98,12 +90,14 @@ impl Mirror {
     ) -> Result<T, Diagnostic> {
         for attempt in 0..MAX_ATTEMPTS {
             self.refresh(snapshot).await?;
+
             let mut catalog = Catalog::clone(&snapshot.catalog);
             let result = change(&mut catalog)?;
             if self.quota.is_some() {
                 mark_pulled(&mut catalog, &snapshot.catalog, Timestamp::now());
             }
             self.forget_deleted_packages(&mut catalog, &snapshot.catalog).await?;
+
             let changed = catalog.changed_since(&snapshot.catalog);
             let mut _lock = None;
             if catalog != *snapshot.catalog {
@@ -116,9 +110,11 @@ impl Mirror {
                 };
                 *snapshot = Snapshot { catalog, revision: Some(revision) };
             }
+
             self.publish(snapshot, changed).await?;
             return Ok(result);
         }
+
         Err(self.contention_error(&snapshot.catalog))
     }
 
@@ -137,13 +133,18 @@ impl Mirror {
                 }
             }
         }
+
         Ok(())
     }
 
     /// Reads a catalog and compares all its index files. Writers change the catalog first, so a
     /// difference counts only if no writer is about to remove it.
-    pub async fn observe(&self, id: &CatalogId) -> Result<(Snapshot, MirrorPlan), Diagnostic> {
+    pub(crate) async fn observe(
+        &self,
+        id: &CatalogId,
+    ) -> Result<(Snapshot, MirrorPlan), Diagnostic> {
         let (mut snapshot, mut plan) = self.read_and_plan(id).await?;
+
         for _ in 0..MAX_ATTEMPTS {
             if plan.is_published() {
                 return Ok((snapshot, plan));
@@ -151,13 +152,16 @@ impl Mirror {
             if let Some(_lock) = self.backend.exclude_writers().await {
                 return self.read_and_plan(id).await;
             }
+
             tokio::time::sleep(WRITER_TIMEOUT).await;
-            let earlier = (snapshot.revision, plan);
+            let earlier_revision = snapshot.revision;
+            let earlier_plan = plan;
             (snapshot, plan) = self.read_and_plan(id).await?;
-            if snapshot.revision == earlier.0 && plan == earlier.1 {
+            if snapshot.revision == earlier_revision && plan == earlier_plan {
                 return Ok((snapshot, plan));
             }
         }
+
         Err(self.contention_error(&snapshot.catalog))
     }
 
@@ -167,10 +171,10 @@ impl Mirror {
         Ok((snapshot, plan))
     }
 
-    /// Makes the index files agree with a catalog, comparing those of the `changed` entries by
+    /// Makes the index files agree with a catalog, comparing the files of the `changed` entries by
     /// content. Repeats if another writer has changed the catalog meanwhile, so the last writer
     /// leaves the latest state. Returns the last plan.
-    pub async fn publish(
+    pub(crate) async fn publish(
         &self,
         snapshot: &mut Snapshot,
         mut changed: BTreeSet<EntryId>,
@@ -181,22 +185,26 @@ impl Mirror {
             if snapshot.revision.is_none() {
                 return Ok(MirrorPlan::default());
             }
+
             let plan = self.backend.plan(&catalog, &IndexCheck::Entries(changed)).await?;
             if plan.is_published() {
                 return Ok(plan);
             }
+
             _lock = self.backend.lock_for_writing().await?;
             self.backend.publish(&catalog, &plan).await?;
             if !self.refresh(snapshot).await? {
                 return Ok(plan);
             }
+
             changed = snapshot.catalog.changed_since(&catalog);
         }
+
         Err(self.contention_error(&snapshot.catalog))
     }
 
     /// Stores a package from beside its staging path. The caller has verified `content`.
-    pub async fn put(
+    pub(crate) async fn put(
         &self,
         file: &PackageFile,
         content: TempFile,
@@ -212,14 +220,17 @@ impl Mirror {
         if overwrite == Overwrite::Replace {
             return self.backend.replace(file, content).await;
         }
+
         if self.backend.size(file).await?.is_some() {
             content.discard();
         } else if self.backend.put(file, content).await? {
             return Ok(());
         }
+
         if self.digest(file).await? == file.sha256 {
             return Ok(());
         }
+
         let path = self.backend.display_path(&file.path);
         Err(ExitCode::Verification
             .error(format!("`{path}` exists, and differs from the package of its origin"))

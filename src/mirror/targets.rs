@@ -21,16 +21,16 @@ use crate::settings::ProjectFile;
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Targets<'a> {
     /// Providers and modules, as `ADDRESS[@CONSTRAINT]`.
-    pub addresses: &'a [String],
-    pub roots: &'a [PathBuf],
+    pub(crate) addresses: &'a [String],
+    pub(crate) roots: &'a [PathBuf],
     /// Whether all root modules in `--chdir` and below count.
-    pub is_recursive: bool,
-    pub lock_files: &'a [PathBuf],
+    pub(crate) is_recursive: bool,
+    pub(crate) lock_files: &'a [PathBuf],
 }
 
 /// The targets with one tool, release policy and set of platforms.
 pub(super) struct TargetGroup<'a> {
-    pub context: RunContext<'a>,
+    pub(crate) context: RunContext<'a>,
     addresses: &'a [String],
     /// The project file, if it says what to mirror.
     project: Option<&'a ProjectFile>,
@@ -41,10 +41,10 @@ pub(super) struct TargetGroup<'a> {
 /// The parsed contents of a [`TargetGroup`].
 #[derive(Default)]
 pub(super) struct Requirements {
-    /// Without those that `modules` and `roots` require.
-    pub providers: Vec<ProviderRequirement>,
-    pub modules: Vec<ModuleMirrorRequirement>,
-    pub roots: Vec<RootModule>,
+    /// The providers that are named directly, not through `modules` or `roots`.
+    pub(crate) providers: Vec<ProviderRequirement>,
+    pub(crate) modules: Vec<ModuleMirrorRequirement>,
+    pub(crate) roots: Vec<RootModule>,
 }
 
 impl<'a> Targets<'a> {
@@ -94,6 +94,7 @@ impl<'a> Targets<'a> {
                 }),
             }
         }
+
         Ok(groups)
     }
 
@@ -118,10 +119,11 @@ impl<'a> Targets<'a> {
                 roots.push((dir, tool));
             }
         }
+
         Ok(roots)
     }
 
-    /// The lock files of the tools do not list modules.
+    /// Tells the user that `--lock` mirrors no modules, if a lock file's directory uses any.
     pub(super) fn note_omitted_modules(&self, context: &RunContext<'_>) {
         let has_modules = |dir: &Path| {
             let markers = [MODULE_LOCK_NAME, ".terraform/modules/modules.json"];
@@ -178,6 +180,7 @@ impl TargetGroup<'_> {
             let file = context.resolve_path(file);
             required.providers.extend(requirements_from_lock_file(&file, context.tool, hosts)?);
         }
+
         Ok(required)
     }
 }

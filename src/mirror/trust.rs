@@ -20,7 +20,7 @@ use crate::signature::{
 
 /// What to do about a key that has not signed the provider before.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum NewKeyPolicy {
+pub(crate) enum NewKeyPolicy {
     #[default]
     Refuse,
     /// `--accept-new-keys`.
@@ -31,23 +31,23 @@ pub enum NewKeyPolicy {
 #[derive(Debug, Clone, Default)]
 pub struct TrustPolicy {
     /// The accepted names for archives in SHA256SUMS.
-    pub names: FilenamePolicy,
+    pub(crate) names: FilenamePolicy,
     /// The signers that this machine remembers.
-    pub remembered: KnownSigners,
+    pub(crate) remembered: KnownSigners,
     /// The user's list (`--keys`). Its providers must be signed, and by no other keys.
-    pub named: KnownSigners,
+    pub(crate) named: KnownSigners,
     /// Whether the providers in `remembered` must be signed as well. Mirrors that the tools made
     /// have no signatures, so this is for packages from registries.
-    pub is_strict: bool,
-    pub new_keys: NewKeyPolicy,
-    pub expired_keys: ExpiredKeyPolicy,
+    pub(crate) is_strict: bool,
+    pub(crate) new_keys: NewKeyPolicy,
+    pub(crate) expired_keys: ExpiredKeyPolicy,
     /// Whether OpenTofu's registry may omit signatures.
-    pub enforcement: GpgEnforcement,
+    pub(crate) enforcement: GpgEnforcement,
 }
 
 /// Why a release is not trusted.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum TrustError {
+pub(crate) enum TrustError {
     #[error("the package is not signed, and packages of this provider must be signed")]
     Unsigned,
     #[error(
@@ -135,13 +135,13 @@ impl TrustPolicy {
     }
 
     /// The fingerprints of the keys that may sign a provider; empty if any key may.
-    pub fn allowed_signers(&self, addr: &ProviderAddr) -> BTreeSet<String> {
+    pub(crate) fn allowed_signers(&self, addr: &ProviderAddr) -> BTreeSet<String> {
         let named = self.named.fingerprints(addr);
         if named.is_empty() { self.remembered.fingerprints(addr) } else { named }
     }
 
     /// Whether the provider's packages must be signed.
-    pub fn requires_signature(&self, addr: &ProviderAddr) -> bool {
+    pub(crate) fn requires_signature(&self, addr: &ProviderAddr) -> bool {
         let is_in = |list: &KnownSigners| !list.fingerprints(addr).is_empty();
         is_in(&self.named)
             || (self.is_strict && is_in(&self.remembered))
@@ -149,7 +149,7 @@ impl TrustPolicy {
     }
 
     /// Decides whether `signer` may sign a provider. `None` stands for a package without signature.
-    pub fn check_signer(
+    pub(crate) fn check_signer(
         &self,
         addr: &ProviderAddr,
         signer: Option<&Signer>,
@@ -157,30 +157,43 @@ impl TrustPolicy {
         let Some(Signer { fingerprint, key_id, expired, .. }) = signer else {
             return if self.requires_signature(addr) { Err(TrustError::Unsigned) } else { Ok(()) };
         };
+
         self.check_key(addr, fingerprint)?;
         if expired.is_some() && self.expired_keys == ExpiredKeyPolicy::Reject {
             return Err(TrustError::Expired { key_id: key_id.clone() });
         }
+
         Ok(())
     }
 
     /// Decides whether the key with this `fingerprint` may sign a provider, if it has not expired.
-    pub fn check_key(&self, addr: &ProviderAddr, fingerprint: &str) -> Result<(), TrustError> {
-        if self.remembered.revoked().chain(self.named.revoked()).any(|it| it == fingerprint) {
+    pub(crate) fn check_key(
+        &self,
+        addr: &ProviderAddr,
+        fingerprint: &str,
+    ) -> Result<(), TrustError> {
+        if self
+            .remembered
+            .revoked()
+            .chain(self.named.revoked())
+            .any(|revoked| revoked == fingerprint)
+        {
             return Err(TrustError::Revoked { fingerprint: fingerprint.to_owned() });
         }
+
         let known = self.allowed_signers(addr);
         let is_new = !known.is_empty() && !known.contains(fingerprint);
         if is_new && self.new_keys == NewKeyPolicy::Refuse {
             let known = known.into_iter().collect();
             return Err(TrustError::NewKey { got: fingerprint.to_owned(), known });
         }
+
         Ok(())
     }
 
     /// Decides whether another mirror may bring the first key of a provider whose registry has listed
     /// none. Once a key is pinned, `catalog` refuses the publisher's unsigned releases.
-    pub fn check_first_key(
+    pub(crate) fn check_first_key(
         &self,
         catalog: &Catalog,
         signer: Option<&Signer>,
@@ -188,30 +201,37 @@ impl TrustPolicy {
         let (CatalogId::Provider(addr), Some(signer)) = (&catalog.id, signer) else {
             return Ok(());
         };
-        let is_from_registry = |entry: &Entry| matches!(&entry.contents, Contents::Provider(it) if it.checksums.is_some());
+
+        let is_from_registry = |entry: &Entry| {
+            let Contents::Provider(release) = &entry.contents else { return false };
+            release.checksums.is_some()
+        };
         let is_new = catalog.keys.is_empty()
             && self.allowed_signers(addr).is_empty()
             && catalog.entries().any(is_from_registry);
         if is_new && self.new_keys == NewKeyPolicy::Refuse {
             return Err(TrustError::FirstKey { got: signer.fingerprint.clone() });
         }
+
         Ok(())
     }
 
-    /// The rules for what is in `catalog`, if its writers are trusted: its pinned keys may sign,
-    /// too. The result knows no other provider.
+    /// The rules for verifying the contents of a trusted `catalog`: its pinned keys may sign as well.
+    /// The result applies only to the catalog's provider.
     #[must_use]
-    pub fn with_pinned_keys(&self, catalog: &Catalog) -> Self {
+    pub(crate) fn with_pinned_keys(&self, catalog: &Catalog) -> Self {
         let CatalogId::Provider(addr) = &catalog.id else { return self.clone() };
+
         let mut remembered = self.remembered.for_provider(addr);
         remembered.add(addr, catalog.keys.values().map(|key| key.fingerprint.clone()), "");
         Self { remembered, named: self.named.for_provider(addr), ..*self }
     }
 
     /// The rules for adding to `catalog`. Once it has pinned keys, every new package must be signed,
-    /// and they replace those that this machine remembers: a new machine trusts any first key.
+    /// and the pinned keys override this machine's remembered keys, since a new machine trusts any
+    /// first key.
     #[must_use]
-    pub fn for_adding_to(&self, catalog: &Catalog) -> Self {
+    pub(crate) fn for_adding_to(&self, catalog: &Catalog) -> Self {
         let mut policy = self.with_pinned_keys(catalog);
         if let CatalogId::Provider(addr) = &catalog.id
             && !catalog.keys.is_empty()
@@ -219,6 +239,7 @@ impl TrustPolicy {
             policy.remembered.remove(addr);
             policy = Self { is_strict: true, ..policy.with_pinned_keys(catalog) };
         }
+
         policy
     }
 }
@@ -226,7 +247,7 @@ impl TrustPolicy {
 /// Checks a release of a provider's `catalog` offline: the signature, the signer, and that the
 /// signed document lists the digest of every package. Returns the document, if there is one. Reads
 /// no package, and blocks for a few milliseconds.
-pub fn verify_release(
+pub(crate) fn verify_release(
     catalog: &Catalog,
     release: &ProviderRelease,
     policy: &TrustPolicy,
@@ -235,23 +256,31 @@ pub fn verify_release(
     if release.packages.is_empty() {
         return Ok(None);
     }
+
     let checksums = release.checksums.as_ref();
-    let checksums = checksums.map(|it| verify_checksums(catalog, addr, it)).transpose()?;
-    let signer = checksums.as_ref().and_then(|it| it.verified.signer());
+    let checksums =
+        checksums.map(|checksums| verify_checksums(catalog, addr, checksums)).transpose()?;
+    let signer = checksums.as_ref().and_then(|checksums| checksums.verified.signer());
     policy.check_signer(addr, signer)?;
+
     for (platform, package) in &release.packages {
         if signer.is_none() && matches!(package.verdict, Verdict::Signed { .. }) {
             return Err(TrustError::MissingKey);
         }
+
         let Some(checksums) = &checksums else { continue };
-        let (addr, version) = (addr.clone(), release.version.clone());
-        let id = PackageId { addr, version, platform: platform.clone() };
+        let id = PackageId {
+            addr: addr.clone(),
+            version: release.version.clone(),
+            platform: platform.clone(),
+        };
         let listed = checksums.parsed.digest_for(&id, &package.filename, policy.names)?;
         if listed != package.sha256 {
             let filename = package.filename.clone();
             return Err(TrustError::Digest { filename, listed, got: package.sha256 });
         }
     }
+
     Ok(checksums)
 }
 
@@ -271,6 +300,7 @@ pub(super) fn check_consistency<'e>(
             return Err(Diagnostic::from(error).context(format!("cannot publish {name}")));
         }
     }
+
     Ok(())
 }
 
@@ -283,17 +313,21 @@ fn verify_checksums(
     let key = key.map(|key| catalog.keys.get(&key).ok_or(TrustError::MissingKey)).transpose()?;
     let signing_keys =
         Vec::from_iter(key.map(|key| SigningKey { ascii_armor: key.ascii_armor.clone() }));
+
     // Only OpenTofu's registry may omit signatures, whichever tool reads the mirror.
     let signing = SigningPolicy::for_host(Tool::Tofu, addr.hostname(), GpgEnforcement::Lenient);
     let now = SystemTime::now();
     let verified =
         VerifiedChecksums::verify(document.clone(), signature, &signing_keys, signing, now);
     let verified = verified.map_err(TrustError::Signature)?;
-    let signer = verified.signer().map(|it| (&it.fingerprint, &it.key_id));
-    if signer != key.map(|it| (&it.fingerprint, &it.key_id)) {
+
+    let signer = verified.signer().map(|signer| (&signer.fingerprint, &signer.key_id));
+    if signer != key.map(|key| (&key.fingerprint, &key.key_id)) {
         return Err(TrustError::MissingKey);
     }
-    let (parsed, signature) = (Shasums::parse(document), signature.clone());
+
+    let parsed = Shasums::parse(document);
+    let signature = signature.clone();
     Ok(ReleaseChecksums { verified, parsed, signature, signing_keys, is_own_release: false })
 }
 
@@ -348,6 +382,7 @@ mod tests {
     #[test]
     fn known_keys_decide_what_may_be_added() {
         use NewKeyPolicy::{Accept, Refuse};
+
         for case @ (remembered, named, pinned, is_strict, new_keys, expected) in [
             ("", "", "", true, Refuse, "ABC-"),
             ("A", "", "", true, Refuse, "A"),
@@ -359,9 +394,11 @@ mod tests {
             ("A", "", "B", true, Accept, "ABC"),
             ("", "C", "", false, Accept, "ABC"),
         ] {
-            let (remembered, named) = (list(remembered), list(named));
+            let remembered = list(remembered);
+            let named = list(named);
             let policy =
                 TrustPolicy { remembered, named, is_strict, new_keys, ..TrustPolicy::default() };
+
             assert_eq!(accepted(&policy.for_adding_to(&catalog(pinned))), expected, "{case:?}");
         }
     }
@@ -376,6 +413,7 @@ mod tests {
         let mut revoked = KnownSigners::default();
         revoked.revoke([fingerprint('A')], "1 Jan 2026");
         let base = TrustPolicy { new_keys: NewKeyPolicy::Accept, ..TrustPolicy::default() };
+
         for policy in [
             TrustPolicy { remembered: revoked.clone(), ..base.clone() },
             TrustPolicy { named: revoked, ..base },
@@ -389,6 +427,7 @@ mod tests {
         let expired = Some(KeyExpiry::Expired(SystemTime::UNIX_EPOCH));
         let signer = Signer { expired, ..signer('A') };
         let refused = Err(TrustError::Expired { key_id: signer.key_id.clone() });
+
         for (expired_keys, expected) in
             [(ExpiredKeyPolicy::Warn, Ok(())), (ExpiredKeyPolicy::Reject, refused)]
         {

@@ -30,22 +30,22 @@ impl UpdateMode {
 /// What `mirror`, `mirror copy` or `mirror import` did, or would do.
 #[derive(Debug, Serialize)]
 pub(crate) struct UpdateReport {
-    pub dry_run: bool,
+    pub(crate) dry_run: bool,
     #[serde(flatten)]
-    pub summary: Summary,
+    pub(crate) summary: Summary,
     /// The error of `--check`.
     #[serde(skip)]
-    pub difference: Option<Diagnostic>,
+    pub(crate) difference: Option<Diagnostic>,
 }
 
 /// The results of a run so far.
 #[derive(Default)]
 pub(super) struct Update {
-    pub summary: Summary,
+    pub(crate) summary: Summary,
     /// The entries that the requested modules need.
-    pub module_entries: BTreeSet<(CatalogId, EntryId)>,
+    pub(crate) module_entries: BTreeSet<(CatalogId, EntryId)>,
     /// Whether a version is newly denied or allowed.
-    pub changes_status: bool,
+    pub(crate) changes_status: bool,
 }
 
 impl Update {
@@ -87,7 +87,7 @@ impl Update {
     async fn keeps_unlisted(&self, mirror: &Mirror) -> Result<bool, Diagnostic> {
         let mut kept = BTreeSet::new();
         for package in self.summary.packages.iter().filter(|row| row.action == Action::Kept) {
-            // Only a catalog has a verdict.
+            // A kept package without a verdict is in no catalog.
             if package.verdict.is_none() {
                 return Ok(true);
             }
@@ -107,6 +107,7 @@ impl Update {
                 }
             }
         }
+
         Ok(false)
     }
 }

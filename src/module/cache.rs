@@ -44,17 +44,21 @@ impl ModuleCacheClient {
         expected: Option<&PackageIdentity>,
         dest: &RootedPath,
     ) -> Option<PackageIdentity> {
-        let (cache, identity) = (self.cache.clone()?, expected?.clone());
-        let (key, dest) = (origin.cache_key(), dest.to_owned());
+        let cache = self.cache.clone()?;
+        let identity = expected?.clone();
+        let key = origin.cache_key();
+        let dest = dest.to_owned();
+
         let restored = run_blocking(move || {
             let restored = copy_from_cache(&cache, key, identity, &dest)?;
             let Some(restored) = restored else {
                 return Ok(None);
             };
-            // Another package may be the latest, but any is better than none.
+            // If no latest package is recorded, record this one, although a newer one may exist.
             cache.repair_latest(key, &restored).unwrap_or_else(log_error);
             Ok(Some(restored))
         });
+
         Self::ok_or_warn(restored.await).flatten()
     }
 
@@ -69,9 +73,11 @@ impl ModuleCacheClient {
         let cache = self.cache.clone()?;
         let key = origin.cache_key();
         let cache_handle = cache.clone();
+
         // A first run has nothing in the cache, so no request is needed.
         let latest = run_blocking(move || cache_handle.latest(key)).await?;
         let identity = current_identity(origin, latest, getter).await?;
+
         let dest = dest.to_owned();
         let restored = run_blocking(move || {
             let restored = copy_from_cache(&cache, key, identity, &dest)?;
@@ -80,6 +86,7 @@ impl ModuleCacheClient {
             }
             Ok(restored)
         });
+
         Self::ok_or_warn(restored.await).flatten()
     }
 
@@ -91,11 +98,18 @@ impl ModuleCacheClient {
         tree: &Path,
         freshness: Freshness,
     ) {
-        let Some(cache) = self.cache.clone().filter(|_| origin.is_cacheable()) else {
+        if !origin.is_cacheable() {
+            return;
+        }
+        let Some(cache) = self.cache.clone() else {
             return;
         };
-        let (key, source) = (origin.cache_key(), origin.redacted());
-        let (identity, tree) = (identity.clone(), tree.to_owned());
+
+        let key = origin.cache_key();
+        let source = origin.redacted();
+        let identity = identity.clone();
+        let tree = tree.to_owned();
+
         let inserted = run_blocking(move || {
             let latest = match freshness {
                 Freshness::Current => None,
@@ -114,7 +128,7 @@ impl ModuleCacheClient {
     }
 }
 
-/// Packages from a read-only cache are still used.
+/// Only logs a failed write, so that packages from a read-only cache are still used.
 #[expect(clippy::needless_pass_by_value, reason = "`unwrap_or_else` passes it by value")]
 fn log_error(error: CacheError) {
     tracing::info!("{error}");
@@ -135,10 +149,12 @@ async fn current_identity(
             return Some(latest);
         }
     };
+
     let source = &module.module;
     if is_offline && !source.is_local_path() {
         return Some(latest);
     }
+
     match source.getter().as_str() {
         "git" => git_commit(module, getter).await,
         "http" | "https" | "s3" | "gcs" => is_pinned_by_checksum(source).then_some(latest),
@@ -156,6 +172,7 @@ async fn git_commit(module: &SpecifiedModule, getter: &ModuleFetcher) -> Option<
         }
     };
     let commit: Result<_, GitError> = commit.await;
+
     match commit {
         Ok(commit) => commit.map(PackageIdentity::Commit),
         Err(error) => {
@@ -167,8 +184,8 @@ async fn git_commit(module: &SpecifiedModule, getter: &ModuleFetcher) -> Option<
     }
 }
 
-/// Whether the source itself names the bytes of its archive. Then the cache can have no others for
-/// it.
+/// Whether the source contains the checksum of its archive. If so, any package that is cached for
+/// this source is the right one.
 fn is_pinned_by_checksum(module: &RemoteModule) -> bool {
     let (_, query) = split_query(module.url());
     let pairs = query_pairs(query).unwrap_or_default();
@@ -190,6 +207,7 @@ fn copy_from_cache(
         fs::remove_dir_all(dest)?;
         return restored.map(|_| None);
     }
+
     Ok(Some(identity))
 }
 

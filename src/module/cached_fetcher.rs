@@ -91,6 +91,7 @@ impl<'g> CachedModuleFetcher<'g> {
         if let (Subdir::Literal(directory), Some(locked)) = (&subdir, locked) {
             check_directory(locked, directory)?;
         }
+
         let copies = self.copies_for(&origin);
         let existing = self.find_or_fetch(resolved, &origin, &copies, target, locked).await?;
         if existing.dir != *target {
@@ -101,6 +102,7 @@ impl<'g> CachedModuleFetcher<'g> {
                 PackageCopy { dir: target.to_owned(), ..existing },
             );
         }
+
         let directory = subdir.locate(target.unchecked()).await?;
         locked.map_or(Ok(()), |locked| check_directory(locked, &directory))?;
         Ok(directory)
@@ -141,18 +143,23 @@ impl<'g> CachedModuleFetcher<'g> {
                 return Ok((ModulePackageSource::Source(module.clone()), subdir.clone()));
             }
         };
-        let (tool, is_offline) = (self.resolver.tool(), self.resolver.is_offline());
+
+        let tool = self.resolver.tool();
+        let is_offline = self.resolver.is_offline();
         let locked = job.locked_package();
         // A mirror is always asked, since it may deny the version.
-        let cached = match self.releases.as_ref().filter(|_| self.resolver.mirror.is_none()) {
-            Some(it) => lookup_release(it, (addr, version), tool, locked, is_offline).await,
-            None => None,
+        let cached = match &self.releases {
+            Some(releases) if self.resolver.mirror.is_none() => {
+                lookup_release(releases, (addr, version), tool, locked, is_offline).await
+            }
+            Some(_) | None => None,
         };
         let (origin, registry_subdir) = match cached {
             Some(cached) => cached,
             None => self.query_registry(addr, version).await?,
         };
-        // The directory from the registry comes first, then that of the call (facts 2.3).
+
+        // The call's directory is relative to the directory from the registry (facts/modules 2.3).
         Ok((origin, subdir.with_prefix(&registry_subdir)))
     }
 
@@ -166,6 +173,7 @@ impl<'g> CachedModuleFetcher<'g> {
             let tool = self.resolver.tool();
             record_release(releases, (addr, version), tool, &origin, &registry_subdir).await;
         }
+
         Ok((origin, registry_subdir))
     }
 
@@ -174,8 +182,8 @@ impl<'g> CachedModuleFetcher<'g> {
         Arc::clone(copies.entry(origin.key()).or_default())
     }
 
-    /// An earlier use of the package, or a new one in `target` if the package is the `required`
-    /// one.
+    /// Returns a copy of the package that this run has already written, or fetches a new copy into
+    /// `target`. A new copy must match `required`.
     async fn find_or_fetch(
         &self,
         resolved: &ResolvedModuleJob,
@@ -189,11 +197,13 @@ impl<'g> CachedModuleFetcher<'g> {
         if let Some(earlier) = find_copy(&copies, target, expected) {
             return Ok(earlier);
         }
+
         let target_dir = target.to_owned();
         let staged = run_blocking(move || TempDir::create_beside(&target_dir)).await?;
         // Git and archives fill a subdirectory, so that the mode of the temporary directory does
         // not stay.
         let content = staged.path().join("package");
+
         let restored = self.cache.restore(origin, expected, &content).await;
         let is_restored = restored.is_some();
 
@@ -213,6 +223,7 @@ impl<'g> CachedModuleFetcher<'g> {
             run_blocking(move || check_installable(content.unchecked())).await?;
         }
         persist_package(fetched, staged, target, required).await?;
+
         let new_copy = PackageCopy { dir: target.to_owned(), downloaded, is_current };
         record_copy(&mut copies, new_copy.clone());
         Ok(new_copy)
@@ -226,7 +237,10 @@ impl<'g> CachedModuleFetcher<'g> {
         origin: &ModulePackageSource,
         content: &RootedPath,
     ) -> Result<FetchedModule, ModuleInstallError> {
-        let is_from_mirror = matches!(origin, ModulePackageSource::Source(it) if self.resolver.mirror_for(it).is_some());
+        let is_from_mirror = matches!(
+            origin,
+            ModulePackageSource::Source(module) if self.resolver.mirror_for(module).is_some()
+        );
         let cached = if is_from_mirror {
             // Only the mirror may say what the source points to.
             None
@@ -237,9 +251,11 @@ impl<'g> CachedModuleFetcher<'g> {
             let getter = &self.resolver.getter;
             self.cache.restore_current(origin, getter, content).await
         };
+
         if let Some(identity) = cached {
             return Ok(FetchedModule::Files(identity));
         }
+
         let located;
         let origin =
             if let (ModulePackage::Release(addr, version), ModulePackageSource::Cached { .. }) =
@@ -251,20 +267,23 @@ impl<'g> CachedModuleFetcher<'g> {
             } else {
                 origin
             };
+
         fs::create_dir_all(content)?;
         let locked_commit = resolved.job.locked_commit();
         let fetched = self.resolver.fetch(origin, locked_commit.as_ref(), content).await?;
         let identity = fetched.identity();
+
         // The user may set up git-lfs before the next run.
         let is_partial = matches!(identity, PackageIdentity::Commit(_))
             && self.resolver.getter.git.has_lfs_pointers(content.unchecked()).await;
-        // The cache also serves runs without the mirror, and only a commit proves its files.
-        let is_claimed = is_from_mirror && !matches!(identity, PackageIdentity::Commit(_));
-        if !is_partial && !is_claimed {
+        // The cache also serves runs without the mirror, and only a commit id verifies the files.
+        let is_unverified = is_from_mirror && !matches!(identity, PackageIdentity::Commit(_));
+        if !is_partial && !is_unverified {
             let is_locked = resolved.job.is_locked_commit(&identity);
             let freshness = if is_locked { Freshness::MayBeOld } else { Freshness::Current };
             self.cache.insert(origin, &identity, content.unchecked(), freshness).await;
         }
+
         Ok(fetched)
     }
 
@@ -280,41 +299,47 @@ impl<'g> CachedModuleFetcher<'g> {
         if getter.http.is_some() || locked.version.is_none() {
             return Ok(None);
         }
+
         let Some(identity) = self.cache.restore_current(origin, getter, content).await else {
             return Ok(None);
         };
+
         let downloaded = DownloadedModule::new(identity, content.unchecked().to_owned());
         let checked = check_package(&downloaded, Some(locked)).await;
         if checked.is_err() {
             fs::remove_dir_all(content)?;
             return Ok(None);
         }
+
         Ok(Some(downloaded.identity))
     }
 }
 
-/// An earlier use of the `expected` package, or else of the one that the source points to now.
-/// Prefers a use beside `target`.
+/// An earlier copy of the `expected` package or, if none is expected, of the source's current
+/// package. Prefers a copy beside `target`.
 fn find_copy(
     copies: &[PackageCopy],
     target: &RootedPath,
     expected: Option<&PackageIdentity>,
 ) -> Option<PackageCopy> {
-    let is_match = |it: &&PackageCopy| match expected {
-        Some(expected) => it.downloaded.identity == *expected,
-        None => it.is_current,
+    let is_match = |copy: &&PackageCopy| match expected {
+        Some(expected) => copy.downloaded.identity == *expected,
+        None => copy.is_current,
     };
+
     let matching = || copies.iter().filter(is_match);
-    let sibling = matching().find(|it| it.dir.unchecked().parent() == target.unchecked().parent());
+    let sibling =
+        matching().find(|copy| copy.dir.unchecked().parent() == target.unchecked().parent());
     sibling.or_else(|| matching().next()).cloned()
 }
 
 fn record_copy(copies: &mut Vec<PackageCopy>, new: PackageCopy) {
-    let copy_key = |it: &PackageCopy| (it.downloaded.identity.clone(), it.is_current);
-    let is_duplicate = |it: &PackageCopy| {
-        it.dir.unchecked().parent() == new.dir.unchecked().parent()
-            && copy_key(it) == copy_key(&new)
+    let is_duplicate = |copy: &PackageCopy| {
+        copy.dir.unchecked().parent() == new.dir.unchecked().parent()
+            && copy.downloaded.identity == new.downloaded.identity
+            && copy.is_current == new.is_current
     };
+
     if !copies.iter().any(is_duplicate) {
         copies.push(new);
     }

@@ -1,8 +1,8 @@
 //! Finds the files in which an installed module differs from the locked package.
 //!
-//! The module lock has one hash for all files. To tell a changed file from one that a plan has
-//! added, `install` saves the list behind that hash in `.terraform/provender/files`. The hash
-//! verifies the list, wherever it came from. Without a list, the package is fetched.
+//! The module lock has one hash for all files. To distinguish changed files from files that a plan
+//! has added, `install` saves the file list behind that hash in `.terraform/provender/files`. The
+//! hash verifies the list, wherever it came from. Without a list, the package is fetched.
 
 use std::fmt;
 use std::path::{Path, PathBuf};

@@ -31,7 +31,7 @@ impl ModuleInstallError {
     }
 
     /// Whether other calls of the same package would fail, too. A package that does not match the
-    /// lock entry of one call may match that of another.
+    /// lock entry of one call may still match the entry of another call.
     pub(crate) fn is_package_error(&self) -> bool {
         match self {
             Self::Fetch(source) => !(self.is_offline() || source.is_subdir_error()),

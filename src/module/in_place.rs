@@ -1,7 +1,7 @@
 //! Reads locked module packages where they are in the package cache.
 //!
 //! Each package is hashed once in a run, and used only if it matches the lock entry (promise 4).
-//! For any other, the caller falls back to a copy, which repairs the cache or reports the problem.
+//! Otherwise the caller falls back to a copy, which repairs the cache or reports the problem.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -25,7 +25,7 @@ type PackageCell = Arc<OnceCell<Option<DownloadedModule>>>;
 /// The packages that a run reads in place. `cache gc` keeps them as long as this value exists.
 pub(super) struct InPlacePackages {
     cache: ModuleCache,
-    /// `None` if it cannot be taken, as in a read-only cache.
+    /// The cache's read lock; `None` if it cannot be taken, as in a read-only cache.
     lock: OnceCell<Option<FileLock>>,
     packages: Mutex<BTreeMap<(ModuleCacheKey, PackageIdentity), PackageCell>>,
 }
@@ -51,8 +51,8 @@ impl InPlacePackages {
         let cell = Arc::clone(self.packages.lock().entry((key, identity.clone())).or_default());
         let package = cell.get_or_init(|| self.open(key, identity.clone())).await.clone()?;
 
-        let is_locked = check_package(&package, Some(locked)).await.is_ok();
-        is_locked.then_some(package)
+        let matches_lock = check_package(&package, Some(locked)).await.is_ok();
+        matches_lock.then_some(package)
     }
 
     async fn open(
@@ -60,6 +60,7 @@ impl InPlacePackages {
         key: ModuleCacheKey,
         identity: PackageIdentity,
     ) -> Option<DownloadedModule> {
+        // Without the read lock, `cache gc` could delete the files while they are in use.
         self.lock.get_or_init(|| self.lock_cache()).await.as_ref()?;
 
         let cache = self.cache.clone();

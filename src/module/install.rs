@@ -31,7 +31,7 @@ use crate::report::{Action, ModuleOutcome, Reporter, module_span};
 /// Installs the modules of all root modules in a run.
 pub(crate) struct ModuleInstaller<'i> {
     module_fetcher: CachedModuleFetcher<'i>,
-    /// For packages that installed modules are compared with.
+    /// Holds the packages that installed modules are compared with.
     scratch: ScratchDir,
     jobs: usize,
     reporter: &'i dyn Reporter,
@@ -113,6 +113,7 @@ impl<'i> ModuleInstaller<'i> {
             outdated: BTreeSet::new(),
             outcomes: Vec::new(),
         };
+
         visit_modules(
             &mut root_installer,
             self.resolver(),
@@ -120,12 +121,13 @@ impl<'i> ModuleInstaller<'i> {
             self.jobs,
         )
         .await;
+
         root_installer.finish().await
     }
 }
 
 impl ModuleVisitor for RootModuleInstaller<'_, '_> {
-    /// Its directory as in the manifest.
+    /// The module's directory, as written in the manifest.
     type Module = String;
     type Error = ModuleInstallError;
 
@@ -134,10 +136,12 @@ impl ModuleVisitor for RootModuleInstaller<'_, '_> {
         if open.is_empty() {
             return None;
         }
+
         let (accepted, rejected) = self.lock_check.partition_calls(open);
         for (call, error) in rejected {
             self.record(ModuleJob::new(call, None), Err(error)).await;
         }
+
         for call in &accepted {
             let record = self.manifest.records.get(&call.key);
             let matches_call = record
@@ -146,10 +150,12 @@ impl ModuleVisitor for RootModuleInstaller<'_, '_> {
                 self.manifest.remove_subtree(&call.key);
             }
         }
+
         let checks = accepted.into_iter().map(async |call| {
             (self.check_installed(&call).instrument(module_span(&call)).await, call)
         });
         let checked: Vec<_> = stream::iter(checks).buffered(self.installer.jobs).collect().await;
+
         let mut level = Vec::new();
         for (installed, call) in checked {
             match installed {
@@ -174,6 +180,7 @@ impl ModuleVisitor for RootModuleInstaller<'_, '_> {
                 }
             }
         }
+
         Some(level)
     }
 
@@ -190,12 +197,14 @@ impl ModuleVisitor for RootModuleInstaller<'_, '_> {
                 save_file_list(&self.modules_dir, package.unchecked(), locked).await;
             }
 
-            let (key, source) = (&call.key, call.source.redacted());
-            let version = version.as_ref().map(|it| format!(" {it}")).unwrap_or_default();
+            let key = &call.key;
+            let source = call.source.redacted();
+            let version = version.as_ref().map(|version| format!(" {version}")).unwrap_or_default();
             let text = format!("installed module `{key}` from `{source}`{version}");
             reporter.note_in_root(&text, None);
             Ok(self.modules_dir.manifest_dir(key, &dir))
         };
+
         fetch_each(calls, *jobs, install).await
     }
 
@@ -262,9 +271,11 @@ impl RootModuleInstaller<'_, '_> {
     async fn finish(mut self) -> Result<InstalledModules, Diagnostic> {
         self.outcomes.sort_by(|a, b| a.key.cmp(&b.key));
         record_tree(&mut self.manifest, &self.walk);
+
         self.records.write();
         self.modules_dir.write_manifest(self.old_manifest, &self.manifest).await?;
         self.lock_check.report(self.installer.reporter);
+
         Ok(InstalledModules { walk: self.walk, outcomes: self.outcomes })
     }
 }
@@ -272,13 +283,22 @@ impl RootModuleInstaller<'_, '_> {
 /// Starts a walk over the module tree of `root`, with the given values of its variables.
 pub(crate) fn start_walk(root: &RootModule) -> Result<ModuleWalk, Diagnostic> {
     let walk = ModuleWalk::start(root, &root.inputs())?;
-    let is_empty = walk.modules.get("").is_some_and(|it| it.scan.declarations.files.is_empty());
+    let is_empty =
+        walk.modules.get("").is_some_and(|module| module.scan.declarations.files.is_empty());
     if is_empty && !walk.has_unknown_parts() {
         let message = format!("`{}` contains no configuration files", root.dir.user_display());
-        let hint = hint!("use `--recursive` for all root modules in `--chdir DIR` and below, or name a single one")
-.and(hint!(["install", "ADDRESS", "--dir", "DIR"], " and ", ["mirror", "ADDRESS"], " need none"));
+        let recursive = hint!(
+            "use `--recursive` for all root modules in `--chdir DIR` and below, or name a single one"
+        );
+        let hint = recursive.and(hint!(
+            ["install", "ADDRESS", "--dir", "DIR"],
+            " and ",
+            ["mirror", "ADDRESS"],
+            " need none"
+        ));
         return Err(ExitCode::Local.error(message).hint(hint));
     }
+
     Ok(walk)
 }
 

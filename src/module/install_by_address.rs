@@ -23,11 +23,11 @@ use crate::version::{ModuleConstraints, ModuleVersion};
 #[derive(Debug, Clone)]
 pub(crate) struct InstallModuleRequest {
     /// The module, with its directory in the package.
-    pub module: RegistryModule,
+    pub(crate) module: RegistryModule,
     /// `None` allows any version.
-    pub constraints: Option<ModuleConstraints>,
+    pub(crate) constraints: Option<ModuleConstraints>,
     /// Must be empty or absent.
-    pub dir: PathBuf,
+    pub(crate) dir: PathBuf,
 }
 
 /// Puts the files of the newest matching version into the directory. After a failure, the directory
@@ -42,9 +42,11 @@ pub(crate) async fn install_module(
     if !is_free {
         return Err(directory_in_use(request));
     }
+
     let source = request.module.to_string();
     let module = ModuleSource::Registry(request.module.clone());
     let call = UnresolvedCall::from_command_line(0, module, request.constraints.clone());
+
     let span = labelled_span(&request.module.addr);
     let installed = install(resolver, fetcher, call, &request.dir).instrument(span).await;
     if let Err(ModuleInstallError::Fetch(ModuleFetchError::Disk(error))) = &installed
@@ -52,10 +54,12 @@ pub(crate) async fn install_module(
     {
         return Err(directory_in_use(request));
     }
+
     let version = installed.with_context(|| format!("cannot install module `{source}`"))?;
     let dir = request.dir.user_display();
     let version_text = version.as_ref().map(ToString::to_string).unwrap_or_default();
     fetcher.reporter.note(&format!("installed module `{source}` {version_text} into `{dir}`"));
+
     let outcome = ModuleOutcome::new("", source, version.as_ref(), Action::Installed);
     Ok(Summary { modules: vec![outcome], ..Summary::default() })
 }
@@ -78,6 +82,7 @@ pub(crate) async fn copy_module(
         install(resolver, fetcher, call, &files).await?;
         files
     };
+
     let dir = dir.to_owned();
     let copy = move || {
         let visible = staged.path().join("visible");
@@ -85,6 +90,7 @@ pub(crate) async fn copy_module(
         fs::copy_tree(&files, &visible, CopyOptions::VISIBLE)?;
         fs::fill_dir(&staged, &visible, &dir)
     };
+
     Ok(run_blocking(copy).await?)
 }
 
@@ -98,9 +104,11 @@ async fn install(
     let resolved =
         resolver.resolve(ModuleJob::new(call, None), module_fetcher.offline_versions()).await;
     let resolved = resolved.map_err(|(_, error)| error)?;
+
     let staged = create_staging_dir(dir).await?;
     let package = staged.path().join("package");
     let subdir = module_fetcher.install(&resolved, &package).await?;
+
     let dir = dir.to_owned();
     run_blocking(move || move_module(&staged, &package, &subdir, &dir)).await?;
     Ok(resolved.job.version)
@@ -139,9 +147,11 @@ fn move_module(
 ) -> Result<(), ModuleFetchError> {
     let real = |path: &Path| fs::canonicalize(path).map_err(DiskError::wrap("read", path));
     let package = package.checked()?;
+
     // The directory may be a link in the package.
     let module = real(&subdir.to_path(package))?;
     let module = RootedPath::new(real(package)?).join_descendant(&module);
+
     fs::detach_subtree(package, &module)
         .context("cannot extract its directory from the package")?;
     Ok(fs::fill_dir(staged, &module, dir)?)

@@ -1,8 +1,11 @@
 //! Decides whether `install` keeps the directory of a module call.
 //!
 //! A module is verified when it is installed, and then belongs to the user: plans write to
-//! `path.module`, and people try out fixes there. Only a directory without a record is hashed
-//! (promise 4). If it differs from the locked package, it is moved aside, never deleted.
+//! `path.module`, and people try out fixes there. Only a directory without an install record is
+//! hashed (promise 4). If it differs from the locked package, it is moved aside, never deleted.
+//!
+//! There are two kinds of record. A [`ModuleRecord`] is an entry in the tools' `modules.json`, the
+//! manifest. [`InstallRecords`] are our own list of verified directories.
 
 use std::path::{Path, PathBuf};
 
@@ -21,9 +24,9 @@ use crate::module::verify::check_installed_files;
 
 /// How the installed module of a call compares with the call and its lock entry.
 pub(super) enum InstallState {
-    /// It stays. Holds the directory of the package if that is known.
+    /// The module is kept. Holds the directory of the package if that is known.
     UpToDate(ModuleRecord, Option<PathBuf>),
-    /// It stays, and its own package needs an install record.
+    /// The module is kept, and the caller must write an install record for its package.
     Adopted(ModuleRecord),
     /// Another module, or another version.
     Outdated,
@@ -52,7 +55,7 @@ pub(super) async fn check_unlocked(
     InstallState::UpToDate(record, package)
 }
 
-/// Keeps a package that something else has installed, but not its hard links.
+/// Keeps a package that another program has installed, and replaces its hard links with copies.
 async fn adopt(modules_dir: &ModulesDir, key: &CallKey, record: ModuleRecord) -> InstallState {
     let package = modules_dir.package_dir(key);
 
@@ -90,7 +93,8 @@ impl LockedCall<'_> {
             }
 
             if old.version != self.locked.version {
-                // The tool has selected this version, and would keep what has been written there.
+                // Without an install record, the tool installed this version. Back it up, because
+                // the tool would have kept the user's changes to it.
                 if let Some(version) = &old.version
                     && records.get(key).is_none()
                     && modules_dir.package_dir(key).exists_without_links()
@@ -135,7 +139,7 @@ impl LockedCall<'_> {
         }
 
         match records.get(key).and_then(|installed| installed.matches(self.locked)) {
-            // A symlink leads to the source itself, which can change at any time.
+            // Skip hashing only for a real directory: the target of a symlink can change.
             Some(true) if is_usable && is_real_dir => {
                 return Ok(InstallState::UpToDate(record, Some(package.to_owned())));
             }
@@ -152,6 +156,7 @@ impl LockedCall<'_> {
                 Err(error) => return Err(error),
             }
         }
+
         if !is_usable {
             return Ok(InstallState::Missing);
         }

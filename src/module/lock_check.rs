@@ -33,7 +33,8 @@ impl ModuleLockGap {
             Self::Absent => "has no entry for it, and `--locked` requires one".to_owned(),
             Self::Other(locked) => {
                 let LockedModule { source, version, directory, .. } = &**locked;
-                let version = version.as_ref().map(|it| format!(" {it}")).unwrap_or_default();
+                let version =
+                    version.as_ref().map(|version| format!(" {version}")).unwrap_or_default();
                 let directory = if directory.is_root() {
                     String::new()
                 } else {
@@ -47,6 +48,7 @@ impl ModuleLockGap {
                 "locks it without the `commit` or `archive` of its package".to_owned()
             }
         };
+
         ExitCode::Difference.error(format!("`{MODULE_LOCK_NAME}` {problem}")).hint(lock_hint())
     }
 }
@@ -85,6 +87,7 @@ pub(crate) fn read_module_lock_in(
     let Some(file) = LockFileText::read(&path, read_root)? else {
         return Ok(None);
     };
+
     let lock = ModuleLock::parse(&file.text);
     let lock = lock.map_err(|error| file.redact_error("module lock", &path, error))?;
     Ok(Some(lock))
@@ -106,6 +109,7 @@ pub(crate) fn find_lock_entry<'l>(
         | (ModuleSource::Remote(_), Some(_))
         | (ModuleSource::Local(_), _) => false,
     };
+
     let is_same =
         locked.source == call.source.redacted() && call.source.matches_dir(&locked.directory);
     (is_allowed && is_same).then_some(locked)
@@ -163,7 +167,8 @@ impl ModuleLockCheck {
         &mut self,
         open: Vec<UnresolvedCall>,
     ) -> (Vec<UnresolvedCall>, Vec<(UnresolvedCall, ModuleInstallError)>) {
-        let (mut allowed, mut rejected) = (Vec::new(), Vec::new());
+        let mut allowed = Vec::new();
+        let mut rejected = Vec::new();
         for call in open {
             self.has_calls = true;
             let gap = match &self.lock {
@@ -171,15 +176,20 @@ impl ModuleLockCheck {
                 // Nothing is locked, whether the module lock was deleted or never written.
                 None => (self.mode == LockMode::Locked).then_some(ModuleLockGap::Absent),
             };
-            let gap = gap.filter(|_| call.needs_lock_entry());
+
+            let gap = if call.needs_lock_entry() { gap } else { None };
             if let Some(gap) = &gap {
                 self.unlocked.insert(call.key.clone(), gap.clone());
             }
-            match gap.filter(|_| self.mode == LockMode::Locked) {
-                Some(gap) => rejected.push((call, ModuleInstallError::Call(gap.error()))),
-                None => allowed.push(call),
+
+            match gap {
+                Some(gap) if self.mode == LockMode::Locked => {
+                    rejected.push((call, ModuleInstallError::Call(gap.error())));
+                }
+                Some(_) | None => allowed.push(call),
             }
         }
+
         (allowed, rejected)
     }
 
@@ -188,6 +198,7 @@ impl ModuleLockCheck {
         if self.lock.is_none() || !self.has_calls {
             return;
         }
+
         match self.mode {
             LockMode::Locked => {}
             LockMode::Upgrade => reporter.note(&locked_versions_note()),
@@ -213,6 +224,7 @@ fn describe_unlocked(unlocked: &BTreeMap<CallKey, ModuleLockGap>) -> String {
         };
         by_reason.entry(text).or_default().push(format!("`{key}`"));
     }
+
     let parts = by_reason.iter();
     let parts =
         parts.map(|(text, keys)| format!("{text} `{MODULE_LOCK_NAME}`: {}", keys.join(", ")));
@@ -225,10 +237,12 @@ fn may_be_directory(module: &RemoteModule) -> bool {
     if !module.getter().eq_ignore_ascii_case("file") {
         return false;
     }
+
     let (path, query) = split_query(module.url());
     let pairs = query_pairs(query).unwrap_or_default();
     let archive = pairs.iter().find(|(key, _)| key == "archive");
     let archive = archive.map(|(_, value)| value.as_str());
+
     // The tools know different archive extensions.
     [Tool::Terraform, Tool::Tofu]
         .iter()

@@ -42,7 +42,7 @@ pub struct ModuleRecord {
 
 impl ModuleRecord {
     /// The record of the root module, which is always the same.
-    pub fn root() -> Self {
+    pub(crate) fn root() -> Self {
         Self { source: String::new(), version: None, dir: ".".to_owned() }
     }
 
@@ -83,11 +83,16 @@ struct RawRecord {
 
 impl ModulesManifest {
     /// Reads the contents of the file. An empty file is an empty manifest.
+    ///
+    /// # Errors
+    ///
+    /// Fails for invalid JSON, a repeated key, or a record with an invalid directory or version.
     pub fn parse(bytes: &[u8], tool: Tool) -> Result<Self, ModulesManifestError> {
         let mut records = BTreeMap::new();
         if bytes.is_empty() {
             return Ok(Self { records });
         }
+
         for raw in json::from_slice::<RawManifest>(bytes)?.modules {
             let key = parse_call_key(&raw.key);
             let record = parse_record(raw, tool)?;
@@ -99,6 +104,7 @@ impl ModulesManifest {
                 return Err(ModulesManifestError::DuplicateKey(key.to_string()));
             }
         }
+
         Ok(Self { records })
     }
 
@@ -114,7 +120,7 @@ impl ModulesManifest {
     }
 
     /// The keys of all records below `key`.
-    pub fn descendants(&self, key: &str) -> impl Iterator<Item = &CallKey> {
+    pub(crate) fn descendants(&self, key: &str) -> impl Iterator<Item = &CallKey> {
         // Keys are sorted, and a hostile list may be long.
         let prefix = format!("{key}.");
         let later = self.records.range::<str, _>((Bound::Included(&*prefix), Bound::Unbounded));
@@ -140,13 +146,15 @@ fn parse_call_key(text: &str) -> Option<CallKey> {
 
 fn parse_record(raw: RawRecord, tool: Tool) -> Result<ModuleRecord, ModulesManifestError> {
     let RawRecord { key, source, version, dir } = raw;
-    let version = version.filter(|it| !it.is_empty()).map(|it| it.parse()).transpose();
+    let version = version.filter(|text| !text.is_empty()).map(|text| text.parse()).transpose();
     let version =
         version.map_err(|source| ModulesManifestError::Version { key: key.clone(), source })?;
+
     // The tools write only clean paths, but use any text as `path.module`.
     if !key.is_empty() && dir != clean_path(&dir) {
         return Err(ModulesManifestError::Dir(key));
     }
+
     Ok(ModuleRecord {
         // An invalid source is kept as it is. It cannot be equal to the source of any call.
         source: ModuleSource::parse(&source, tool).map_or(source, |source| source.to_string()),
@@ -157,6 +165,7 @@ fn parse_record(raw: RawRecord, tool: Tool) -> Result<ModuleRecord, ModulesManif
 
 /// Why `modules.json` cannot be parsed.
 #[derive(Debug, thiserror::Error)]
+#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum ModulesManifestError {
     /// Invalid JSON, or a value of the wrong type.
     #[error(transparent)]
@@ -200,6 +209,7 @@ mod tests {
     fn records_are_normalized_when_read() {
         let text = "{\"x\":1,\"modules\":[{\"key\":\"m\",\"SOURCE\":\"hashicorp/a/b\",\"version\":\"v1.5\",\"dir\":\"x/y\"}]}";
         let manifest = parse(text).unwrap();
+
         let record = &manifest.records["m"];
         assert_eq!(record.source, "registry.terraform.io/hashicorp/a/b");
         assert_eq!(record.version.as_ref().unwrap().to_string(), "1.5.0");
@@ -217,11 +227,12 @@ mod tests {
         ] {
             assert!(parse(text).is_err(), "{text}");
         }
+
         assert_eq!(parse("").unwrap(), ModulesManifest::default());
     }
 
     #[test]
-    fn keys_that_are_paths_are_not_recorded_modules() {
+    fn records_with_paths_as_keys_are_skipped() {
         let text = "{\"Modules\":[{\"Key\":\"/../../x\",\"Dir\":\"d\"},{\"Key\":\"a/b\",\"Dir\":\"d\"},{\"Key\":\"a\",\"Dir\":\"d\"}]}";
         assert_eq!(keys(&parse(text).unwrap()), ["a"]);
     }
@@ -230,7 +241,9 @@ mod tests {
     fn removing_a_module_removes_its_descendants() {
         let text = "{\"Modules\":[{\"Key\":\"a\",\"Dir\":\"d\"},{\"Key\":\"a.b\",\"Dir\":\"d\"},{\"Key\":\"ab\",\"Dir\":\"d\"}]}";
         let mut manifest = parse(text).unwrap();
+
         manifest.remove_subtree("a");
+
         assert_eq!(keys(&manifest), ["ab"]);
     }
 

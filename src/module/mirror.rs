@@ -16,10 +16,10 @@ use crate::version::ModuleVersion;
 /// A version of a registry module in a mirror.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MirroredRelease {
-    pub addr: ModuleAddr,
-    pub version: ModuleVersion,
-    /// Of its archive in the mirror.
-    pub sha256: Sha256Digest,
+    pub(crate) addr: ModuleAddr,
+    pub(crate) version: ModuleVersion,
+    /// The digest of its archive in the mirror.
+    pub(crate) sha256: Sha256Digest,
 }
 
 /// A version in a mirror, with the reason if it is not offered.

@@ -9,11 +9,11 @@ use crate::lockfile::LockedModule;
 /// A package that differs from the locked one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ModuleMismatch {
-    pub locked: LockedModule,
+    pub(crate) locked: LockedModule,
     /// `None` for an installed copy, whose origin is unknown.
-    pub identity: Option<PackageIdentity>,
+    pub(crate) identity: Option<PackageIdentity>,
     /// `None` if only the commit was compared.
-    pub hash: Option<ModuleHash>,
+    pub(crate) hash: Option<ModuleHash>,
 }
 
 /// The hint for a package that has changed.
@@ -40,13 +40,11 @@ impl ModuleMismatch {
         identity: Option<&PackageIdentity>,
         hash: &ModuleHash,
     ) -> Option<Self> {
-        let is_same = identity.is_none_or(|it| *it == locked.identity) && *hash == locked.hash;
-        let mismatch = || Self {
-            locked: locked.clone(),
-            identity: identity.cloned(),
-            hash: Some(hash.clone()),
-        };
-        (!is_same).then(mismatch)
+        if identity.is_none_or(|identity| *identity == locked.identity) && *hash == locked.hash {
+            return None;
+        }
+
+        Some(Self { locked: locked.clone(), identity: identity.cloned(), hash: Some(hash.clone()) })
     }
 }
 
@@ -57,11 +55,13 @@ impl fmt::Display for ModuleMismatch {
         if let Some(version) = &locked.version {
             write!(f, " {version}")?;
         }
+
         let problem = match &self.identity {
             Some(_) => "has changed since it was locked",
             None => "is installed, but its files differ from the locked ones",
         };
         write!(f, " {problem}: ")?;
+
         match &self.hash {
             None => {}
             Some(hash) if *hash == locked.hash => {
@@ -72,11 +72,12 @@ impl fmt::Display for ModuleMismatch {
                 write!(f, "its files have the hash `{hash}`, but `{locked}` is locked")?;
             }
         }
+
         match &self.identity {
             Some(identity) if *identity != locked.identity => {
-                let separator = self.hash.as_ref().map_or("", |_| "; ");
-                let (actual, locked) =
-                    (describe_identity(identity), describe_identity(&locked.identity));
+                let separator = if self.hash.is_some() { "; " } else { "" };
+                let actual = describe_identity(identity);
+                let locked = describe_identity(&locked.identity);
                 write!(f, "{separator}it is {actual}, but {locked} is locked")
             }
             Some(_) | None => Ok(()),
@@ -120,12 +121,16 @@ mod tests {
 
     #[test]
     fn mismatch_reports_actual_and_locked_values() {
-        let [old, new] = ["h1:old", "h1:new"].map(module_hash);
+        let old = module_hash("h1:old");
+        let new = module_hash("h1:new");
         let locked = locked(commit("a"));
-        let (a, b) = ("a".repeat(40), "b".repeat(40));
+
+        let a = "a".repeat(40);
+        let b = "b".repeat(40);
         let moved = format!("; it is commit `{b}`, but commit `{a}` is locked");
         let prefix = "`a.b/c/d/e` 1.0.0 has changed since it was locked: its files have the ";
         let other = "hash `h1:new`, but `h1:old` is locked";
+
         for (identity, hash, expected) in [
             (Some(commit("a")), &old, None),
             (None, &old, None),
@@ -141,7 +146,7 @@ mod tests {
             ),
         ] {
             let mismatch = ModuleMismatch::find(&locked, identity.as_ref(), hash);
-            assert_eq!(mismatch.map(|it| it.to_string()), expected);
+            assert_eq!(mismatch.map(|mismatch| mismatch.to_string()), expected);
         }
     }
 }

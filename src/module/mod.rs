@@ -1,14 +1,13 @@
 //! Modules: selects their versions, fetches their packages and installs them.
 //!
 //! - `install` fills `.terraform/modules` (`modules_dir`, `manifest_format`); `install_by_address`
-//!   installs
-//!   one module into a directory.
+//!   installs one module into a directory.
 //! - `installed` decides whether an installed module stays, with `install_records` and `changes`.
 //! - `visitor` follows the calls of a module tree, for `install`, `lock` and `mirror`.
 //! - `resolver` selects a version and asks the registry for the location of its package.
 //! - `tags` lists the versions of a module in a git repository.
 //! - `cached_fetcher` takes a package from the cache, or downloads it with a `getter`.
-//!   `in_place` saves the copy if the package is only read.
+//!   `in_place` avoids the copy if the package is only read.
 //! - `mirror` lets a mirror replace registries and getters, for `--mirror`.
 //! - `lock_check` matches calls with the module lock, and `verify` compares packages with it.
 //!
@@ -57,7 +56,7 @@ pub(crate) use lock_check::{
     pins_package, read_module_lock, read_module_lock_in,
 };
 pub use manifest_format::{ModuleRecord, ModulesManifest, ModulesManifestError};
-pub use mirror::{MirroredRelease, ModuleMirror};
+pub(crate) use mirror::{MirroredRelease, ModuleMirror};
 pub(crate) use mismatch::{ModuleMismatch, describe_identity};
 pub(crate) use modules_dir::ModulesDir;
 pub(crate) use package_source::ModulePackageSource;

@@ -61,15 +61,16 @@ impl ModulesDir {
     async fn wait_for_lock(&self, reporter: &dyn Reporter) -> Option<FileLock> {
         let locks_dir = self.locks_dir.as_ref()?;
         let attempt = || {
-            let (locks_dir, root) = (locks_dir.clone(), self.root.clone());
+            let locks_dir = locks_dir.clone();
+            let root = self.root.clone();
             move || try_lock(&locks_dir, &root)
         };
         let on_wait =
             || reporter.note("waiting for another process that is installing modules here");
+
         // Writes are atomic even without the lock.
         let locked = fs::poll_until_ready(attempt, on_wait).await;
-        let log = |error: &DiskError| tracing::info!("{error}: {}", error.source);
-        locked.inspect_err(log).ok()
+        locked.inspect_err(|error: &DiskError| tracing::info!("{error}: {}", error.source)).ok()
     }
 
     fn remove_stale_temps(&self) {
@@ -140,7 +141,7 @@ impl ModulesDir {
     }
 
     /// The package that contains `dir`, a directory in the manifest, if `dir` is the package's
-    /// `subdir`. This is the call's own package, or one that another program put elsewhere.
+    /// `subdir`. This is the call's own package, or a package that another program put elsewhere.
     pub(crate) fn find_package(
         &self,
         key: &CallKey,
@@ -148,9 +149,12 @@ impl ModulesDir {
         subdir: &PackageDir,
     ) -> Option<PathBuf> {
         if self.is_in_own_package(key, dir) {
-            return (dir == self.manifest_dir(key, subdir))
-                .then(|| self.package_dir(key).unchecked().to_owned());
+            if dir != self.manifest_dir(key, subdir) {
+                return None;
+            }
+            return Some(self.package_dir(key).unchecked().to_owned());
         }
+
         let package = if subdir.is_root() {
             dir
         } else {
@@ -164,9 +168,10 @@ impl ModulesDir {
         let Some(relative) = self.strip_own_package(key, dir) else {
             return source.directory().is_ok();
         };
-        relative
-            .parse()
-            .is_ok_and(|it| source.matches_dir(&it) && dir == self.manifest_dir(key, &it))
+
+        relative.parse().is_ok_and(|subdir| {
+            source.matches_dir(&subdir) && dir == self.manifest_dir(key, &subdir)
+        })
     }
 
     /// Whether `dir`, a directory in the manifest, is in the call's own package.
@@ -191,22 +196,31 @@ impl ModulesDir {
     /// In directories where `install` puts packages, only the call's own package is accepted, and
     /// only a directory on this disk may be linked there.
     pub(crate) fn is_trusted_dir(&self, key: &CallKey, dir: &str, source: &str) -> bool {
-        let (path, package) = (self.root.join(dir), self.package_dir(key));
+        let path = self.root.join(dir);
+        if !path.is_dir() {
+            return false;
+        }
+
         let is_below = |top: &Path| ReadRoot::new(top).resolve(&path).is_ok();
         let is_in_repository = || {
             let resolved = self.repository.resolve(&path);
             let unresolved = ReadRoot::new(&self.root).dir().join(dir);
             resolved.is_ok_and(|resolved| {
-                [resolved, unresolved].iter().all(|it| !self.repository.is_replaceable(it))
+                [resolved, unresolved]
+                    .iter()
+                    .all(|candidate| !self.repository.is_replaceable(candidate))
             })
         };
-        path.is_dir()
-            && ((package.exists_without_links()
-                && self.is_in_own_package(key, dir)
-                && is_below(package.unchecked()))
-                || (!self.is_in_own_package(key, dir) && is_in_repository())
-                || local_directory(source, self.tool)
-                    .is_some_and(|source_dir| is_below(&source_dir)))
+
+        let is_in_allowed_dir = if self.is_in_own_package(key, dir) {
+            let package = self.package_dir(key);
+            package.exists_without_links() && is_below(package.unchecked())
+        } else {
+            is_in_repository()
+        };
+
+        is_in_allowed_dir
+            || local_directory(source, self.tool).is_some_and(|source_dir| is_below(&source_dir))
     }
 
     /// Whether a directory in the manifest exists, wherever it is.
@@ -237,6 +251,7 @@ impl ModulesDir {
         if !path.checked_exists()? {
             return Ok(ModulesManifest::default());
         }
+
         let bytes = fs::read_capped(path.unchecked(), MAX_MANIFEST_BYTES)?;
         ModulesManifest::parse(&bytes, tool)
             .with_context(|| format!("cannot parse the module manifest `{}`", path.user_display()))
@@ -261,10 +276,12 @@ impl ModulesDir {
         after: &ModulesManifest,
     ) -> Result<(), Diagnostic> {
         let has_no_calls = before.records.is_empty() && after.records.len() <= 1;
-        let (path, text) = (self.manifest_path(), after.render());
+        let path = self.manifest_path();
         if has_no_calls || (before == after && path.unchecked().is_file()) {
             return Ok(());
         }
+
+        let text = after.render();
         run_blocking(move || fs::write_atomically(&path, text.as_bytes())).await?;
         Ok(())
     }
@@ -275,6 +292,7 @@ fn try_lock(locks_dir: &Path, root: &Path) -> Result<Option<FileLock>, DiskError
     let root = fs::canonicalize(root).map_err(DiskError::wrap("read", root))?;
     let mut name = fs::sha256_path_text(&root).to_string();
     name.truncate(LOCK_NAME_CHARS);
+
     fs::create_private_dir_all(locks_dir)?;
     FileLock::try_exclusive(&RootedPath::new(locks_dir).join(name + ".lock"))
 }

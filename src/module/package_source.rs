@@ -25,7 +25,9 @@ impl ModulePackageSource {
         match self {
             Self::Source(module) => module.module.package().to_owned(),
             Self::Direct(archive) => archive.url.to_string(),
-            Self::Mirrored(it) => format!("mirrored {} {} {}", it.addr, it.version, it.sha256),
+            Self::Mirrored(release) => {
+                format!("mirrored {} {} {}", release.addr, release.version, release.sha256)
+            }
             Self::Cached { key, .. } => format!("cached {}", key.digest()),
         }
     }
@@ -45,7 +47,9 @@ impl ModulePackageSource {
         match self {
             Self::Source(module) => redact_known_secrets(&module.module.redacted()),
             Self::Direct(archive) => RedactedUrl::new(&archive.url).to_string(),
-            Self::Mirrored(it) => format!("{} {} from a mirror", it.addr, it.version),
+            Self::Mirrored(release) => {
+                format!("{} {} from a mirror", release.addr, release.version)
+            }
             Self::Cached { source, .. } => source.clone(),
         }
     }

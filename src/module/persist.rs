@@ -16,19 +16,22 @@ pub(crate) async fn persist_package(
     target: &RootedPath,
     locked: Option<&LockedModule>,
 ) -> Result<(), ModuleInstallError> {
-    let (target, identity) = (target.to_owned(), fetched.identity());
+    let target = target.to_owned();
+    let identity = fetched.identity();
     let content = staged.path().join("package");
+
     let files = match &fetched {
         FetchedModule::Files(_) => content.unchecked().to_owned(),
         FetchedModule::Symlink(dir) => dir.clone(),
     };
     let downloaded = DownloadedModule::new(identity, files);
     check_package(&downloaded, locked).await?;
+
     run_blocking(move || {
         // Dropped at the end, which removes the staged files.
         let _staged = staged;
         match fetched {
-            FetchedModule::Files(_) => fs::move_dir(&content, &target),
+            FetchedModule::Files(_) => fs::move_dir_unsynced(&content, &target),
             FetchedModule::Symlink(dir) => fs::link_dir(&dir, &target),
         }
     })
@@ -47,9 +50,11 @@ pub(crate) async fn copy_package(
         if let Ok(linked) = from.read_link() {
             return fs::link_dir(&linked, &target);
         }
+
         let staged = TempDir::create_beside(&target)?;
         let content = staged.path().join("package");
         fs::create_dir_all(&content)?;
+
         let copy_method = if from.parent() == target.unchecked().parent() {
             fs::copy_tree(&from, &content, CopyOptions::VISIBLE)?
         } else {
@@ -57,9 +62,10 @@ pub(crate) async fn copy_package(
             CopyMethod::Copy
         };
         tracing::debug!("installed `{}` by {copy_method}", target.display());
+
         // Not synced here: the module manifest is written to the same directory later, which syncs
         // both.
-        fs::move_dir(&content, &target)
+        fs::move_dir_unsynced(&content, &target)
     });
     Ok(copied.await?)
 }

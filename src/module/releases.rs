@@ -19,13 +19,17 @@ pub(crate) async fn lookup_release(
     locked: Option<&LockedModule>,
     is_offline: bool,
 ) -> Option<(ModulePackageSource, PackageDir)> {
-    let (releases, addr, version) = (releases.clone(), addr.clone(), version.clone());
+    let releases = releases.clone();
+    let addr = addr.clone();
+    let version = version.clone();
     let identity = locked.map(|locked| locked.identity.clone());
+
     let release = run_blocking(move || {
         let release = releases.find(&addr, tool, &version)?;
         let is_cached = identity.is_some_and(|identity| releases.is_cached(&release, &identity));
         (is_cached || is_offline).then_some(release)
     });
+
     let CachedRelease { key, source, subdir } = release.await?;
     Some((ModulePackageSource::Cached { key, source }, subdir))
 }
@@ -60,6 +64,7 @@ impl OfflineVersions<'_> {
             }
             Self::Mirror(mirror) => mirror.mirrored_versions(addr).await,
         };
+
         versions.unwrap_or_else(|error| {
             tracing::warn!("{error}");
             Vec::new()
@@ -81,7 +86,10 @@ pub(crate) async fn record_release(
         source: origin.redacted(),
         subdir: subdir.clone(),
     };
-    let (releases, addr, version) = (releases.clone(), addr.clone(), version.clone());
+
+    let releases = releases.clone();
+    let addr = addr.clone();
+    let version = version.clone();
     let inserted = run_blocking(move || releases.insert(&addr, tool, &version, &release)).await;
     if let Err(error) = inserted {
         tracing::info!("{error}");

@@ -31,6 +31,7 @@ use crate::version::{
 pub struct ModuleResolver {
     /// `None` under `--offline`.
     pub registry: Option<ModuleRegistryClient>,
+    /// Downloads a package once its remote source is known.
     pub getter: ModuleFetcher,
     /// Replaces the registries, and all sources that are not on this machine.
     pub mirror: Option<Arc<dyn ModuleMirror>>,
@@ -38,6 +39,7 @@ pub struct ModuleResolver {
     pub policy: Arc<ReleasePolicy>,
     /// Whether all providers come from mirrors, as on an air-gapped machine.
     pub is_behind_mirror: bool,
+    /// Lets all calls of a module share one list of versions.
     pub version_cache: ModuleVersionCache,
 }
 
@@ -83,8 +85,8 @@ impl ModuleResolver {
     /// The mirror that replaces the server of `module`.
     pub(super) fn mirror_for(&self, module: &SpecifiedModule) -> Option<&dyn ModuleMirror> {
         let is_local = module.module.is_local_path()
-            || GitSource::from_module(module).is_ok_and(|it| it.is_local());
-        self.mirror.as_deref().filter(|_| !is_local)
+            || GitSource::from_module(module).is_ok_and(|source| source.is_local());
+        if is_local { None } else { self.mirror.as_deref() }
     }
 
     /// Finds the package of a call, and how the call names the module's directory in it. Selects
@@ -95,6 +97,7 @@ impl ModuleResolver {
         offline: OfflineVersions<'_>,
     ) -> Result<ResolvedModuleJob, (ModuleJob, ModuleInstallError)> {
         self.register_call_host(&job.call);
+
         match self.resolve_package(&job, offline).await {
             Ok((package, subdir)) => {
                 if let ModulePackage::Release(_, version) = &package {
@@ -113,6 +116,7 @@ impl ModuleResolver {
     ) -> Result<(ModulePackage, Subdir), ModuleInstallError> {
         let call = &job.call;
         let dir = call.source.directory().map_err(ModuleFetchError::from)?;
+
         match &call.source {
             ModuleSource::Registry(RegistryModule { addr, .. }) => {
                 let version = if let Some(version) = &job.version {
@@ -124,9 +128,13 @@ impl ModuleResolver {
                 {
                     version.clone()
                 } else {
-                    let (constraints, locked) = (&call.constraints, &job.previous);
-                    self.select_version(addr, constraints.as_ref(), offline, locked.as_ref())
-                        .await?
+                    self.select_version(
+                        addr,
+                        call.constraints.as_ref(),
+                        offline,
+                        job.previous.as_ref(),
+                    )
+                    .await?
                 };
                 Ok((ModulePackage::Release(addr.clone(), version), Subdir::Literal(dir)))
             }
@@ -147,7 +155,7 @@ impl ModuleResolver {
     }
 
     /// Marks the hosts of registries as named by the user, for the access rules (promise 6).
-    pub fn trust_hosts<'h>(&self, hosts: impl IntoIterator<Item = &'h Hostname>) {
+    pub(crate) fn trust_hosts<'h>(&self, hosts: impl IntoIterator<Item = &'h Hostname>) {
         if let Some(http) = &self.getter.http {
             let urls = hosts.into_iter().map(|host| host.url("/"));
             urls.for_each(|url| http.access_rules().add_user_origin(&url));
@@ -195,9 +203,11 @@ impl ModuleResolver {
         if let Some(version) = selection.into_versions(self.policy.warnings())?.pop() {
             return Ok(version);
         }
+
         if self.is_offline() {
             return Err(ModuleFetchError::Offline.into());
         }
+
         if let Some(mirror) = &self.mirror {
             let versions = mirror.versions(addr).await?.into_iter();
             let unlisted: BTreeMap<_, _> =
@@ -209,6 +219,7 @@ impl ModuleResolver {
                 return Err(ModuleInstallError::Call(unlisted[version].clone()));
             }
         }
+
         Err(no_matching_module_version(self, addr, &constraints, &available))
     }
 
@@ -222,20 +233,26 @@ impl ModuleResolver {
             let mut versions = match (&self.mirror, &self.registry) {
                 (Some(mirror), _) => {
                     let versions = mirror.versions(addr).await?.into_iter();
-                    versions.filter_map(|(it, reason)| reason.is_none().then_some(it)).collect()
+                    versions
+                        .filter_map(|(version, reason)| reason.is_none().then_some(version))
+                        .collect()
                 }
                 (None, Some(registry)) => registry.available_versions(addr).await?.versions.clone(),
                 (None, None) => offline.list(addr, self.tool()).await,
             };
+
             // The sort is stable, so the order of equal versions stays.
             versions.sort_by(|a, b| b.total_cmp(a));
             versions.dedup();
             versions.truncate(MAX_VERSIONS);
+
             let rules = &self.policy.rules;
-            let denied = versions.iter().filter_map(|it| rules.check_module(addr, it).err());
+            let denied =
+                versions.iter().filter_map(|version| rules.check_module(addr, version).err());
             self.policy.record_denied(denied);
             Ok::<_, ModuleInstallError>(versions)
         };
+
         self.version_cache.get_or_try_init(addr.clone(), load).await
     }
 
@@ -265,18 +282,23 @@ impl ModuleResolver {
         if let Err(denied) = rules.check_module(addr, version) {
             return Ok(Some(denied));
         }
-        let limit = rules.module_age_limit(addr, version);
-        let Some(limit) = limit.filter(|_| locked != Some(version)) else {
+
+        let Some(limit) = rules.module_age_limit(addr, version) else {
             return Ok(None);
         };
-        let released = match self.registry.as_ref().filter(|_| self.mirror.is_none()) {
-            Some(registry) => registry.published_at(addr, version).await,
-            None => Ok(None),
+        if locked == Some(version) {
+            return Ok(None);
+        }
+
+        let released = match &self.registry {
+            Some(registry) if self.mirror.is_none() => registry.published_at(addr, version).await,
+            Some(_) | None => Ok(None),
         };
         let released = released.map_err(|error| {
             let message = format!("cannot find out when version {version} was released");
             ModuleInstallError::Call(with_min_age_hint(error).context(message))
         })?;
+
         Ok(self.policy.check_age((addr, addr.hostname(), version), limit, released))
     }
 
@@ -290,6 +312,7 @@ impl ModuleResolver {
             let (release, dir) = mirror.locate(addr, version).await?;
             return Ok((ModulePackageSource::Mirrored(release), dir));
         }
+
         let registry = self.registry.as_ref().ok_or(ModuleFetchError::Offline)?;
         let location = registry.location(addr, version, self.tool()).await?;
         Ok(match &*location {
@@ -314,11 +337,13 @@ impl ModuleResolver {
         if self.is_behind_mirror && self.mirror.is_none() && error.exit_code() == ExitCode::Remote {
             error = error.hint_first("to take modules from a mirror, pass `--mirror MIRROR`");
         }
+
         let error = error.context(format!("cannot {verb} module `{}`", call.key));
         error.citing(&call.location, Citation::Parentheses)
     }
 
-    /// Fetches a package into the empty directory `dir`. Of a git branch, that is the `locked` commit.
+    /// Fetches a package into the empty directory `dir`. For a git branch, fetches the `locked`
+    /// commit.
     pub(crate) async fn fetch(
         &self,
         origin: &ModulePackageSource,
@@ -361,7 +386,7 @@ pub(super) fn no_matching_module_version(
     available: &[ModuleVersion],
 ) -> ModuleInstallError {
     let source = if resolver.mirror.is_some() { "mirror" } else { "registry" };
-    let place = if resolver.mirror.is_some() { " in the mirror" } else { "" };
+    let location = if resolver.mirror.is_some() { " in the mirror" } else { "" };
 
     let (message, hint) = match available.iter().find(|version| !version.is_prerelease()) {
         None => (
@@ -373,10 +398,11 @@ pub(super) fn no_matching_module_version(
         ),
         Some(newest) => (
             format!(
-                "no version of module `{addr}`{place} matches `{constraints}`; the newest is {newest}"
+                "no version of module `{addr}`{location} matches `{constraints}`; the newest is {newest}"
             ),
             hint!("run ", ["versions", addr], " to list the available versions"),
         ),
     };
+
     ModuleInstallError::Call(ExitCode::NotFound.error(message).hint(hint))
 }

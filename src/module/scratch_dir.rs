@@ -38,6 +38,7 @@ impl ScratchDir {
             })
         };
         let dir = self.dir.get_or_try_init(make).await?;
+
         let index = self.count.fetch_add(1, Ordering::Relaxed);
         Ok(dir.path().join(index.to_string()))
     }

@@ -17,7 +17,7 @@ use crate::version::VersionTag;
 pub(crate) struct GitModule(GitSource);
 
 impl GitModule {
-    /// `None` for other sources, and for those that cannot be installed.
+    /// Returns `None` if the source is not a git source, or cannot be installed.
     pub(crate) fn from_call(call: &UnresolvedCall) -> Option<Self> {
         let ModuleSource::Remote(module) = &call.source else { return None };
 
@@ -47,8 +47,8 @@ impl GitModule {
         refs.branch_head(self.reference())
     }
 
-    /// The tags with the pattern of `tag` and their commits, newest first. There are none unless
-    /// `tag` is a tag, and for a commit pin, a tag of that commit.
+    /// The tags with the same pattern as `tag`, and their commits, newest first. The list is empty
+    /// if `tag` does not exist, or if the source pins a commit that `tag` does not point to.
     pub(crate) fn matching_tags(
         &self,
         tag: &VersionTag,
@@ -111,6 +111,7 @@ impl RefsCache {
             let message = format!("cannot list the tags and branches of `{name}`");
             refs.map(Arc::new).map_err(|error| error.context(message))
         };
+
         Result::clone(&*self.0.get_or_init(key, list).await)
     }
 }

@@ -72,6 +72,7 @@ pub(crate) async fn check_installed_files(
     let files = dir.clone();
     let hashes = run_blocking(move || hash_module(&files)).await?;
     let hash = hashes.for_package(&locked.identity);
+
     match ModuleMismatch::find(locked, None, hash) {
         Some(mismatch) if !is_locked_package(&dir, hash, modules_dir, lock, locked).await => {
             Err(ModuleInstallError::LockMismatch(Box::new(mismatch)))
@@ -94,16 +95,21 @@ pub(crate) async fn is_locked_package(
     if lock.accepts(locked, hash) {
         return true;
     }
-    let uses = lock.calls.iter().filter(|(_, it)| it.hash == locked.hash);
+
+    let uses = lock.calls.iter().filter(|(_, entry)| entry.hash == locked.hash);
     let packages = uses.map(|(key, _)| modules_dir.package_dir(key).unchecked().to_owned());
     let others: Vec<_> = packages.filter(|other| other != dir).collect();
-    let (dir, locked) = (dir.to_owned(), locked.clone());
+
+    let dir = dir.to_owned();
+    let locked = locked.clone();
     run_blocking(move || {
         let is_complete = |other: &&PathBuf| {
-            hash_module(other).is_ok_and(|it| *it.for_package(&locked.identity) == locked.hash)
+            hash_module(other)
+                .is_ok_and(|hashes| *hashes.for_package(&locked.identity) == locked.hash)
         };
         let original = others.iter().find(is_complete);
-        original.is_some_and(|original| is_visible_copy(&dir, original).is_ok_and(|it| it))
+        original
+            .is_some_and(|original| is_visible_copy(&dir, original).is_ok_and(|is_copy| is_copy))
     })
     .await
 }
@@ -121,6 +127,7 @@ pub(crate) fn check_downloaded(
     if *hash == locked.hash && may_be_repacked(&downloaded.identity, locked) {
         return Ok(());
     }
+
     Err(Box::new(mismatch))
 }
 
@@ -133,16 +140,17 @@ pub(crate) fn check_directory(
     if actual == expected {
         return Ok(());
     }
+
     let error = ExitCode::Verification.error(format!(
         "`{source}` is now in the directory `{actual}` of its package, but `{expected}` is locked"
     ));
     Err(ModuleInstallError::Call(error.hint(changed_hint())))
 }
 
-/// Whether `mirror` may have packed one of the two from the files of the other: the received
-/// archive, behind a mirror, or the locked one, if it was locked behind a mirror. The digest of
-/// such an archive depends on the compressor, so it cannot be computed from the files.
+/// Whether either package may be an archive that `mirror` packed from the other's files. This
+/// happens if the module is downloaded from a mirror, or was locked from one. The digest of such
+/// an archive depends on the compressor, so it cannot be computed from the files.
 fn may_be_repacked(downloaded: &PackageIdentity, locked: &LockedModule) -> bool {
-    let is_archive = |it| matches!(it, &PackageIdentity::Archive(_));
+    let is_archive = |identity| matches!(identity, &PackageIdentity::Archive(_));
     locked.version.is_some() && (is_archive(downloaded) || is_archive(&locked.identity))
 }

@@ -11,9 +11,9 @@ use crate::version::{ModuleVersion, Prereleases};
 /// Versions of a module, newest first.
 #[derive(Debug)]
 pub(crate) struct ListedModuleVersions {
-    pub addr: ModuleAddr,
+    pub(crate) addr: ModuleAddr,
     /// Only versions that match the constraints.
-    pub versions: Vec<ModuleVersion>,
+    pub(crate) versions: Vec<ModuleVersion>,
 }
 
 /// Lists the versions that match the requested constraints. Without constraints, it lists all
@@ -35,8 +35,10 @@ async fn list(
     if resolver.is_offline() {
         return Err(ModuleFetchError::Offline.into());
     }
+
     let available =
         resolver.available_versions(&request.addr, OfflineVersions::Cache(None)).await?;
+
     let constraints = request.constraints.clone().unwrap_or_default();
     let prereleases =
         if request.constraints.is_some() { Prereleases::ExactOnly } else { Prereleases::Included };
@@ -45,6 +47,7 @@ async fn list(
     if versions.is_empty() {
         return Err(no_matching_module_version(resolver, &request.addr, &constraints, &available));
     }
+
     Ok(ListedModuleVersions { addr: request.addr.clone(), versions })
 }
 

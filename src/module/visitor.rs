@@ -50,6 +50,7 @@ pub(crate) async fn visit_modules(
             resolver.resolve(job, offline).instrument(span)
         });
         let resolved: Vec<_> = resolving.buffered(jobs).collect().await;
+
         let mut packages: BTreeMap<_, Vec<ResolvedModuleJob>> = BTreeMap::new();
         for resolved in resolved {
             match resolved {
@@ -57,13 +58,16 @@ pub(crate) async fn visit_modules(
                 Err((job, error)) => visitor.record(job, Err(error.into())).await,
             }
         }
+
         let fetching = stream::iter(packages.into_values()).map(|mut calls| {
             // Calls that the user names go first, since they may use the user's credentials.
-            calls.sort_by_key(|it| !it.job.call.is_user_named);
-            let span = calls.first().map_or_else(Span::none, |it| module_span(&it.job.call));
+            calls.sort_by_key(|resolved| !resolved.job.call.is_user_named);
+            let span =
+                calls.first().map_or_else(Span::none, |resolved| module_span(&resolved.job.call));
             visitor.fetch(calls).instrument(span)
         });
         let fetched: Vec<_> = fetching.buffer_unordered(jobs).collect().await;
+
         for (job, result) in fetched.into_iter().flatten() {
             visitor.record(job, result).await;
         }
@@ -79,8 +83,8 @@ impl ResolvedModuleJob {
     }
 }
 
-/// Gets the modules of calls that need the same package: that of the first call, then all others at
-/// once. If that fails, only the first call reports the reason.
+/// Fetches the modules of calls that need the same package. The first call runs alone, then all
+/// others run at once. If the package cannot be fetched, only the first call reports the reason.
 pub(crate) async fn fetch_each<T>(
     calls: Vec<ResolvedModuleJob>,
     jobs: usize,
@@ -90,10 +94,12 @@ pub(crate) async fn fetch_each<T>(
     let Some(first) = calls.next() else {
         return Vec::new();
     };
+
     let module = fetch(&first).await;
     let is_package_error = module.as_ref().is_err_and(ModuleInstallError::is_package_error);
     let key = first.job.call.key.to_string();
     let mut results = vec![(first.job, module)];
+
     let others = stream::iter(calls).map(async |resolved| {
         let module = if is_package_error {
             let message = format!("its package could not be installed for module `{key}` either");
@@ -104,5 +110,6 @@ pub(crate) async fn fetch_each<T>(
         (resolved.job, module)
     });
     results.extend(others.buffer_unordered(jobs).collect::<Vec<_>>().await);
+
     results
 }

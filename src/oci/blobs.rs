@@ -27,7 +27,7 @@ const MAX_REDIRECTS: usize = 10;
 
 impl OciClient {
     /// Downloads a blob of at most `size` bytes into memory, and verifies its digest.
-    pub async fn pull_bytes(
+    pub(crate) async fn pull_bytes(
         &self,
         repository: &OciRepository,
         digest: Sha256Digest,
@@ -35,17 +35,19 @@ impl OciClient {
     ) -> Result<Vec<u8>, OciError> {
         let request = self.request(Method::GET, repository, &blob_path(digest));
         let response = self.send_authenticated(OciRequest { max_size: size, ..request }).await?;
+
         if response.status != 200 {
             return Err(OciError::from_response("to send a file", &response));
         }
         if Sha256Digest::compute(&response.body) != digest {
             return Err(OciError::mismatch(&response.final_url));
         }
+
         Ok(response.body)
     }
 
     /// Downloads a blob to `target`, and verifies its size and digest.
-    pub async fn pull_file(
+    pub(crate) async fn pull_file(
         &self,
         repository: &OciRepository,
         (digest, size): (Sha256Digest, u64),
@@ -56,6 +58,7 @@ impl OciClient {
         if matches!(result, Err(OciError::Http(HttpError::UnexpectedStatus { status: 401, .. }))) {
             result = self.download_blob(repository, (digest, size), target).await;
         }
+
         let result = result?;
         if result.digest == digest {
             return Ok(());
@@ -73,11 +76,13 @@ impl OciClient {
             let url = RedactedUrl::new(&repository_url(repository, &blob_path(digest)));
             return Err(HttpError::TooLarge { url, max_size: MAX_BLOB_SIZE }.into());
         }
+
         // This request authenticates if necessary, which the download cannot do itself.
         if !self.has_blob(repository, digest).await? {
             let url = RedactedUrl::new(&repository_url(repository, &blob_path(digest)));
             return Err(HttpError::UnexpectedStatus { url, status: 404, attempts: 1 }.into());
         }
+
         let auth = self.cached_auth(repository).await;
         let (url, bearer) =
             apply_auth(repository_url(repository, &blob_path(digest)), auth.as_ref());
@@ -90,10 +95,11 @@ impl OciClient {
             max_redirects: MAX_REDIRECTS,
             retry: RetryPolicy::new(MAX_FAILURES),
         };
+
         Ok(self.http.download(&request, target, &NoProgress).await?)
     }
 
-    pub async fn has_blob(
+    pub(crate) async fn has_blob(
         &self,
         repository: &OciRepository,
         digest: Sha256Digest,
@@ -101,6 +107,7 @@ impl OciClient {
         let response = self
             .send_authenticated(self.request(Method::HEAD, repository, &blob_path(digest)))
             .await?;
+
         match response.status {
             200 => Ok(true),
             404 => Ok(false),
@@ -109,7 +116,7 @@ impl OciClient {
     }
 
     /// Uploads a blob from memory.
-    pub async fn push_bytes(
+    pub(crate) async fn push_bytes(
         &self,
         repository: &OciRepository,
         bytes: impl Into<Bytes>,
@@ -119,7 +126,7 @@ impl OciClient {
     }
 
     /// Uploads a file with this digest and size, unless the repository has it.
-    pub async fn push_file(
+    pub(crate) async fn push_file(
         &self,
         repository: &OciRepository,
         file: &TempFile,
@@ -160,6 +167,7 @@ impl OciClient {
         let request = self.request(Method::POST, repository, "blobs/uploads/");
         let request = OciRequest { content: RequestBody::Bytes(Bytes::new()), ..request };
         let response = self.send_authenticated(request).await?;
+
         match response.status {
             202 => upload_location(&response),
             _ => Err(OciError::from_response("an upload", &response)),
@@ -182,6 +190,7 @@ impl OciClient {
             retry: RetryPolicy::none(),
             ..self.request(Method::PUT, repository, "")
         };
+
         let response = self.send_authenticated(request).await;
         match response {
             Ok(response) if response.is_success() => Ok(()),
@@ -204,7 +213,8 @@ fn blob_path(digest: Sha256Digest) -> String {
 
 /// The URL for the content of an upload, which must be https.
 fn upload_location(response: &Response) -> Result<Url, OciError> {
-    let url = response.header("location").and_then(|it| response.final_url.join(it).ok());
+    let url =
+        response.header("location").and_then(|location| response.final_url.join(location).ok());
     url.filter(|url| url.scheme() == "https").ok_or_else(|| {
         HttpError::BadRedirect { from: RedactedUrl::new(&response.final_url) }.into()
     })

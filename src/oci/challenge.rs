@@ -21,16 +21,22 @@ impl Challenge {
         if scheme.eq_ignore_ascii_case("basic") {
             return Some(Self::Basic);
         }
+        if !scheme.eq_ignore_ascii_case("bearer") {
+            return None;
+        }
+
         let mut parameters = parse_parameters(rest);
-        let realm = parameters.remove("realm").filter(|_| scheme.eq_ignore_ascii_case("bearer"))?;
-        let (service, scope) = (parameters.remove("service"), parameters.remove("scope"));
+        let realm = parameters.remove("realm")?;
+        let service = parameters.remove("service");
+        let scope = parameters.remove("scope");
         Some(Self::Bearer { realm, service, scope })
     }
 }
 
 /// `name="value"` or `name=value`, separated by commas.
 fn parse_parameters(text: &str) -> BTreeMap<String, String> {
-    let (mut parameters, mut rest) = (BTreeMap::new(), text);
+    let mut parameters = BTreeMap::new();
+    let mut rest = text;
     while let Some((name, value)) = rest.split_once('=') {
         let quoted = value.trim_start().strip_prefix('"');
         let (value, after) = match quoted {
@@ -41,6 +47,7 @@ fn parse_parameters(text: &str) -> BTreeMap<String, String> {
             .insert(name.trim_matches([' ', ',']).to_ascii_lowercase(), value.trim().to_owned());
         rest = after;
     }
+
     parameters
 }
 
@@ -50,11 +57,12 @@ mod tests {
 
     #[test]
     fn parses_basic_and_bearer_challenges() {
-        let text = |it: &str| Some(it.to_owned());
+        let text = |value: &str| Some(value.to_owned());
         let bearer = |service, scope| {
             let realm = "https://auth.example/token".to_owned();
             Some(Challenge::Bearer { realm, service, scope })
         };
+
         for (header, challenge) in [
             ("Basic realm=\"Registry\"", Some(Challenge::Basic)),
             ("basic", Some(Challenge::Basic)),

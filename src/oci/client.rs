@@ -13,7 +13,7 @@ use crate::address::OciRepository;
 use crate::diagnostic::ExitCode;
 use crate::hash::Sha256Digest;
 use crate::http::{
-    Client, GetRequest, Method, PostRequest, RequestBody, Response, RetryPolicy, SpecifiedBy,
+    Client, DocumentRequest, Method, PostRequest, RequestBody, Response, RetryPolicy, SpecifiedBy,
     allow_host_hint, is_same_origin, set_userinfo,
 };
 use crate::json;
@@ -28,7 +28,6 @@ const MAX_PAGE_SIZE: u64 = 8 << 20;
 /// Far more than any repository has.
 const MAX_LIST_ENTRIES: usize = 500_000;
 const MAX_TAG_LEN: usize = 128;
-const MAX_REPOSITORY_NAME_LEN: usize = 255;
 const MAX_TOKEN_RESPONSE_SIZE: u64 = 1 << 20;
 const CLIENT_ID: &str = "provender";
 /// The number of attempts to push a manifest that another process pushes at the same time.
@@ -56,22 +55,13 @@ pub(super) enum Authorization {
 
 /// A manifest as the registry sends it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct PulledManifest {
-    pub digest: Sha256Digest,
-    pub size: u64,
+pub(crate) struct PulledManifest {
+    pub(crate) digest: Sha256Digest,
+    pub(crate) size: u64,
     /// `None` for images of other kinds.
-    pub manifest: Option<OciManifest>,
+    pub(crate) manifest: Option<OciManifest>,
     /// Whether parsing failed. Other programs may still accept the manifest.
-    pub is_invalid: bool,
-}
-
-impl PulledManifest {
-    /// An estimate of the memory that the manifest takes, in bytes.
-    pub fn memory_size(&self) -> u64 {
-        const ENTRY_SIZE: usize = 512;
-        let entries = self.manifest.as_ref().map_or(0, |it| it.content.len());
-        self.size + (ENTRY_SIZE * entries) as u64
-    }
+    pub(crate) is_invalid: bool,
 }
 
 /// A request to a registry.
@@ -87,14 +77,18 @@ pub(super) struct OciRequest<'a> {
 }
 
 impl OciClient {
-    pub fn new(http: Client, retry: RetryPolicy, credentials: Arc<OciCredentialStore>) -> Self {
+    pub(crate) fn new(
+        http: Client,
+        retry: RetryPolicy,
+        credentials: Arc<OciCredentialStore>,
+    ) -> Self {
         Self { http, retry, credentials, auth_cache: Arc::default() }
     }
 
     /// A client for repositories that `specified_by` chose. It shares cached authorizations only if
     /// `specified_by` is unchanged.
     #[must_use]
-    pub fn specified_by(&self, specified_by: SpecifiedBy) -> Self {
+    pub(crate) fn specified_by(&self, specified_by: SpecifiedBy) -> Self {
         let auth_cache = if specified_by == self.http.specified_by() {
             Arc::clone(&self.auth_cache)
         } else {
@@ -104,7 +98,7 @@ impl OciClient {
     }
 
     /// The tags of a repository; `None` if it does not exist.
-    pub async fn list_tags(
+    pub(crate) async fn list_tags(
         &self,
         repository: &OciRepository,
     ) -> Result<Option<Vec<String>>, OciError> {
@@ -114,6 +108,7 @@ impl OciClient {
             let Some(url) = next else {
                 return Ok(Some(tags));
             };
+
             let before = tags.len();
             let response = self.get(repository, url.clone(), MAX_PAGE_SIZE).await?;
             match response.status {
@@ -121,46 +116,26 @@ impl OciClient {
                 404 => return Ok(None),
                 _ => return Err(OciError::from_response("to list tags", &response)),
             }
+
             let page = parse_json::<TagsResponse>(&response)?.tags.unwrap_or_default();
             tags.extend(page.into_iter().filter(|tag| tag.len() <= MAX_TAG_LEN));
-            next = next_page(&response).filter(|_| tags.len() > before);
+            // Stop at a page that adds nothing, or a registry could send empty pages forever.
+            next = if tags.len() > before { next_page(&response) } else { None };
         }
-        Err(OciError::too_large(repository))
-    }
 
-    /// The names of all repositories in the registry of `repository`; `None` if the registry has no
-    /// catalog or denies access to it.
-    pub async fn list_repositories(
-        &self,
-        repository: &OciRepository,
-    ) -> Result<Option<Vec<String>>, OciError> {
-        let mut names = Vec::new();
-        let mut next = repository_url(repository, "").join("/v2/_catalog?n=1000").ok();
-        while let Some(url) = next.filter(|_| names.len() < MAX_LIST_ENTRIES) {
-            let before = names.len();
-            let response = match self.get(repository, url, MAX_PAGE_SIZE).await {
-                Err(OciError::Unauthorized(_) | OciError::Rejected { .. }) => return Ok(None),
-                response => response?,
-            };
-            if response.status != 200 {
-                return Ok(None);
-            }
-            let page = parse_json::<CatalogResponse>(&response)?.repositories.unwrap_or_default();
-            names.extend(page.into_iter().filter(|name| name.len() <= MAX_REPOSITORY_NAME_LEN));
-            next = next_page(&response).filter(|_| names.len() > before);
-        }
-        Ok(Some(names))
+        Err(OciError::too_large(repository))
     }
 
     /// The manifest with this digest; `None` if it does not exist. Fails if the content has another
     /// digest.
-    pub async fn pull_manifest_by_digest(
+    pub(crate) async fn pull_manifest_by_digest(
         &self,
         repository: &OciRepository,
         digest: Sha256Digest,
     ) -> Result<Option<PulledManifest>, OciError> {
         let reference = format!("sha256:{digest}");
         let manifest = self.pull_manifest(repository, &reference).await?;
+
         match manifest {
             Some(manifest) if manifest.digest != digest => Err(OciError::mismatch(
                 &repository_url(repository, &format!("manifests/{reference}")),
@@ -171,7 +146,7 @@ impl OciClient {
 
     /// The manifest with this tag or digest; `None` if it does not exist. The digest is not
     /// verified.
-    pub async fn pull_manifest(
+    pub(crate) async fn pull_manifest(
         &self,
         repository: &OciRepository,
         reference: &str,
@@ -181,6 +156,7 @@ impl OciClient {
             headers: vec![("accept", accept.join(", "))],
             ..self.request(Method::GET, repository, &format!("manifests/{reference}"))
         };
+
         let response = self
             .send_authenticated(OciRequest { max_size: MAX_MANIFEST_BYTES, ..oci_request })
             .await?;
@@ -189,6 +165,7 @@ impl OciClient {
             404 => return Ok(None),
             _ => return Err(OciError::from_response("to send a manifest", &response)),
         }
+
         let manifest = OciManifest::parse(&response.body);
         if let Err(error) = &manifest {
             tracing::info!(
@@ -196,21 +173,25 @@ impl OciClient {
                 RedactedUrl::new(&response.final_url)
             );
         }
-        let (digest, size) = (Sha256Digest::compute(&response.body), response.body.len() as u64);
+
+        let digest = Sha256Digest::compute(&response.body);
+        let size = response.body.len() as u64;
         let is_invalid = manifest.is_err();
         Ok(Some(PulledManifest { digest, size, manifest: manifest.ok().flatten(), is_invalid }))
     }
 
     /// Stores a manifest, under a tag if there is one. The blobs and manifests that it refers to
     /// must exist already.
-    pub async fn push_manifest(
+    pub(crate) async fn push_manifest(
         &self,
         repository: &OciRepository,
         tag: Option<&str>,
         manifest: &OciManifest,
     ) -> Result<PulledManifest, OciError> {
         let bytes = manifest.render();
-        let (digest, size) = (Sha256Digest::compute(&bytes), bytes.len() as u64);
+        let digest = Sha256Digest::compute(&bytes);
+        let size = bytes.len() as u64;
+
         let reference = tag.map_or_else(|| format!("sha256:{digest}"), str::to_owned);
         let media_type = manifest.artifact_type.media_type();
         let oci_request = OciRequest {
@@ -218,12 +199,14 @@ impl OciClient {
             content: RequestBody::Bytes(bytes.into()),
             ..self.request(Method::PUT, repository, &format!("manifests/{reference}"))
         };
+
         let mut attempts = 0;
         loop {
             let response = self.send_authenticated(oci_request.clone()).await?;
             if response.is_success() {
                 break;
             }
+
             let action = if manifest.artifact_type == ArtifactType::Provider {
                 "an index of OpenTofu's packages"
             } else {
@@ -239,12 +222,13 @@ impl OciClient {
                 return Err(error);
             }
         }
+
         let manifest = Some(manifest.clone());
         Ok(PulledManifest { digest, size, manifest, is_invalid: false })
     }
 
     /// Deletes a manifest with all its tags. A missing manifest is not an error.
-    pub async fn delete_manifest(
+    pub(crate) async fn delete_manifest(
         &self,
         repository: &OciRepository,
         digest: Sha256Digest,
@@ -252,6 +236,7 @@ impl OciClient {
         let oci_request =
             self.request(Method::DELETE, repository, &format!("manifests/sha256:{digest}"));
         let response = self.send_authenticated(oci_request).await?;
+
         if response.is_success() || response.status == 404 {
             return Ok(());
         }
@@ -296,17 +281,20 @@ impl OciClient {
     ) -> Result<Response, OciError> {
         let auth = self.cached_auth(oci_request.repository).await;
         let response = self.send(&oci_request, auth.as_ref()).await?;
+
         // Servers that the registry redirects to get no credentials.
         let is_registry_origin =
             is_same_origin(&repository_url(oci_request.repository, ""), &response.final_url);
         if response.status != 401 || !is_registry_origin {
             return Ok(response);
         }
+
         let auth = self.authenticate(oci_request.repository, &response, auth).await?;
         let response = self.send(&oci_request, Some(&auth)).await?;
         if response.status == 401 {
             return Err(self.unauthorized_error(oci_request.repository).await);
         }
+
         Ok(response)
     }
 
@@ -320,17 +308,20 @@ impl OciClient {
             is_same_origin(&repository_url(oci_request.repository, ""), &oci_request.url);
         let specified_by =
             if is_registry_origin { self.http.specified_by() } else { SpecifiedBy::ThirdParty };
-        let auth = auth.filter(|_| is_registry_origin);
+        let auth = if is_registry_origin { auth } else { None };
+
         let (url, bearer) = apply_auth(oci_request.url.clone(), auth);
-        let request = GetRequest {
+        let request = DocumentRequest {
             bearer,
             headers: oci_request.headers.clone(),
             retry: oci_request.retry,
-            ..GetRequest::new(url, oci_request.max_size)
+            ..DocumentRequest::new(url, oci_request.max_size)
         };
+
         let http = self.http.with_specified_by(specified_by);
         let mut response =
             http.send(oci_request.method.clone(), oci_request.content.clone(), &request).await?;
+
         if auth.is_some() && !response.is_success() {
             // The error may repeat the secret that was sent to the token server.
             if let Some(
@@ -341,6 +332,7 @@ impl OciClient {
                 response.body = secret.redact_bytes(response.body);
             }
         }
+
         Ok(response)
     }
 
@@ -367,6 +359,7 @@ impl OciClient {
         if let Some(cached) = cached.as_ref().filter(|cached| Some(*cached) != old.as_ref()) {
             return Ok(cached.clone());
         }
+
         let challenges = response.headers.iter().filter(|(name, _)| name == "www-authenticate");
         let mut challenges = challenges.filter_map(|(_, value)| Challenge::parse(value));
         let auth = match (challenges.next(), self.find_credential(repository).await?) {
@@ -385,6 +378,7 @@ impl OciClient {
         let Some(auth) = auth.filter(|auth| old.as_ref() != Some(auth)) else {
             return Err(self.unauthorized_error(repository).await);
         };
+
         *cached = Some(auth.clone());
         Ok(auth)
     }
@@ -403,18 +397,18 @@ impl OciClient {
     /// The error for a registry that rejects the credentials, or requires missing ones.
     async fn unauthorized_error(&self, repository: &OciRepository) -> OciError {
         let registry = repository.registry();
-        let log_in =
-            || format!("log in with `docker login {registry}` or `podman login {registry}`");
+        let log_in = format!("log in with `docker login {registry}` or `podman login {registry}`");
         let (problem, hint) = if self.http.denies_credentials(&repository_url(repository, "")) {
             (
                 "requires a login, which is sent only to registries that you specified",
                 allow_host_hint(registry),
             )
         } else if matches!(self.find_credential(repository).await, Ok(Some(_))) {
-            ("does not accept the login", log_in())
+            ("does not accept the login", log_in)
         } else {
-            ("requires a login", log_in())
+            ("requires a login", log_in)
         };
+
         let error = ExitCode::Authentication.error(format!("`{registry}` {problem}"));
         OciError::Unauthorized(error.hint(hint))
     }
@@ -435,9 +429,11 @@ impl OciClient {
             let hint = "logins are only sent over TLS; ask the operator of the registry to change its `realm`";
             return Err(ExitCode::Authentication.error(message).hint(hint).into());
         };
+
         let http = self.http.on_behalf_of(repository_url(repository, ""));
         let scope = scope.unwrap_or_else(|| format!("repository:{}:pull", repository.name()));
         let service = service.unwrap_or_default();
+
         let response = if let Some(OciCredential::Token { refresh: Some(refresh), .. }) =
             &credential
         {
@@ -466,10 +462,13 @@ impl OciClient {
             if let Some(OciCredential::Password { username, password }) = credential {
                 (url, _) = apply_auth(url, Some(&Authorization::Password { username, password }));
             }
-            let request =
-                GetRequest { retry: self.retry, ..GetRequest::new(url, MAX_TOKEN_RESPONSE_SIZE) };
+            let request = DocumentRequest {
+                retry: self.retry,
+                ..DocumentRequest::new(url, MAX_TOKEN_RESPONSE_SIZE)
+            };
             http.get(&request).await?
         };
+
         match response.status {
             200 => {
                 // The parser's error is dropped, because it could quote the token.
@@ -504,11 +503,6 @@ pub(super) fn repository_url(repository: &OciRepository, path: &str) -> Url {
 #[derive(Deserialize)]
 struct TagsResponse {
     tags: Option<Vec<String>>,
-}
-
-#[derive(Deserialize)]
-struct CatalogResponse {
-    repositories: Option<Vec<String>>,
 }
 
 #[derive(Deserialize)]

@@ -11,7 +11,7 @@ use crate::secret::RedactedUrl;
 
 /// Why a request to an OCI registry failed.
 #[derive(Debug, thiserror::Error)]
-pub enum OciError {
+pub(crate) enum OciError {
     #[error(transparent)]
     Http(#[from] HttpError),
     /// The registry requires a login, or does not accept the one that was sent.
@@ -49,13 +49,16 @@ impl OciError {
     /// The error that a response describes.
     pub(super) fn from_response(action: &'static str, response: &Response) -> Self {
         let body = json::from_slice::<ErrorResponse>(&response.body).ok();
-        let first = body.and_then(|it| it.errors.into_iter().next()).unwrap_or_default();
-        let (status, code, message) = (response.status, sanitize(&first.code), first.message);
-        let reason = match (code.as_str(), message.as_str()) {
+        let first = body.and_then(|body| body.errors.into_iter().next()).unwrap_or_default();
+
+        let status = response.status;
+        let code = sanitize(&first.code);
+        let reason = match (code.as_str(), first.message.as_str()) {
             ("", _) => format!("status {status}"),
             (code, "") => code.to_owned(),
             (code, message) => format!("{message} ({code})"),
         };
+
         Self::Rejected { action, reason: sanitize(&reason), code, status }
     }
 
@@ -72,15 +75,10 @@ impl OciError {
     }
 
     /// The error for a repository whose listing exceeds a limit.
-    pub fn too_large(repository: &OciRepository) -> Self {
+    pub(crate) fn too_large(repository: &OciRepository) -> Self {
         ExitCode::Remote
             .error(format!("the manifests of `{repository}` need too much memory"))
             .into()
-    }
-
-    /// Whether a blob download failed with 404.
-    pub fn is_not_found(&self) -> bool {
-        matches!(self, Self::Http(HttpError::UnexpectedStatus { status: 404, .. }))
     }
 }
 

@@ -42,7 +42,7 @@ pub(crate) const MAX_MANIFEST_BYTES: u64 = 4 << 20;
 
 /// The `artifactType` of a manifest: one of OpenTofu's three, or that of a mirror's own files.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum ArtifactType {
+pub(crate) enum ArtifactType {
     /// An index of a version's packages.
     Provider,
     /// The package for one platform.
@@ -65,11 +65,11 @@ impl ArtifactType {
     }
 
     fn parse(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|it| it.name() == name)
+        Self::ALL.into_iter().find(|kind| kind.name() == name)
     }
 
     /// The media type of a manifest of this type: an image index or an image manifest.
-    pub fn media_type(self) -> &'static str {
+    pub(crate) fn media_type(self) -> &'static str {
         match self {
             Self::Provider => "application/vnd.oci.image.index.v1+json",
             Self::Target | Self::Module | Self::File => {
@@ -82,49 +82,49 @@ impl ArtifactType {
 /// A reference from a manifest to a layer or to another manifest, by digest and size in bytes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "RawDescriptor", into = "RawDescriptor")]
-pub struct Descriptor {
-    pub media_type: String,
-    pub digest: Sha256Digest,
-    pub size: u64,
-    /// As written, because others may have added entries of their own.
+pub(crate) struct Descriptor {
+    pub(crate) media_type: String,
+    pub(crate) digest: Sha256Digest,
+    pub(crate) size: u64,
+    /// Kept as text, because other programs may add entries with types that we do not know.
     artifact_type: Option<String>,
-    pub platform: Option<Platform>,
+    pub(crate) platform: Option<Platform>,
     annotations: BTreeMap<String, String>,
     data: Option<Vec<u8>>,
 }
 
 /// An index or an image manifest.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct OciManifest {
-    pub artifact_type: ArtifactType,
+pub(crate) struct OciManifest {
+    pub(crate) artifact_type: ArtifactType,
     /// The `manifests` of an index, or the `layers` of an image manifest.
-    pub content: Vec<Descriptor>,
-    /// The tag for which it was made. Deleting a manifest deletes all its tags, so those with the
-    /// same content need manifests of their own.
-    pub tag: Option<String>,
+    pub(crate) content: Vec<Descriptor>,
+    /// The tag that this manifest was made for. Deleting a manifest deletes all its tags, so two
+    /// tags with the same content need different manifests.
+    pub(crate) tag: Option<String>,
 }
 
 impl Descriptor {
     /// A package with this digest.
-    pub fn package(digest: Sha256Digest, size: u64) -> Self {
+    pub(crate) fn package(digest: Sha256Digest, size: u64) -> Self {
         Self::new(ZIP_MEDIA_TYPE, digest, size)
     }
 
     /// A file of a mirror.
-    pub fn file(name: &str, digest: Sha256Digest, size: u64) -> Self {
+    pub(crate) fn file(name: &str, digest: Sha256Digest, size: u64) -> Self {
         let annotations = [(TITLE_ANNOTATION.to_owned(), name.to_owned())].into();
         Self { annotations, ..Self::new(FILE_MEDIA_TYPE, digest, size) }
     }
 
     /// Embeds the content, if it is small, so that readers need no further request.
     #[must_use]
-    pub fn with_data(self, bytes: &[u8]) -> Self {
+    pub(crate) fn with_data(self, bytes: &[u8]) -> Self {
         let data = (bytes.len() <= MAX_EMBEDDED_BYTES).then(|| bytes.to_owned());
         Self { data, ..self }
     }
 
     /// A version's package for one platform, in an index.
-    pub fn target((digest, size): (Sha256Digest, u64), platform: Platform) -> Self {
+    pub(crate) fn target((digest, size): (Sha256Digest, u64), platform: Platform) -> Self {
         let kind = ArtifactType::Target;
         Self {
             artifact_type: Some(kind.name().to_owned()),
@@ -134,30 +134,37 @@ impl Descriptor {
     }
 
     fn new(media_type: &str, digest: Sha256Digest, size: u64) -> Self {
-        let (media_type, annotations) = (media_type.to_owned(), BTreeMap::new());
-        let (artifact_type, platform, data) = (None, None, None);
-        Self { media_type, digest, size, artifact_type, platform, annotations, data }
+        Self {
+            media_type: media_type.to_owned(),
+            digest,
+            size,
+            artifact_type: None,
+            platform: None,
+            annotations: BTreeMap::new(),
+            data: None,
+        }
     }
 
-    pub fn is_package(&self) -> bool {
+    pub(crate) fn is_package(&self) -> bool {
         self.media_type == ZIP_MEDIA_TYPE
     }
 
     /// Whether an entry of an index is a package that OpenTofu sees.
-    pub fn is_target(&self) -> bool {
+    pub(crate) fn is_target(&self) -> bool {
         self.artifact_type.as_deref() == Some(ArtifactType::Target.name())
     }
 
     /// The name of a mirror's file.
-    pub fn name(&self) -> Option<&str> {
-        self.annotations
-            .get(TITLE_ANNOTATION)
-            .filter(|_| self.media_type == FILE_MEDIA_TYPE)
-            .map(String::as_str)
+    pub(crate) fn name(&self) -> Option<&str> {
+        if self.media_type != FILE_MEDIA_TYPE {
+            return None;
+        }
+
+        self.annotations.get(TITLE_ANNOTATION).map(String::as_str)
     }
 
     /// The embedded content.
-    pub fn data(&self) -> Option<&[u8]> {
+    pub(crate) fn data(&self) -> Option<&[u8]> {
         self.data.as_deref()
     }
 }
@@ -227,19 +234,24 @@ impl TryFrom<RawDescriptor> for Descriptor {
 
     fn try_from(raw: RawDescriptor) -> Result<Self, Self::Error> {
         let RawDescriptor { media_type, size, artifact_type, annotations, .. } = raw;
+
         let digest = raw.digest.strip_prefix("sha256:").and_then(|hex| hex.parse().ok());
         let digest = digest.ok_or("`digest` must be a SHA-256 digest")?;
+
         let data = raw.data.map(|text| STANDARD.decode(text).unwrap_or_default());
-        if data.as_ref().is_some_and(|it| Sha256Digest::compute(it) != digest) || raw.urls.is_some()
+        if data.as_ref().is_some_and(|bytes| Sha256Digest::compute(bytes) != digest)
+            || raw.urls.is_some()
         {
             return Err("`data` or `urls` may refer to content that differs from `digest`");
         }
+
         // OpenTofu skips entries for one version of an operating system.
-        let platform = raw.platform.filter(|it| it.os_version.is_empty());
-        let platform =
-            platform.and_then(|it| format!("{}_{}", it.os, it.architecture).parse().ok());
+        let platform = raw.platform.filter(|platform| platform.os_version.is_empty());
+        let platform = platform
+            .and_then(|platform| format!("{}_{}", platform.os, platform.architecture).parse().ok());
         let annotations =
             annotations.into_iter().filter(|(name, _)| name == TITLE_ANNOTATION).collect();
+
         Ok(Self { media_type, digest, size, artifact_type, platform, annotations, data })
     }
 }
@@ -248,33 +260,37 @@ impl From<Descriptor> for RawDescriptor {
     fn from(descriptor: Descriptor) -> Self {
         let Descriptor { media_type, digest, size, artifact_type, platform, annotations, data } =
             descriptor;
-        let platform = platform.map(|it| RawPlatform {
-            os: it.os().to_owned(),
-            architecture: it.arch().to_owned(),
+        let platform = platform.map(|platform| RawPlatform {
+            os: platform.os().to_owned(),
+            architecture: platform.arch().to_owned(),
             os_version: String::new(),
         });
-        let (digest, data) = (format!("sha256:{digest}"), data.map(|it| STANDARD.encode(it)));
+        let digest = format!("sha256:{digest}");
+        let data = data.map(|bytes| STANDARD.encode(bytes));
+
         Self { media_type, digest, size, artifact_type, platform, annotations, data, urls: None }
     }
 }
 
 impl OciManifest {
     /// Reads a manifest; `None` if it is of another kind, such as a container image.
-    pub fn parse(document: &[u8]) -> Result<Option<Self>, JsonError> {
+    pub(crate) fn parse(document: &[u8]) -> Result<Option<Self>, JsonError> {
         let ManifestHeader { media_type, artifact_type } = json::from_slice(document)?;
         let kind = artifact_type.as_deref().and_then(ArtifactType::parse);
-        let Some(artifact_type) = kind.filter(|it| media_type.as_deref() == Some(it.media_type()))
+        let Some(artifact_type) =
+            kind.filter(|kind| media_type.as_deref() == Some(kind.media_type()))
         else {
             return Ok(None);
         };
+
         let RawManifest { manifests, layers, annotations, .. } = json::from_slice(document)?;
         let content = if artifact_type == ArtifactType::Provider { manifests } else { layers };
-        let tag = annotations.and_then(|mut it| it.remove(VERSION_ANNOTATION));
+        let tag = annotations.and_then(|mut annotations| annotations.remove(VERSION_ANNOTATION));
         Ok(Some(Self { artifact_type, content: content.unwrap_or_default(), tag }))
     }
 
     /// Compact JSON with sorted keys, so that equal manifests have equal digests.
-    pub fn render(&self) -> Vec<u8> {
+    pub(crate) fn render(&self) -> Vec<u8> {
         let mut raw = RawManifest {
             schema_version: 2,
             media_type: self.artifact_type.media_type().to_owned(),
@@ -282,32 +298,25 @@ impl OciManifest {
             annotations: self.tag.clone().map(|tag| [(VERSION_ANNOTATION.to_owned(), tag)].into()),
             ..RawManifest::default()
         };
+
         if self.artifact_type == ArtifactType::Provider {
             raw.manifests = Some(self.content.clone());
         } else {
-            let (digest, size) = (Sha256Digest::compute(EMPTY_CONFIG), EMPTY_CONFIG.len() as u64);
+            let digest = Sha256Digest::compute(EMPTY_CONFIG);
+            let size = EMPTY_CONFIG.len() as u64;
             raw.config =
                 Some(Descriptor::new(EMPTY_MEDIA_TYPE, digest, size).with_data(EMPTY_CONFIG));
             raw.layers = Some(self.content.clone());
         }
+
         serde_json::json!(raw).to_string().into_bytes()
     }
 
-    /// Whether OpenTofu finds a package in the manifest or index.
-    pub fn is_usable(&self) -> bool {
-        if self.artifact_type != ArtifactType::Provider {
-            return self.package().is_some();
-        }
-        let media_type = ArtifactType::Target.media_type();
-        let mut targets = self.content.iter().filter(|it| it.is_target()).peekable();
-        targets.peek().is_some()
-            && targets.all(|it| it.platform.is_some() && it.media_type == media_type)
-    }
-
     /// The only package; `None` if OpenTofu refuses the manifest.
-    pub fn package(&self) -> Option<&Descriptor> {
-        let mut packages = self.content.iter().filter(|it| it.is_package());
-        packages.next().filter(|_| packages.next().is_none())
+    pub(crate) fn package(&self) -> Option<&Descriptor> {
+        let mut packages = self.content.iter().filter(|layer| layer.is_package());
+        let package = packages.next()?;
+        packages.next().is_none().then_some(package)
     }
 }
 
@@ -316,12 +325,12 @@ mod tests {
     use super::*;
 
     fn manifest() -> OciManifest {
-        let record =
+        let file =
             Descriptor::file("x.json", Sha256Digest::compute(b"record"), 6).with_data(b"record");
         let package = Descriptor::package(Sha256Digest::compute(b"zip"), 3);
         OciManifest {
             artifact_type: ArtifactType::Target,
-            content: vec![package, record],
+            content: vec![package, file],
             tag: Some("x".to_owned()),
         }
     }
@@ -332,6 +341,7 @@ mod tests {
             Descriptor::target((Sha256Digest::compute(b"{}"), 2), "linux_amd64".parse().unwrap());
         let index =
             OciManifest { artifact_type: ArtifactType::Provider, content: vec![target], tag: None };
+
         for manifest in [manifest(), index] {
             assert_eq!(OciManifest::parse(&manifest.render()).unwrap().unwrap(), manifest);
         }
@@ -352,6 +362,7 @@ mod tests {
     fn second_package_and_duplicate_keys_are_rejected() {
         let mut manifest = manifest();
         let text = String::from_utf8(manifest.render()).unwrap();
+
         for (name, doubled) in [
             ("\"layers\"", "\"Layers\":[],\"layers\""),
             ("\"artifactType\"", "\"artifactType\":null,\"artifactType\""),
@@ -360,6 +371,7 @@ mod tests {
             let doubled = text.replacen(name, doubled, 1);
             assert!(OciManifest::parse(doubled.as_bytes()).is_err(), "{doubled}");
         }
+
         manifest.content.push(manifest.content[0].clone());
         assert_eq!(manifest.package(), None);
     }
@@ -367,9 +379,11 @@ mod tests {
     #[test]
     fn embedded_data_must_match_the_layer_digest() {
         let text = String::from_utf8(manifest().render()).unwrap();
+
         let forged = text.replace(&STANDARD.encode("record"), &STANDARD.encode("forged"));
         assert_ne!(text, forged);
         assert!(OciManifest::parse(forged.as_bytes()).is_err());
+
         let with_urls = text.replace("\"size\"", "\"urls\":[],\"size\"");
         assert!(OciManifest::parse(with_urls.as_bytes()).is_err());
     }

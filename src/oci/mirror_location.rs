@@ -44,17 +44,20 @@ impl FromStr for OciMirrorLocation {
         let invalid = || OciNameError::NotARepository(redact_url(text));
         let text = text.strip_suffix('/').unwrap_or(text);
         let location = text.strip_prefix(SCHEME).ok_or_else(invalid)?;
+
         let (template, prefix) = match location.split_once("${") {
             Some((start, _)) => {
                 (location.to_owned(), start.rsplit_once('/').ok_or_else(invalid)?.0)
             }
             None => (format!("{location}/${{hostname}}/${{namespace}}/${{type}}"), location),
         };
+
         let catalogs = format!("{prefix}/{CATALOGS}").parse()?;
         let template = RepositoryTemplate::parse(&template, false)?;
         if !template.is_unambiguous() {
             return Err(OciNameError::AmbiguousTemplate(text.to_owned()));
         }
+
         Ok(Self { text: text.to_owned(), catalogs, template })
     }
 }

@@ -29,6 +29,7 @@ use crate::signature::VerifiedChecksums;
 /// The checksums that a package must match, by the kind of its source.
 #[derive(Debug, Clone, Copy)]
 pub enum PackageExpectation<'a> {
+    /// The digests in a registry's package metadata and in SHA256SUMS.
     Registry(RegistryExpectation<'a>),
     /// The hashes that a network mirror lists, possibly none.
     Mirror(&'a [PackageHash]),
@@ -45,18 +46,21 @@ pub struct RegistryExpectation<'a> {
     pub listed: &'a Result<Sha256Digest, ShasumsError>,
     /// The `shasum` from the metadata.
     pub announced: Sha256Digest,
+    /// The hashes and size that an OpenTofu registry adds (facts/providers 2.12).
     pub reported: ReportedEntry<'a>,
 }
 
-/// What `packages`, OpenTofu's addition to the registry metadata (facts 2.12), states about one
-/// platform.
+/// What `packages`, OpenTofu's addition to the registry metadata (facts/providers 2.12), states
+/// about one platform.
 #[derive(Debug, Clone, Copy)]
 pub enum ReportedEntry<'a> {
     /// `packages` is missing or empty.
     Nothing,
     /// `packages` lacks this platform.
     OtherPlatforms,
+    /// `packages` has an entry for this platform.
     Package {
+        /// Of any scheme. The publisher's signature does not cover them.
         hashes: &'a [PackageHash],
         /// Unchecked; may be negative.
         size: i64,
@@ -65,6 +69,7 @@ pub enum ReportedEntry<'a> {
 
 /// A package does not match the checksums of its source, or these contradict each other.
 #[derive(Debug, thiserror::Error)]
+#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum AuthenticationError {
     #[error("`packages` in the registry's response lacks this platform")]
     PlatformNotReported,
@@ -124,6 +129,11 @@ impl Classify for AuthenticationError {
 
 /// Checks a package against all checksums and sizes from its source. Blocks if an `h1:` hash has to
 /// be computed.
+///
+/// # Errors
+///
+/// Fails if a digest, hash or size differs from `expectation`, the source's documents omit the
+/// package or contradict each other, or the archive cannot be hashed.
 pub fn authenticate(
     package: FetchedPackage,
     expectation: PackageExpectation<'_>,
@@ -148,16 +158,17 @@ pub(crate) fn authenticate_with_h1(
 impl RegistryExpectation<'_> {
     /// Checks that the registry's metadata is consistent, and returns the verdict for an archive
     /// that matches it. Does not need the archive.
-    pub fn verdict(&self) -> Result<Verdict, AuthenticationError> {
+    pub(crate) fn verdict(&self) -> Result<Verdict, AuthenticationError> {
         let announced = self.announced;
         self.reported_size()?;
         check_reported(self.reported, announced)?;
-        match self.listed.clone()? {
-            listed if listed != announced => {
-                Err(AuthenticationError::ChecksumsDisagree { listed, announced })
-            }
-            _ => Ok(self.shasums.verdict()),
+
+        let listed = self.listed.clone()?;
+        if listed != announced {
+            return Err(AuthenticationError::ChecksumsDisagree { listed, announced });
         }
+
+        Ok(self.shasums.verdict())
     }
 
     fn reported_size(&self) -> Result<Option<u64>, AuthenticationError> {
@@ -166,6 +177,7 @@ impl RegistryExpectation<'_> {
             ReportedEntry::OtherPlatforms => return Err(AuthenticationError::PlatformNotReported),
             ReportedEntry::Package { size, .. } => size,
         };
+
         let positive = u64::try_from(size).ok().filter(|size| *size > 0);
         positive.map(Some).ok_or(AuthenticationError::ReportedSize(size))
     }
@@ -176,11 +188,11 @@ fn check_registry(
     registry: &RegistryExpectation<'_>,
 ) -> Result<Verdict, AuthenticationError> {
     let verdict = registry.verdict()?;
-    match registry.reported_size()? {
-        Some(expected) if package.size != expected => {
-            return Err(AuthenticationError::Size { got: package.size, expected });
-        }
-        Some(_) | None => {}
+
+    if let Some(expected) = registry.reported_size()?
+        && package.size != expected
+    {
+        return Err(AuthenticationError::Size { got: package.size, expected });
     }
     if package.digest != registry.announced {
         return Err(AuthenticationError::Digest {
@@ -188,10 +200,11 @@ fn check_registry(
             expected: registry.announced,
         });
     }
+
     Ok(verdict)
 }
 
-/// Checks `packages` (facts 2.12). Like `tofu`, this does not compare a reported `h1:`.
+/// Checks `packages` (facts/providers 2.12). Like `tofu`, this does not compare a reported `h1:`.
 fn check_reported(
     reported: ReportedEntry<'_>,
     announced: Sha256Digest,
@@ -199,11 +212,13 @@ fn check_reported(
     let ReportedEntry::Package { hashes, .. } = reported else {
         return Ok(());
     };
+
     let announced = PackageHash::zh(announced);
     let mut zh_hashes = hashes.iter().filter(|hash| hash.scheme() == HashScheme::Zh).peekable();
     if zh_hashes.peek().is_none() {
         return Err(AuthenticationError::NoReportedHash);
     }
+
     match zh_hashes.find(|hash| **hash != announced) {
         Some(reported) => {
             Err(AuthenticationError::ReportedHash { reported: reported.clone(), announced })
@@ -212,7 +227,8 @@ fn check_reported(
     }
 }
 
-/// One matching hash suffices (facts 8.7). The `h1:` is computed only if no `zh:` matches.
+/// One matching hash suffices (facts/providers 8.7). The `h1:` is computed only if no `zh:`
+/// matches.
 fn check_mirror(
     package: &FetchedPackage,
     hashes: &[PackageHash],
@@ -221,16 +237,19 @@ fn check_mirror(
     if hashes.is_empty() {
         return Ok(Verdict::Unauthenticated);
     }
+
     let has_scheme = |scheme| hashes.iter().any(|hash| hash.scheme() == scheme);
     if !has_scheme(HashScheme::Zh) && !has_scheme(HashScheme::H1) {
         return Err(AuthenticationError::NoKnownScheme(hashes.to_vec()));
     }
+
     let mut got = vec![PackageHash::zh(package.digest)];
     if !hashes.contains(&got[0]) && has_scheme(HashScheme::H1) {
         got.push(
             get_or_compute_h1(h1_zip, &package.path).map_err(AuthenticationError::Archive)?.clone(),
         );
     }
+
     if got.iter().any(|hash| hashes.contains(hash)) {
         return Ok(Verdict::Checksum);
     }

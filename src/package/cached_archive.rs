@@ -29,22 +29,22 @@ use crate::signature::Verdict;
 
 /// The cache's metadata for an archive, not yet checked against the file.
 #[derive(Debug, Clone)]
-pub struct CachedArchive {
-    pub path: PathBuf,
-    pub digest: Sha256Digest,
+pub(crate) struct CachedArchive {
+    pub(crate) path: PathBuf,
+    pub(crate) digest: Sha256Digest,
     /// The file's fingerprint, recorded together with the digest, if any.
-    pub stamp: Option<FileFingerprint>,
+    pub(crate) fingerprint: Option<FileFingerprint>,
     /// The hashes of the archive and its unpacked directory, for the provider type it was unpacked
     /// for.
-    pub content_hashes: Option<ContentHashes>,
+    pub(crate) content_hashes: Option<ContentHashes>,
 }
 
 /// The cached result of verifying a package.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct CachedVerification {
     /// The verdict at that time.
-    pub verdict: Verdict,
-    pub published: PublishedHashes,
+    pub(crate) verdict: Verdict,
+    pub(crate) published: PublishedHashes,
 }
 
 impl CachedVerification {
@@ -54,14 +54,20 @@ impl CachedVerification {
         now: SystemTime,
         revoked: &BTreeSet<String>,
     ) -> Option<Verdict> {
-        let (
-            Verdict::Signed { key_id, expired },
-            TrustSource::Key(signer) | TrustSource::MirrorKey(signer),
-        ) = (&self.verdict, &self.published.trust_source)
+        let Verdict::Signed { key_id, expired } = &self.verdict else {
+            return Some(self.verdict.clone());
+        };
+        let (TrustSource::Key(signer) | TrustSource::MirrorKey(signer)) =
+            &self.published.trust_source
         else {
             return Some(self.verdict.clone());
         };
-        (!revoked.contains(&signer.fingerprint)).then(|| Verdict::Signed {
+
+        if revoked.contains(&signer.fingerprint) {
+            return None;
+        }
+
+        Some(Verdict::Signed {
             key_id: key_id.clone(),
             expired: *expired || signer.expires.is_some_and(|end| end < unix_seconds(now)),
         })
@@ -82,7 +88,7 @@ pub(crate) fn unix_seconds(time: SystemTime) -> u64 {
 
 /// How closely to check an archive.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum CheckLevel {
+pub(crate) enum CheckLevel {
     /// A matching file fingerprint suffices; without one the bytes are read.
     Metadata,
     /// The bytes are always read.
@@ -91,54 +97,64 @@ pub enum CheckLevel {
 
 /// An archive on disk that matches its recorded digest. It is not yet tied to a package.
 #[derive(Debug, Clone)]
-pub struct IntactArchive {
+pub(crate) struct IntactArchive {
     path: PathBuf,
     digest: Sha256Digest,
-    stamp: FileFingerprint,
+    fingerprint: FileFingerprint,
     content_hashes: Option<ContentHashes>,
 }
 
 impl IntactArchive {
     /// Checks the file against the cache's metadata; `None` if the file is missing or has another
     /// digest. Blocks, and may read the whole file.
-    pub fn check(cached: CachedArchive, level: CheckLevel) -> Result<Option<Self>, DiskError> {
+    pub(crate) fn check(
+        cached: CachedArchive,
+        level: CheckLevel,
+    ) -> Result<Option<Self>, DiskError> {
         if cached.path.symlink_metadata().is_err() {
             return Ok(None);
         }
-        let stamp = FileFingerprint::read(&cached.path)?;
-        let is_unchanged = level == CheckLevel::Metadata && cached.stamp == Some(stamp);
+
+        let fingerprint = FileFingerprint::read(&cached.path)?;
+        let is_unchanged = level == CheckLevel::Metadata && cached.fingerprint == Some(fingerprint);
         if !is_unchanged && fs::sha256_file(&cached.path)? != cached.digest {
             return Ok(None);
         }
+
         Ok(Some(Self {
             path: cached.path,
             digest: cached.digest,
-            stamp,
+            fingerprint,
             content_hashes: cached.content_hashes,
         }))
     }
 
     /// The fingerprint of the file when it was checked.
-    pub fn stamp(&self) -> FileFingerprint {
-        self.stamp
+    pub(crate) fn fingerprint(&self) -> FileFingerprint {
+        self.fingerprint
     }
 
     /// Copies the archive to a new file, for destinations that must not share the cache's file.
     /// Returns `None` if `level` finds that the bytes changed since the check. Blocks.
-    pub fn copy_into(self, file: &TempFile, level: CheckLevel) -> Result<Option<Self>, DiskError> {
+    pub(crate) fn copy_into(
+        self,
+        file: &TempFile,
+        level: CheckLevel,
+    ) -> Result<Option<Self>, DiskError> {
         fs::copy_into(&self.path, file)?;
         if level == CheckLevel::Content && fs::sha256_file(file.path())? != self.digest {
             return Ok(None);
         }
+
         Ok(Some(Self {
             path: file.path().to_owned(),
-            stamp: FileFingerprint::read(file.path())?,
+            fingerprint: FileFingerprint::read(file.path())?,
             ..self
         }))
     }
 
     /// Checks the archive against the source's checksums for package `id`, as after a download.
-    pub fn authenticate(
+    pub(crate) fn authenticate(
         self,
         id: &PackageId,
         expectation: PackageExpectation<'_>,
@@ -149,15 +165,15 @@ impl IntactArchive {
     }
 
     /// Adds the cached content hashes to `package` if it has the same bytes as this archive.
-    pub fn attach_content_hashes(self, package: VerifiedPackage) -> VerifiedPackage {
+    pub(crate) fn attach_content_hashes(self, package: VerifiedPackage) -> VerifiedPackage {
         let is_same = package.digest() == self.digest;
         let (_, hashes) = self.into_package(package.id());
-        package.with_content_hashes(hashes.filter(|_| is_same))
+        package.with_content_hashes(if is_same { hashes } else { None })
     }
 
     /// Accepts the archive as package `id` if the lock file has one of the archive's hashes for it;
     /// otherwise returns `None`. `verdict` is today's verdict for this package with these bytes.
-    pub fn verify_locked(
+    pub(crate) fn verify_locked(
         self,
         id: &PackageId,
         verdict: Verdict,
@@ -167,8 +183,13 @@ impl IntactArchive {
         let zh = PackageHash::zh(package.digest);
         let h1_hashes = hashes.iter().flat_map(|hashes| [&hashes.h1_zip, &hashes.h1_directory]);
         let is_locked = std::iter::once(&zh).chain(h1_hashes).any(|hash| locked.contains(hash));
+
+        if !is_locked {
+            return None;
+        }
+
         let cell = h1_cell(hashes.as_ref());
-        is_locked.then(|| VerifiedPackage::new(package, verdict, cell).with_content_hashes(hashes))
+        Some(VerifiedPackage::new(package, verdict, cell).with_content_hashes(hashes))
     }
 
     /// The archive as package `id`, with the cached content hashes if the provider type is the
@@ -178,7 +199,7 @@ impl IntactArchive {
             id: id.clone(),
             path: self.path,
             digest: self.digest,
-            size: self.stamp.size,
+            size: self.fingerprint.size,
         };
         let hashes = self.content_hashes.filter(|hashes| hashes.ty == id.addr.ty());
         (package, hashes)
@@ -207,12 +228,13 @@ mod tests {
         text.parse().unwrap()
     }
 
-    fn cached_archive(root: &tempfile::TempDir, stamped: bool) -> CachedArchive {
+    fn cached_archive(root: &tempfile::TempDir, has_fingerprint: bool) -> CachedArchive {
         let path = root.path().join("archive");
         std::fs::write(&path, "bytes").unwrap();
+
         CachedArchive {
             digest: fs::sha256_file(&path).unwrap(),
-            stamp: stamped.then(|| FileFingerprint::read(&path).unwrap()),
+            fingerprint: has_fingerprint.then(|| FileFingerprint::read(&path).unwrap()),
             content_hashes: Some(ContentHashes {
                 ty: "net".to_owned(),
                 h1_zip: hash("h1:zip"),
@@ -227,11 +249,15 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let cached = cached_archive(&root, true);
         let check = |level| IntactArchive::check(cached.clone(), level).unwrap();
+
         assert!(check(CheckLevel::Metadata).is_some() && check(CheckLevel::Content).is_some());
+
         std::fs::write(&cached.path, "other bytes").unwrap();
         assert!(check(CheckLevel::Metadata).is_none() && check(CheckLevel::Content).is_none());
+
         std::fs::write(&cached.path, "bytes").unwrap();
         assert!(check(CheckLevel::Metadata).is_some(), "the digest is right");
+
         std::fs::remove_file(&cached.path).unwrap();
         assert!(check(CheckLevel::Metadata).is_none());
     }
@@ -250,10 +276,12 @@ mod tests {
                 ..PublishedHashes::default()
             },
         };
+
         let none = BTreeSet::new();
         let cached = verification("0123456789ABCDEF");
         assert_eq!(cached.verdict_at(at(9), &none), Some(signed(false)));
         assert_eq!(cached.verdict_at(at(11), &none), Some(signed(true)));
+
         let revoked = BTreeSet::from(["0123456789ABCDEF".to_owned()]);
         assert_eq!(cached.verdict_at(at(9), &revoked), None);
         assert!(verification("01").verdict_at(at(9), &revoked).is_some());
@@ -267,6 +295,7 @@ mod tests {
         };
         let key = TrustSource::Key(SignerIdentity { fingerprint: String::new(), expires: None });
         let by_strength = [TrustSource::Mirror, TrustSource::Registry, key].map(verification);
+
         for (index, old) in by_strength.iter().enumerate() {
             let replacing = by_strength.iter().filter(|new| new.replaces(old)).count();
             assert_eq!(replacing, 3 - index);
@@ -283,11 +312,13 @@ mod tests {
             let archive = archive.unwrap();
             archive.verify_locked(&id(addr), Verdict::Checksum, locked).is_some()
         };
+
         assert!(!is_accepted(&[], "example.com/acme/net"));
         assert!(!is_accepted(&[hash("h1:other")], "example.com/acme/net"));
         for matching in [zh.clone(), hash("h1:zip"), hash("h1:directory")] {
             assert!(is_accepted(&[hash("h1:x"), matching], "example.com/acme/net"));
         }
+
         // The contents known for another type do not count.
         assert!(!is_accepted(&[hash("h1:directory")], "example.com/acme/dns"));
         assert!(is_accepted(&[zh], "example.com/acme/dns"));

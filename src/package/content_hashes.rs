@@ -6,18 +6,18 @@ use crate::archive::PackageContents;
 
 /// The `h1:` hashes of an archive whose contents were validated for one provider type.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ContentHashes {
+pub(crate) struct ContentHashes {
     /// The provider type, e.g. `aws`.
-    pub ty: String,
+    pub(crate) ty: String,
     /// The hash of the archive's entries, including directories.
-    pub h1_zip: PackageHash,
+    pub(crate) h1_zip: PackageHash,
     /// The hash of the unpacked files.
-    pub h1_directory: PackageHash,
+    pub(crate) h1_directory: PackageHash,
 }
 
 impl ContentHashes {
     /// The hashes of contents that are valid for a provider of type `ty`.
-    pub fn new(ty: &str, contents: &PackageContents) -> Self {
+    pub(crate) fn new(ty: &str, contents: &PackageContents) -> Self {
         Self {
             ty: ty.to_owned(),
             h1_zip: contents.h1_zip.clone(),

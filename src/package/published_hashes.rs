@@ -5,15 +5,15 @@ use crate::hash::PackageHash;
 /// Hashes that were published with a package, grouped by how far they are trusted once the package
 /// is verified (facts/providers 3.11).
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct PublishedHashes {
-    pub trust_source: TrustSource,
+pub(crate) struct PublishedHashes {
+    pub(crate) trust_source: TrustSource,
     /// The `zh:` hashes of all platforms in a signed document. Empty without a signature.
-    pub signed: Vec<PackageHash>,
+    pub(crate) signed: Vec<PackageHash>,
     /// Listed hashes. OpenTofu locks those that match the package.
-    pub listed: Vec<PackageHash>,
+    pub(crate) listed: Vec<PackageHash>,
     /// Hashes that OpenTofu locks without comparing them: those that its own registry reports for
     /// all platforms, and those of a mirror with `trust_all_hashes`.
-    pub trusted: Vec<PackageHash>,
+    pub(crate) trusted: Vec<PackageHash>,
 }
 
 /// What authenticates a package, from weakest to strongest.
@@ -35,13 +35,13 @@ pub enum TrustSource {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SignerIdentity {
     /// The fingerprint of the primary key, in upper-case hex digits.
-    pub fingerprint: String,
+    pub(crate) fingerprint: String,
     /// When the key expires, in seconds since 1970, if it does.
-    pub expires: Option<u64>,
+    pub(crate) expires: Option<u64>,
 }
 
 impl TrustSource {
-    pub fn is_weaker_than(&self, other: &Self) -> bool {
+    pub(crate) fn is_weaker_than(&self, other: &Self) -> bool {
         self.strength() < other.strength()
     }
 
@@ -59,7 +59,7 @@ impl PublishedHashes {
     /// Drops the hashes that only a mirror's users trust, so that the rest can be shared with other
     /// projects.
     #[must_use]
-    pub fn for_all_projects(self) -> Self {
+    pub(crate) fn for_all_projects(self) -> Self {
         match self.trust_source {
             TrustSource::Mirror | TrustSource::MirrorKey(_) => {
                 Self { signed: Vec::new(), trusted: Vec::new(), ..self }

@@ -2,7 +2,7 @@
 //! (facts/providers 6.6).
 //!
 //! Only a lock file can verify one, and only by its `h1:`, since no other hash of a directory
-//! can be computed (facts 3.12, 4.2).
+//! can be computed (facts/providers 3.12, 4.2).
 
 use std::path::{Path, PathBuf};
 
@@ -18,7 +18,7 @@ use crate::package::verified::LockMatch;
 /// An unpacked package that contains its plugin and whose hash is known. Only
 /// [`UnpackedPackage::open`] creates one.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct UnpackedPackage {
+pub(crate) struct UnpackedPackage {
     id: PackageId,
     path: PathBuf,
     h1: PackageHash,
@@ -27,34 +27,36 @@ pub struct UnpackedPackage {
 impl UnpackedPackage {
     /// Accepts the directory `path` for package `id` if it contains the plugin. Blocks, and reads
     /// all files.
-    pub fn open(id: PackageId, path: PathBuf) -> Result<Self, Diagnostic> {
+    pub(crate) fn open(id: PackageId, path: PathBuf) -> Result<Self, Diagnostic> {
         if find_plugin(&path, id.addr.ty())?.is_none() {
-            let (dir, ty) = (path.user_display(), id.addr.ty());
+            let dir = path.user_display();
+            let ty = id.addr.ty();
             return Err(ExitCode::Verification
                 .error(format!("`{dir}` has no executable named `terraform-provider-{ty}`"))
                 .hint(format!(
                     "put the package's files directly into `{dir}`, or remove that directory"
                 )));
         }
+
         let h1 = hash_directory(&path)?;
         Ok(Self { id, path, h1 })
     }
 
-    pub fn id(&self) -> &PackageId {
+    pub(crate) fn id(&self) -> &PackageId {
         &self.id
     }
 
-    pub fn path(&self) -> &Path {
+    pub(crate) fn path(&self) -> &Path {
         &self.path
     }
 
-    pub fn h1(&self) -> &PackageHash {
+    pub(crate) fn h1(&self) -> &PackageHash {
         &self.h1
     }
 
     /// Compares the directory with the hashes that a lock file holds for this version. `zh:` hashes
     /// are hashes of archives. They are ignored.
-    pub fn matches_any(&self, locked: &[PackageHash]) -> LockMatch {
+    pub(crate) fn matches_any(&self, locked: &[PackageHash]) -> LockMatch {
         if locked.contains(&self.h1) {
             return LockMatch::Matches;
         }
@@ -92,8 +94,10 @@ mod tests {
             std::fs::write(root.path().join(name), "").unwrap();
         }
         std::fs::create_dir(root.path().join("terraform-provider-net")).unwrap();
+
         let error = open().unwrap_err();
         assert!(error.to_string().contains("has no executable"));
+
         std::fs::write(root.path().join("terraform-provider-net_v1.0.0"), "").unwrap();
         assert!(open().is_ok());
     }
@@ -104,6 +108,7 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         std::fs::write(root.path().join("terraform-provider-net"), "").unwrap();
         std::os::unix::fs::symlink("/", root.path().join("link")).unwrap();
+
         let error = UnpackedPackage::open(id(), root.path().to_owned());
         assert!(error.unwrap_err().to_string().ends_with("is not a regular file"));
     }
@@ -116,6 +121,7 @@ mod tests {
         let hash = |text: &str| text.parse::<PackageHash>().unwrap();
         let h1 = package.h1().clone();
         let differs = LockMatch::Mismatch { got: vec![h1.clone()] };
+
         for (locked, expected) in [
             (vec![], LockMatch::NothingToCompare),
             (vec![hash("zh:00"), hash("h7:x")], LockMatch::NothingToCompare),

@@ -16,7 +16,9 @@ use crate::signature::Verdict;
 pub struct FetchedPackage {
     /// The package that the archive claims to be.
     pub id: PackageId,
+    /// The zip file, which must not change after it was hashed.
     pub path: PathBuf,
+    /// Of the whole zip file.
     pub digest: Sha256Digest,
     /// In bytes.
     pub size: u64,
@@ -37,7 +39,7 @@ pub struct VerifiedPackage {
 
 /// How a package compares with the hashes that a lock file has for it (facts/providers 3.12).
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum LockMatch {
+pub(crate) enum LockMatch {
     /// At least one hash matches.
     Matches,
     /// The lock file has no hash of a known scheme.
@@ -66,81 +68,81 @@ impl VerifiedPackage {
 
     /// Attaches the contents that were read during the download.
     #[must_use]
-    pub fn with_streamed(self, streamed: Option<StreamedContents>) -> Self {
+    pub(crate) fn with_streamed(self, streamed: Option<StreamedContents>) -> Self {
         Self { streamed: streamed.map(Arc::new), ..self }
-    }
-
-    /// The content hashes from the cache, if it had them.
-    pub fn content_hashes(&self) -> Option<&ContentHashes> {
-        self.content_hashes.as_ref()
     }
 
     /// The hashes of an archive that [`unpack`] would accept. [`inspect`]s the archive unless they
     /// are cached.
-    pub fn content_hashes_or_inspect(&self) -> Result<ContentHashes, ArchiveError> {
+    pub(crate) fn content_hashes_or_inspect(&self) -> Result<ContentHashes, ArchiveError> {
         match &self.content_hashes {
             Some(hashes) => Ok(hashes.clone()),
             None => Ok(ContentHashes::new(self.id().addr.ty(), &self.inspect()?)),
         }
     }
 
-    pub fn id(&self) -> &PackageId {
+    pub(crate) fn id(&self) -> &PackageId {
         &self.package.id
     }
 
-    pub fn path(&self) -> &Path {
+    pub(crate) fn path(&self) -> &Path {
         &self.package.path
     }
 
-    pub fn digest(&self) -> Sha256Digest {
+    pub(crate) fn digest(&self) -> Sha256Digest {
         self.package.digest
     }
 
     /// In bytes.
-    pub fn size(&self) -> u64 {
+    pub(crate) fn size(&self) -> u64 {
         self.package.size
     }
 
-    pub fn verdict(&self) -> &Verdict {
+    pub(crate) fn verdict(&self) -> &Verdict {
         &self.verdict
     }
 
     /// The known hashes of the archive: always `zh:`, and `h1:` once it has been computed.
-    pub fn hashes(&self) -> Vec<PackageHash> {
+    pub(crate) fn hashes(&self) -> Vec<PackageHash> {
         let zh = PackageHash::zh(self.digest());
         std::iter::once(zh).chain(self.h1_zip.get().cloned()).collect()
     }
 
     /// The `h1:` hash of the archive, computed on first use.
-    pub fn h1_zip(&self) -> Result<&PackageHash, ArchiveError> {
+    pub(crate) fn h1_zip(&self) -> Result<&PackageHash, ArchiveError> {
         get_or_compute_h1(&self.h1_zip, self.path())
     }
 
     /// [`inspect`]s the archive, unless that was done during the download, and keeps its `h1:`
     /// hash.
-    pub fn inspect(&self) -> Result<PackageContents, ArchiveError> {
+    pub(crate) fn inspect(&self) -> Result<PackageContents, ArchiveError> {
         let contents = match &self.streamed {
             Some(streamed) => streamed.contents().clone(),
             None => inspect(self.path(), self.id().addr.ty())?,
         };
+
         self.cache_h1(&contents);
         Ok(contents)
     }
 
     /// [`unpack`]s the archive into an empty or missing directory, unless that was done during the
     /// download, and keeps its `h1:` hash.
-    pub fn unpack(&self, dest: &RootedPath) -> Result<PackageContents, ArchiveError> {
-        let streamed = self.streamed.as_ref().map(|it| it.move_to(dest)).transpose()?.flatten();
+    pub(crate) fn unpack(&self, dest: &RootedPath) -> Result<PackageContents, ArchiveError> {
+        let streamed = match &self.streamed {
+            Some(streamed) => streamed.move_to(dest)?,
+            None => None,
+        };
         let contents = match streamed {
             Some(contents) => contents.clone(),
             None => unpack(self.path(), dest, self.id().addr.ty())?,
         };
+
         self.cache_h1(&contents);
         Ok(contents)
     }
 
     /// Compares the archive with the hashes that a lock file has for this version.
-    pub fn matches_any(&self, locked: &[PackageHash]) -> Result<LockMatch, ArchiveError> {
+    pub(crate) fn matches_any(&self, locked: &[PackageHash]) -> Result<LockMatch, ArchiveError> {
         let zh = PackageHash::zh(self.digest());
         if locked.contains(&zh) {
             return Ok(LockMatch::Matches);
@@ -148,10 +150,12 @@ impl VerifiedPackage {
         if locked.iter().all(|hash| hash.scheme() == HashScheme::Other) {
             return Ok(LockMatch::NothingToCompare);
         }
+
         let h1 = self.h1_zip()?;
         if locked.contains(h1) {
             return Ok(LockMatch::Matches);
         }
+
         Ok(LockMatch::Mismatch { got: vec![zh, h1.clone()] })
     }
 
@@ -168,6 +172,7 @@ pub(crate) fn get_or_compute_h1<'c>(
     if let Some(hash) = cell.get() {
         return Ok(hash);
     }
+
     let computed = hash_zip(path)?;
     Ok(cell.get_or_init(|| computed))
 }

@@ -4,8 +4,7 @@ use std::io;
 use std::process::{Command, ExitStatus};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use crate::diagnostic::Diagnostic;
-use crate::process::start_error;
+use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 
 static HAS_COMMAND: AtomicBool = AtomicBool::new(false);
 
@@ -37,12 +36,18 @@ pub(crate) fn run_and_exit(mut command: Command, after: impl FnOnce(ExitStatus))
     std::process::exit(status.code().unwrap_or(1))
 }
 
+/// The error for a command that cannot be started.
+pub(super) fn start_error(command: &Command, error: &io::Error) -> Diagnostic {
+    let message = format!("cannot run `{}`", command.get_program().user_display());
+    ExitCode::Local.error(message).caused_by(error)
+}
+
 #[cfg(unix)]
 fn run(command: &mut Command) -> io::Result<ExitStatus> {
     super::signals::run_forwarding_signals(command)
 }
 
-/// The command gets Ctrl-C from the console, and may take its time.
+/// The command gets Ctrl-C from the console. This process ignores it and waits for the command.
 #[cfg(not(unix))]
 fn run(command: &mut Command) -> io::Result<ExitStatus> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;

@@ -16,7 +16,7 @@ use tokio::process::{Child, Command};
 
 pub(crate) use foreground::{has_foreground_command, run_and_exit};
 
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use crate::diagnostic::{Diagnostic, ExitCode};
 
 /// The groups of all running processes; `None` once the program ends.
 static RUNNING: Mutex<Option<BTreeSet<u32>>> = Mutex::new(Some(BTreeSet::new()));
@@ -48,7 +48,7 @@ pub(crate) fn user_command(program: &OsStr) -> std::process::Command {
 #[cfg(unix)]
 pub(crate) fn replace_with(mut command: std::process::Command) -> Diagnostic {
     let error = std::os::unix::process::CommandExt::exec(&mut command);
-    start_error(&command, &error)
+    foreground::start_error(&command, &error)
 }
 
 /// Other systems cannot replace a process, so this one waits for `command`.
@@ -64,16 +64,11 @@ pub(crate) fn current_program() -> Result<std::path::PathBuf, Diagnostic> {
     })
 }
 
-fn start_error(command: &std::process::Command, error: &io::Error) -> Diagnostic {
-    let message = format!("cannot run `{}`", command.get_program().user_display());
-    ExitCode::Local.error(message).caused_by(error)
-}
-
 /// A child process and its descendants. Dropping it kills all of them if the process is still
 /// running.
 #[derive(Debug)]
 pub(crate) struct ProcessTree {
-    pub child: Child,
+    pub(crate) child: Child,
     group: Option<u32>,
 }
 
@@ -88,6 +83,7 @@ impl ProcessTree {
     pub(crate) fn spawn_in_foreground(command: &mut Command) -> io::Result<Self> {
         let mut running = running();
         let running = running.as_mut().ok_or(io::ErrorKind::Interrupted)?;
+
         let child = command.kill_on_drop(true).spawn()?;
         let group = child.id();
         running.extend(group);
@@ -97,11 +93,12 @@ impl ProcessTree {
 
 impl Drop for ProcessTree {
     fn drop(&mut self) {
-        // Held to the end, so that the program does not exit between stopping and killing.
+        // Hold the lock to the end, so that the program does not exit between stopping and killing.
         let mut running = running();
         if let (Some(running), Some(group)) = (running.as_mut(), self.group) {
             running.remove(&group);
         }
+
         // A process that has ended has no id. Anything it left running was meant to stay, such as a
         // password cache.
         if let Some(id) = self.child.id() {
@@ -115,25 +112,29 @@ fn own_group(command: &mut Command) {
     command.process_group(0);
 }
 
-/// Kills the group of a process, its descendants, and the groups that they have made, as `timeout`
-/// does.
+/// Kills a process, its descendants, and all process groups that they lead. Some programs, such as
+/// `timeout`, start a group of their own.
 #[cfg(unix)]
 fn kill_group(id: u32) {
     use rustix::process::{Pid, Signal, kill_process, kill_process_group};
 
-    // Most processes lead no group, and some may have just ended.
-    let send = |id: u32, signal| {
-        let process = id.try_into().ok().and_then(Pid::from_raw);
-        let _ = process.map(|it| (kill_process_group(it, signal), kill_process(it, signal)));
+    // Errors are ignored: most processes lead no group, and some may have just ended.
+    let send = |id: u32, signal: Signal| {
+        if let Some(pid) = id.try_into().ok().and_then(Pid::from_raw) {
+            let _ = kill_process_group(pid, signal);
+            let _ = kill_process(pid, signal);
+        }
     };
+
     let mut tree = vec![id];
     let mut next = 0;
     while let Some(&parent) = tree.get(next) {
-        // It must not start more of them meanwhile.
+        // Stop the process first, so that it cannot start more children.
         send(parent, Signal::STOP);
         tree.extend(children(parent));
         next += 1;
     }
+
     tree.into_iter().rev().for_each(|id| send(id, Signal::KILL));
 }
 
@@ -146,9 +147,11 @@ fn children(id: u32) -> Vec<u32> {
     if ids.is_some_and(|ids| ids.split_whitespace().count() > 1) {
         return Vec::new();
     }
+
     let threads = std::fs::read_dir(format!("/proc/{id}/task")).into_iter().flatten().flatten();
-    let lists: String =
-        threads.flat_map(|it| std::fs::read_to_string(it.path().join("children"))).collect();
+    let lists: String = threads
+        .flat_map(|thread| std::fs::read_to_string(thread.path().join("children")))
+        .collect();
     lists.split_whitespace().flat_map(str::parse).collect()
 }
 

@@ -20,7 +20,8 @@ pub(super) fn run_forwarding_signals(command: &mut Command) -> io::Result<ExitSt
     let mut signals = Signals::new([SIGCHLD, SIGTERM])?;
     let mut child = command.spawn()?;
 
-    // Only now, so that the child inherits which of them are ignored, as under `nohup`.
+    // Handle these signals only after the spawn, so that the child inherits which of them are
+    // ignored, as under `nohup`.
     for signal in [SIGHUP, SIGINT, SIGQUIT, SIGUSR1, SIGUSR2] {
         signals.add_signal(signal)?;
     }
@@ -36,6 +37,7 @@ pub(super) fn run_forwarding_signals(command: &mut Command) -> io::Result<ExitSt
         if received.is_empty() {
             continue;
         }
+
         std::thread::sleep(DEBOUNCE);
         received.extend(signals.pending());
         received.sort_unstable();

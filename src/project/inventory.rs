@@ -18,29 +18,29 @@ use crate::version::Version;
 #[derive(Debug)]
 pub(crate) struct Inventory {
     /// `None` if the run has only one root module.
-    pub name: Option<String>,
-    pub providers: BTreeMap<ProviderAddr, UsedProvider>,
+    pub(crate) name: Option<String>,
+    pub(crate) providers: BTreeMap<ProviderAddr, UsedProvider>,
     /// The module lock as `lock` would write it.
-    pub modules: ModuleLock,
-    /// Whether all configuration was read. Otherwise the lock files stand in for the rest.
-    pub is_complete: bool,
+    pub(crate) modules: ModuleLock,
+    /// Whether all configuration was read. Otherwise the rest is taken from the lock files.
+    pub(crate) is_complete: bool,
 }
 
 #[derive(Debug)]
 pub(crate) struct UsedProvider {
-    pub version: Version,
+    pub(crate) version: Version,
     /// Empty if it is not locked.
-    pub hashes: Vec<PackageHash>,
+    pub(crate) hashes: Vec<PackageHash>,
     /// Empty if only the state or an unread part needs it.
-    pub required_by: Vec<CallKey>,
+    pub(crate) required_by: Vec<CallKey>,
 }
 
 /// The packages of all root modules. They are incomplete if there are failures, and must then not
 /// become an SBOM.
 #[derive(Debug)]
 pub(crate) struct InventoryReport {
-    pub inventories: Vec<Inventory>,
-    pub failures: Vec<Diagnostic>,
+    pub(crate) inventories: Vec<Inventory>,
+    pub(crate) failures: Vec<Diagnostic>,
 }
 
 /// Resolves the run's root modules, and warns once if their lock files differ from the result.
@@ -83,13 +83,14 @@ pub(crate) async fn inventory(context: &RunContext<'_>) -> Result<InventoryRepor
     if failures.is_empty() {
         warn_about_differences(&differences);
     }
+
     Ok(InventoryReport { inventories, failures })
 }
 
 fn warn_about_differences(differences: &[(&RootContext<'_>, String)]) {
     let Some(((root, first), others)) = differences.split_first() else { return };
 
-    let place = root.name.as_ref().map(|name| format!("in `{name}`, ")).unwrap_or_default();
+    let location = root.name.as_ref().map(|name| format!("in `{name}`, ")).unwrap_or_default();
     let option = if root.name.is_some() { " --recursive" } else { "" };
     let others = match others.len() {
         0 => String::new(),
@@ -97,7 +98,7 @@ fn warn_about_differences(differences: &[(&RootContext<'_>, String)]) {
     };
 
     tracing::warn!(
-        "the SBOM follows the configuration, not the lock files: {place}{first}{others}; run `provender lock{option}` first"
+        "the SBOM follows the configuration, not the lock files: {location}{first}{others}; run `provender lock{option}` first"
     );
 }
 

@@ -23,13 +23,13 @@ use crate::version::Version;
 /// What the root modules of a run have locked and installed.
 #[derive(Debug, Serialize)]
 pub(crate) struct ListReport {
-    pub listed: Vec<ListedPackage>,
-    /// With `--recursive`: what the search has taken each directory for.
+    pub(crate) listed: Vec<ListedPackage>,
+    /// With `--recursive`: how the search has classified each directory.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub directories: Vec<ListedDirectory>,
+    pub(crate) directories: Vec<ListedDirectory>,
     /// The errors of the root modules that cannot be listed.
     #[serde(skip)]
-    pub failures: Vec<Diagnostic>,
+    pub(crate) failures: Vec<Diagnostic>,
 }
 
 /// A provider or module call of a root module.
@@ -38,26 +38,26 @@ pub(crate) struct ListedPackage {
     /// `provider` or `module`.
     kind: &'static str,
     /// The address of a provider, or the source of a module.
-    pub address: String,
+    pub(crate) address: String,
     /// Only for modules: names of the module calls from the root, joined with `.`.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub key: Option<String>,
+    pub(crate) key: Option<String>,
     /// Only if the run has several root modules.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub root: Option<String>,
-    pub is_locked: bool,
-    pub is_installed: bool,
+    pub(crate) root: Option<String>,
+    pub(crate) is_locked: bool,
+    pub(crate) is_installed: bool,
     /// The locked version. Modules that do not come from a registry have no version.
-    pub locked: Option<String>,
+    pub(crate) locked: Option<String>,
     /// The installed versions, usually one.
-    pub installed: Vec<String>,
+    pub(crate) installed: Vec<String>,
 }
 
 #[derive(Debug, Serialize)]
 pub(crate) struct ListedDirectory {
-    pub directory: String,
-    pub role: &'static str,
-    pub reason: String,
+    pub(crate) directory: String,
+    pub(crate) role: &'static str,
+    pub(crate) reason: String,
 }
 
 impl ListedDirectory {
@@ -101,6 +101,7 @@ pub(crate) async fn list(context: &RunContext<'_>) -> Result<ListReport, Diagnos
 fn list_root(root: &RootModule) -> Result<Vec<ListedPackage>, Diagnostic> {
     let copy = root.working_copy();
     let installed = copy.as_ref().unwrap_or(root);
+
     let mut listed = list_providers(root, installed)?;
     listed.extend(list_modules(root, installed)?);
     Ok(listed)
@@ -114,6 +115,7 @@ fn list_providers(
     let dir = installed.data_dir.join("providers");
     let mut all = ProvidersDir::new(dir).providers()?;
     all.extend(locks.providers.keys().cloned());
+
     let mut listed = Vec::new();
     for addr in &all {
         let versions = installed_versions(installed, addr);
@@ -131,6 +133,7 @@ fn list_providers(
             installed,
         });
     }
+
     Ok(listed)
 }
 
@@ -176,5 +179,6 @@ fn list_modules(
             installed: installed.iter().map(ToString::to_string).collect(),
         }
     });
+
     Ok(listed.collect())
 }

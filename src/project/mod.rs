@@ -35,12 +35,12 @@ pub(crate) use list::{ListReport, ListedDirectory, ListedPackage, list};
 pub(crate) use lock::{LockDifference, LockOptions, LockReport, LockRules, LockSelection, lock};
 pub(crate) use outdated::{OutdatedOptions, OutdatedReport, outdated};
 pub(crate) use roots::{
-    Completeness, RootOutcome, RootRequirements, RootsSummary, SearchMode, adopt_terraform_locks,
+    Completeness, RootRequirements, RootsSummary, SearchMode, adopt_terraform_locks,
     discover_root_modules, find_root_modules, read_lock_file, read_locks, reject_directories,
     root_requirements, search_directories, warn_about_unknown_parts,
 };
 pub use roots::{DependencyScope, RootContext, SourceId};
-pub(crate) use tree::{Dependency, RootTree, TreeReport, TreeRequest, tree};
+pub(crate) use tree::{DependencyEdge, RootTree, TreeReport, TreeRequest, tree};
 pub(crate) use upgrade::{
     ChangeDetails, UpgradeOptions, UpgradeReport, VersionChange, VersionChanges, upgrade,
 };

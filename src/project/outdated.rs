@@ -18,11 +18,11 @@ use crate::report::{WriteMode, pluralize};
 #[derive(Debug)]
 pub(crate) struct OutdatedOptions<'a> {
     /// As the user wrote them. Everything is checked if this is empty.
-    pub addresses: &'a [String],
+    pub(crate) addresses: &'a [String],
     /// `--check`: a newer version within the constraints is an error.
-    pub is_check: bool,
+    pub(crate) is_check: bool,
     /// `--all`.
-    pub shows_all: bool,
+    pub(crate) shows_all: bool,
 }
 
 /// The candidates of all dependencies that the user asks for, whether outdated or not.
@@ -30,14 +30,14 @@ pub(crate) struct OutdatedOptions<'a> {
 pub(crate) struct OutdatedReport {
     /// Sorted by address, root module and key.
     #[serde(rename = "outdated")]
-    pub rows: Vec<Candidates>,
+    pub(crate) rows: Vec<Candidates>,
     /// How many module calls have a source that cannot be computed, and so have no row.
-    pub unknown_sources: usize,
+    pub(crate) unknown_sources: usize,
     /// Whether the text includes what is up to date or not checked.
     #[serde(skip)]
-    pub shows_all: bool,
+    pub(crate) shows_all: bool,
     #[serde(skip)]
-    pub failures: Vec<Diagnostic>,
+    pub(crate) failures: Vec<Diagnostic>,
 }
 
 /// Plans an upgrade of the run's root modules and returns its candidates. Fails if no root module

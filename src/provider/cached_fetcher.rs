@@ -66,7 +66,9 @@ impl CachedFetcher<'_> {
         if cache.is_shared() {
             return Ok(Vec::new());
         }
-        let (handle, id) = (cache.clone(), id.clone());
+
+        let handle = cache.clone();
+        let id = id.clone();
         let candidates = run_blocking(move || handle.archive_digests(&id)).await;
         Ok(tolerate_cache_error(candidates)?.unwrap_or_default())
     }
@@ -81,20 +83,29 @@ impl CachedFetcher<'_> {
         let (Some(cache), Some(locked)) = (self.fetcher.cache, locked_hashes.hashes()) else {
             return Ok(None);
         };
+
         let candidates = self.cached_digests(id, locked_hashes).await?;
-        // The source then says why it does not offer the version.
+        // A denied version is not taken from the cache, so that the source reports the reason.
         let is_denied = !candidates.is_empty()
             && matches!(self.source.denial_reason(&id.addr, &id.version).await, Ok(Some(_)));
-        for digest in candidates.into_iter().filter(|_| !is_denied) {
+
+        if is_denied {
+            return Ok(None);
+        }
+
+        for digest in candidates {
             let entry = lock_entry(cache, digest, id, self.fetcher.reporter).await?;
             let Some(entry) = entry else { continue };
-            let (id, locked, handle) = (id.clone(), locked.to_vec(), Arc::clone(&entry));
+
+            let id = id.clone();
+            let locked = locked.to_vec();
+            let handle = Arc::clone(&entry);
             let cached = run_blocking(move || handle.lookup(&id, &locked)).await;
             let cached = tolerate_cache_error(cached)?.flatten();
-            let is_acceptable = |(package, published): &(VerifiedPackage, PublishedHashes)| {
-                self.accepts_cached(package, &published.trust_source)
-            };
-            if let Some((package, published)) = cached.filter(is_acceptable) {
+
+            if let Some((package, published)) = cached
+                && self.accepts_cached(&package, &published.trust_source)
+            {
                 return Ok(Some(AcquiredPackage {
                     package,
                     published,
@@ -104,13 +115,14 @@ impl CachedFetcher<'_> {
                 }));
             }
         }
+
         Ok(None)
     }
 
     fn accepts_cached(&self, package: &VerifiedPackage, trust_source: &TrustSource) -> bool {
-        let (id, verdict) = (package.id(), package.verdict());
+        let verdict = package.verdict();
         self.fetcher.accepts(verdict)
-            && self.source.accepts_cached_verdict(id, verdict, trust_source)
+            && self.source.accepts_cached_verdict(package.id(), verdict, trust_source)
     }
 
     /// Obtains the announced package from the cache or by download, and verifies it against the
@@ -123,19 +135,21 @@ impl CachedFetcher<'_> {
         slot: &WorkerSlot,
     ) -> Result<AcquiredPackage, PackageError> {
         let reporter = self.fetcher.reporter;
-        let cache = self.fetcher.cache;
-        let Some(cache) = cache.filter(|_| meta.trust == SourceTrust::Trusted) else {
+        let cache = if meta.trust == SourceTrust::Trusted { self.fetcher.cache } else { None };
+        let Some(cache) = cache else {
             return self.fetch_uncached(meta, target, slot).await;
         };
         if cache.is_shared() {
             return self.fetch_via_shared_cache(meta, target, cache, slot).await;
         }
+
         let Some(digest) = expected_digest(meta).await? else {
             return self.fetch_into_cache(meta, target, cache, None, slot).await;
         };
         let Some(entry) = lock_entry(cache, digest, &meta.id, reporter).await? else {
             return self.fetch_uncached(meta, target, slot).await;
         };
+
         let handle = Arc::clone(&entry);
         let archive = run_blocking(move || handle.archive()).await;
         match tolerate_cache_error(archive)? {
@@ -167,10 +181,13 @@ impl CachedFetcher<'_> {
         let partial_file = open_download_file(meta, target)?;
         let fetched =
             self.fetcher.fetch(meta, target, partial_file, slot, self.unpack_mode).await?;
-        let (cache, digest) = (cache.clone(), fetched.package.digest());
+
+        let cache = cache.clone();
+        let digest = fetched.package.digest();
         let archive = fetched.package.path().to_owned();
         let inserted = run_blocking(move || cache.insert_shared(digest, &archive)).await;
         tolerate_cache_error(inserted)?;
+
         Ok(AcquiredPackage::from_download(meta, fetched, None))
     }
 
@@ -188,6 +205,7 @@ impl CachedFetcher<'_> {
         let Some(file) = tolerate_cache_error(file)? else {
             return self.fetch_uncached(meta, target, slot).await;
         };
+
         match self.fetcher.fetch_into(meta, file, slot, self.unpack_mode).await {
             Ok(fetched) => {
                 let entry = self.lock_entry_for(cache, entry, &fetched.package).await?;
@@ -210,7 +228,9 @@ impl CachedFetcher<'_> {
         expected_entry: Option<Arc<CacheEntry>>,
         package: &VerifiedPackage,
     ) -> Result<Option<Arc<CacheEntry>>, PackageError> {
-        let (digest, id) = (package.digest(), package.id());
+        let digest = package.digest();
+        let id = package.id();
+
         let expected_entry = expected_entry.filter(|entry| entry.digest() == digest);
         match expected_entry {
             Some(entry) => Ok(Some(entry)),
@@ -230,11 +250,12 @@ impl CachedFetcher<'_> {
     }
 }
 
-/// The digest that the archive probably has, to find it in the cache: the announced one, or that of
-/// a local file. It is only a lookup key.
+/// The digest that the archive probably has, to find it in the cache. A local file is hashed; for
+/// other packages, this is the announced digest. It is only a lookup key.
 async fn expected_digest(meta: &PackageMeta) -> Result<Option<Sha256Digest>, PackageError> {
     let PackageLocation::Archive(path) = meta.location.clone() else {
         return Ok(meta.announced_digest());
     };
+
     Ok(Some(run_blocking(move || fs::sha256_file(&path)).await?))
 }

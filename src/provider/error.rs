@@ -10,7 +10,7 @@ use crate::provider::source::SourceError;
 
 /// Why a provider package could not be obtained, verified or stored.
 #[derive(Debug, thiserror::Error)]
-pub enum PackageError {
+pub(crate) enum PackageError {
     #[error(transparent)]
     Source(#[from] SourceError),
     #[error("cannot download the package")]

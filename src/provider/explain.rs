@@ -19,27 +19,27 @@ use crate::version::Version;
 #[derive(Debug)]
 pub(crate) struct ExplainRequest {
     /// The provider and its version constraints.
-    pub request: ProviderRequest,
-    pub platform: Platform,
-    pub policy: Arc<ReleasePolicy>,
+    pub(crate) request: ProviderRequest,
+    pub(crate) platform: Platform,
+    pub(crate) policy: Arc<ReleasePolicy>,
     /// The plugin's directory, if `dev_overrides` sets one.
-    pub dev_override: Option<PathBuf>,
+    pub(crate) dev_override: Option<PathBuf>,
 }
 
 /// The version and the installation method that an installation would use.
 #[derive(Debug, Serialize)]
 pub(crate) struct Explanation {
     #[serde(rename = "address")]
-    pub addr: ProviderAddr,
+    pub(crate) addr: ProviderAddr,
     /// The plugin's directory, if `dev_overrides` sets one. Nothing is installed then.
-    pub dev_override: Option<PathBuf>,
+    pub(crate) dev_override: Option<PathBuf>,
     /// All installation methods, in the order in which they are tried.
-    pub methods: Vec<ExplainedMethod>,
+    pub(crate) methods: Vec<ExplainedMethod>,
     /// The version that would be selected without a lock file.
-    pub version: Option<Version>,
+    pub(crate) version: Option<Version>,
     /// Why no package was found.
     #[serde(skip)]
-    pub error: Option<Diagnostic>,
+    pub(crate) error: Option<Diagnostic>,
 }
 
 /// An installation method and the result of querying it.
@@ -47,22 +47,22 @@ pub(crate) struct Explanation {
 pub(crate) struct ExplainedMethod {
     /// Description of the method, with file and line if it is configured.
     #[serde(rename = "method")]
-    pub name: String,
+    pub(crate) name: String,
     /// Whether the method applies to this provider.
     #[serde(rename = "queried")]
-    pub is_applicable: bool,
+    pub(crate) is_applicable: bool,
     /// Why the method applies or not.
-    pub reason: String,
+    pub(crate) reason: String,
     /// `None` if the method does not apply or failed.
     #[serde(rename = "versions")]
-    pub version_count: Option<usize>,
+    pub(crate) version_count: Option<usize>,
     /// Why the method lists no versions.
-    pub failure: Option<String>,
+    pub(crate) failure: Option<String>,
     /// Location of the selected version's package, if it would come from here.
-    pub package_location: Option<String>,
+    pub(crate) package_location: Option<String>,
     /// Whether `terraform` and `tofu` would fail here, because the method lacks the selected
     /// version.
-    pub fails_in_tools: bool,
+    pub(crate) fails_in_tools: bool,
 }
 
 /// The result of service discovery for a host.
@@ -71,11 +71,11 @@ pub(crate) struct ExplainedHost {
     /// Every URL requested for the discovery document, including redirects; empty if no request was
     /// made.
     #[serde(rename = "discovery")]
-    pub redirect_chain: Vec<RedactedUrl>,
+    pub(crate) redirect_chain: Vec<RedactedUrl>,
     /// The URL of the provider registry.
-    pub registry: Option<RedactedUrl>,
+    pub(crate) registry: Option<RedactedUrl>,
     /// Why there is no registry.
-    pub failure: Option<String>,
+    pub(crate) failure: Option<String>,
 }
 
 /// Queries every method that applies to the provider. Unlike in an installation, a method that
@@ -86,6 +86,7 @@ pub(crate) async fn explain(chain: &SourceChain, request: &ExplainRequest) -> Ex
     for chained in chain.sources() {
         methods.push(explain_method(chained, addr).await);
     }
+
     let mut explanation = Explanation {
         addr: addr.clone(),
         dev_override: request.dev_override.clone(),
@@ -93,6 +94,7 @@ pub(crate) async fn explain(chain: &SourceChain, request: &ExplainRequest) -> Ex
         version: None,
         error: None,
     };
+
     match select_version(chain, request).await {
         Ok(version) => {
             explanation.version = Some(version.clone());
@@ -101,6 +103,7 @@ pub(crate) async fn explain(chain: &SourceChain, request: &ExplainRequest) -> Ex
         }
         Err(error) => explanation.error = Some(error),
     }
+
     explanation
 }
 
@@ -115,6 +118,7 @@ async fn explain_method(chained: &ChainedSource, addr: &ProviderAddr) -> Explain
         package_location: None,
         fails_in_tools: false,
     };
+
     if method.is_applicable {
         match chained.source.available_versions(addr).await {
             Ok(available) => method.version_count = Some(available.versions.len()),
@@ -122,6 +126,7 @@ async fn explain_method(chained: &ChainedSource, addr: &ProviderAddr) -> Explain
             Err(error) => method.failure = Some(with_causes(&error)),
         }
     }
+
     method
 }
 
@@ -129,9 +134,10 @@ async fn select_version(
     chain: &SourceChain,
     request: &ExplainRequest,
 ) -> Result<Version, Diagnostic> {
-    let (addr, constraints) = (&request.request.addr, &request.request.constraints);
+    let addr = &request.request.addr;
     let available = chain.available_versions(addr).await;
     let available = available.map_err(|source| versions_error(addr, source))?;
+
     let candidates = VersionCandidates {
         source: chain,
         policy: &request.policy,
@@ -139,7 +145,7 @@ async fn select_version(
         available: &available,
         locked: None,
     };
-    candidates.select_newest(constraints).await
+    candidates.select_newest(&request.request.constraints).await
 }
 
 /// Finds the first method that has the package, as an installation does.
@@ -155,10 +161,12 @@ async fn find_serving_method(
         platform: request.platform.clone(),
     };
     let to_error = |source| package_error("find", &id, source);
+
     for (chained, method) in chain.sources().iter().zip(methods) {
         if !method.is_applicable {
             continue;
         }
+
         match chained.source.package_meta(&id).await {
             Ok(meta) => {
                 method.package_location = Some(meta.location.to_string());
@@ -170,6 +178,7 @@ async fn find_serving_method(
             Err(error) => return Err(to_error(error)),
         }
     }
+
     chain.package_meta(&id).await.map(drop).map_err(to_error)
 }
 
@@ -186,5 +195,6 @@ pub(crate) async fn explain_host(discovery: &DiscoveryClient, host: &Hostname) -
             }
         }
     }
+
     explained
 }

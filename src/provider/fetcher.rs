@@ -50,13 +50,19 @@ pub enum SignaturePolicy {
 
 /// Downloads and verifies packages. One instance serves all sources of a run.
 pub struct ProviderFetcher<'r> {
+    /// Downloads the packages whose location is a URL.
     pub http: &'r Client,
+    /// How often to try again after a transient error.
     pub retry: RetryPolicy,
+    /// Whether unsigned packages are accepted.
     pub signatures: SignaturePolicy,
     /// `None` under `--no-cache`.
     pub cache: Option<&'r PackageCache>,
+    /// Whether a signature by an expired key is accepted.
     pub expired_keys: ExpiredKeyPolicy,
+    /// Receives the progress of each package.
     pub reporter: &'r dyn Reporter,
+    /// Estimates the size of a package from others of its provider.
     pub sizes: PackageSizes,
     /// Whether only signed and computed hashes may be locked.
     pub enforcement: GpgEnforcement,
@@ -104,17 +110,21 @@ impl ProviderFetcher<'_> {
         let Some((archive, file)) = self.copy_from_cache(meta, target).await? else {
             return self.fetch_into(meta, partial_file, slot, unpack_mode).await;
         };
-        // A killed run may have left it complete, and later runs would not continue it.
+
+        // A killed run may have left a complete download here, which no later run would resume.
         partial_file.discard();
+
         if self.is_redistributing() {
-            let start = archive.stamp().size.saturating_sub(POSSESSION_CHECK_BYTES);
+            let start = archive.fingerprint().size.saturating_sub(POSSESSION_CHECK_BYTES);
             let truncated = file.file().set_len(start);
             truncated.map_err(DiskError::wrap("write", file.path()))?;
+
             let VerifiedDownload { package, file } =
                 self.fetch_into(meta, file, slot, unpack_mode).await?;
             let package = archive.attach_content_hashes(package);
             return Ok(VerifiedDownload { package, file });
         }
+
         let package = archive.authenticate(&meta.id, meta.expectation())?;
         self.enforce_signature_policy(&package)?;
         Ok(VerifiedDownload { package, file })
@@ -137,6 +147,7 @@ impl ProviderFetcher<'_> {
         self.reporter.on_download_start(&meta.id, file.path());
         let streaming_unpack =
             StreamingUnpack::new(file.path().to_owned(), meta.id.addr.ty(), unpack_mode);
+
         match self.download_and_verify(meta, &file, slot, &streaming_unpack).await {
             Ok(package) => Ok(VerifiedDownload { package, file }),
             Err(failure) => {
@@ -156,6 +167,7 @@ impl ProviderFetcher<'_> {
         streaming_unpack: &StreamingUnpack,
     ) -> Result<VerifiedPackage, PackageError> {
         let fetched = self.download(meta, file, slot, streaming_unpack).await?;
+
         // Flush to disk while the contents are verified.
         file.start_sync();
 
@@ -174,13 +186,13 @@ impl ProviderFetcher<'_> {
 
         let package = authenticate(fetched, meta.expectation())?;
         self.enforce_signature_policy(&package)?;
+
         Ok(package.with_streamed(streaming_unpack.finish().await))
     }
 
-    /// The size of the package, or that of the last package of the same provider.
+    /// The size of the package or, if that is unknown, the last size seen for the same provider.
     pub(crate) fn estimated_size(&self, meta: &PackageMeta) -> u64 {
-        let last_size = || self.sizes.last(&meta.id.addr);
-        meta.size.or_else(last_size).unwrap_or_default()
+        meta.size.or_else(|| self.sizes.last(&meta.id.addr)).unwrap_or_default()
     }
 
     /// The size of the package, if its source or its server announces it.
@@ -188,6 +200,7 @@ impl ProviderFetcher<'_> {
         let (None, PackageLocation::Url(url)) = (meta.size, &meta.location) else {
             return meta.size;
         };
+
         let http = self.http.with_specified_by(SpecifiedBy::ThirdParty);
         http.content_length(url, None, MAX_REDIRECTS).await.unwrap_or_else(|error| {
             tracing::info!("cannot find the size of {}: {}", meta.id, with_causes(&error));
@@ -209,12 +222,14 @@ impl ProviderFetcher<'_> {
         verdict: &Verdict,
     ) -> Result<(), PackageError> {
         self.validate_verdict(verdict)?;
+
         if let Verdict::Signed { key_id, expired: true } = verdict
             && self.expired_keys == ExpiredKeyPolicy::Warn
         {
             let text = format!("{id} is signed by key `{key_id}`, which has expired");
             tracing::warn!("{text}");
         }
+
         Ok(())
     }
 
@@ -249,6 +264,7 @@ impl ProviderFetcher<'_> {
         if !cache.has_archive(digest) {
             return Ok(None);
         }
+
         let Some(entry) = lock_entry(cache, digest, &meta.id, self.reporter).await? else {
             return Ok(None);
         };
@@ -259,6 +275,7 @@ impl ProviderFetcher<'_> {
         let Some(archive) = tolerate_cache_error(cached.await)?.flatten() else {
             return Ok(None);
         };
+
         let file = if self.is_redistributing() {
             TempFile::create_hidden_beside(target)?
         } else {
@@ -266,6 +283,7 @@ impl ProviderFetcher<'_> {
         };
         let check_level =
             if cache.is_shared() { CheckLevel::Content } else { CheckLevel::Metadata };
+
         // The entry stays locked while it is copied.
         let (copied, file, _entry) =
             run_blocking(move || (archive.copy_into(&file, check_level), file, entry)).await;
@@ -273,6 +291,7 @@ impl ProviderFetcher<'_> {
             Err(error) if error.path == file.path() => return Err(error.into()),
             copied => tolerate_cache_error(copied.map_err(CacheError::from))?,
         };
+
         Ok(copied.flatten().map(|archive| {
             tracing::info!("copied {} from the package cache", meta.id);
             (archive, file)
@@ -310,6 +329,7 @@ impl ProviderFetcher<'_> {
             digest,
             size,
         };
+
         let url = match &meta.location {
             PackageLocation::Url(url) => url,
             PackageLocation::Archive(archive) => {
@@ -322,6 +342,7 @@ impl ProviderFetcher<'_> {
                 return Err(PackageError::Source(SourceError::only_unpacked(&meta.id, dir)));
             }
         };
+
         let progress = PackageProgress {
             reporter: self.reporter,
             sizes: &self.sizes,
@@ -339,6 +360,7 @@ impl ProviderFetcher<'_> {
             max_redirects: MAX_REDIRECTS,
             retry: self.retry,
         };
+
         let http = self.http.with_specified_by(SpecifiedBy::ThirdParty);
         let downloaded = http.download(&request, file, &progress).await?;
         Ok(fetched((downloaded.digest, downloaded.size)))
@@ -367,13 +389,14 @@ pub(crate) async fn claim_download_file(
     let (PackageLocation::Url(_), Some(digest)) = (&meta.location, meta.announced_digest()) else {
         return open_download_file(meta, target);
     };
+
     let try_claim = || {
         let target = target.clone();
         move || TempFile::try_resume_beside(&target, digest)
     };
+
     let text = format!("waiting for another process that is downloading {}", meta.id);
-    let on_wait = || reporter.note(&text);
-    poll_until_ready(try_claim, on_wait).await
+    poll_until_ready(try_claim, || reporter.note(&text)).await
 }
 
 struct PackageProgress<'r> {

@@ -37,7 +37,7 @@ impl<'l> LockedHashes<'l> {
     }
 
     /// Fails if a package does not match the lock file. `lock_match` is the result of comparing it,
-    /// `hashes` are those of its archive, and `h1` is that of its directory.
+    /// `hashes` are the hashes of its archive, and `h1` is the hash of its directory.
     pub(crate) fn check(
         self,
         lock_match: LockMatch,
@@ -49,6 +49,7 @@ impl<'l> LockedHashes<'l> {
             Self::Locked(locked) => (locked, ExitCode::Verification),
             Self::Required(locked) => (locked, ExitCode::Difference),
         };
+
         let actual = match lock_match {
             LockMatch::Matches => return Ok(()),
             LockMatch::NothingToCompare if matches!(self, Self::Locked(_)) => return Ok(()),
@@ -58,13 +59,17 @@ impl<'l> LockedHashes<'l> {
         if locked.contains(h1) {
             return Ok(());
         }
-        let has_known_scheme = |hash: &&PackageHash| hash.scheme() != HashScheme::Other;
-        let (actual, locked) =
-            (format_hashes(actual.iter()), format_hashes(locked.iter().filter(has_known_scheme)));
+
+        let actual = format_hashes(actual.iter());
+        let locked = format_hashes(locked.iter().filter(|hash| hash.scheme() != HashScheme::Other));
+
         let message =
             format!("the package's hashes are {actual}, but the lock file allows {locked}");
-        let hint = hint!("if the publisher replaced the package, find out why before you delete its entry from the lock file")
-.and(hint!("if only other platforms are locked, add this one with ", ["lock"]));
+        let replaced = hint!(
+            "if the publisher replaced the package, find out why before you delete its entry from the lock file"
+        );
+        let hint =
+            replaced.and(hint!("if only other platforms are locked, add this one with ", ["lock"]));
         Err(PackageError::LockMismatch(exit_code.error(message).hint(hint)))
     }
 }

@@ -29,7 +29,7 @@ mod versions;
 
 pub(crate) use cache_access::{tolerate_cache_error, warn_cache_unusable};
 pub(crate) use cached_fetcher::{AcquiredPackage, CachedFetcher};
-pub use error::PackageError;
+pub(crate) use error::PackageError;
 pub(crate) use explain::{
     ExplainRequest, ExplainedHost, ExplainedMethod, Explanation, explain, explain_host,
 };
@@ -39,8 +39,7 @@ pub(crate) use hardlink_pool::HardlinkPool;
 pub use locked_hashes::LockMode;
 pub(crate) use locked_hashes::LockedHashes;
 pub(crate) use plugin_cache::{PluginCache, PluginCacheLock, UnlockedEntryPolicy};
-pub(crate) use providers_dir::HardLinks;
-pub(crate) use providers_dir::{ProvidersDir, StagedPackage};
+pub(crate) use providers_dir::{HardLinks, ProvidersDir, StagedPackage};
 pub(crate) use release_policy::ReleasePolicy;
 pub(crate) use requirement::{ProviderRequirement, VersionLimit};
 pub(crate) use resolution::{
@@ -49,14 +48,14 @@ pub(crate) use resolution::{
 pub(crate) use scheduler::{Prepared, WorkerSlot, run_largest_first};
 pub use seen_signers::SeenSigners;
 pub(crate) use seen_signers::{add_for_new_providers, add_signers, today};
-pub(crate) use source::find_packages;
 pub use source::{
-    AcceptedLayouts, ChainedSource, FilesystemMirrorSource, HashTrust, MirrorUse,
-    NetworkMirrorSource, OfflineSource, OriginPolicy, OriginSource, PackageLocation, PackageSource,
-    SourceChain, SourceError, SourceFilter, SourceTrust, StoredArchive,
+    AcceptedLayouts, ChainedSource, FilesystemMirrorSource, HashTrust, NetworkMirrorSource,
+    OfflineSource, OriginPolicy, OriginSource, PackageLocation, PackageSource, SourceChain,
+    SourceError, SourceFilter, SourceTrust,
 };
 pub(crate) use source::{
-    ExpectedChecksums, OciMirrorSource, PackageMeta, PolicySource, ReleaseChecksums,
+    ExpectedChecksums, MirrorUse, OciMirrorSource, PackageMeta, PolicySource, ReleaseChecksums,
+    StoredArchive, find_packages,
 };
 pub(crate) use streaming_unpack::UnpackMode;
 pub(crate) use version_selection::{

@@ -24,7 +24,7 @@ use crate::provider::providers_dir::{ProvidersDir, StagedPackage, copy_verified}
 
 /// How to treat an entry if the lock file has no hash to check it with.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum UnlockedEntryPolicy {
+pub(crate) enum UnlockedEntryPolicy {
     /// Do not use it.
     Reject,
     /// Use it as it is (`plugin_cache_may_break_dependency_lock_file`).
@@ -41,7 +41,7 @@ pub struct PluginCache {
 
 /// The lock of an entry.
 #[derive(Debug)]
-pub struct PluginCacheLock {
+pub(crate) struct PluginCacheLock {
     /// `None` for `terraform`, which does not lock entries, and if this user cannot write the lock
     /// file.
     _lock: Option<FcntlLock>,
@@ -49,22 +49,18 @@ pub struct PluginCacheLock {
 
 impl PluginCache {
     /// The plugin cache of `tool` in `dir`, an absolute path that need not exist.
-    pub fn new(dir: RootedPath, tool: Tool, unlocked_policy: UnlockedEntryPolicy) -> Self {
+    pub(crate) fn new(dir: RootedPath, tool: Tool, unlocked_policy: UnlockedEntryPolicy) -> Self {
         Self { entries: ProvidersDir::new(dir), tool, unlocked_policy }
     }
 
-    pub fn dir(&self) -> &Path {
-        self.entries.root().unchecked()
-    }
-
     /// How to treat an entry if the lock file has no hash for it.
-    pub fn unlocked_policy(&self) -> UnlockedEntryPolicy {
+    pub(crate) fn unlocked_policy(&self) -> UnlockedEntryPolicy {
         self.unlocked_policy
     }
 
     /// The `h1:` hash of the entry of package `id`; `None` if it is missing or cannot be read. Its
     /// files are not read if `cache` remembers them.
-    pub fn hash(&self, id: &PackageId, cache: Option<&PackageCache>) -> Option<PackageHash> {
+    pub(crate) fn hash(&self, id: &PackageId, cache: Option<&PackageCache>) -> Option<PackageHash> {
         self.entries.hash(id, cache).unwrap_or_else(|error| {
             tracing::info!("skipping an entry of the plugin cache: {error}");
             None
@@ -73,17 +69,18 @@ impl PluginCache {
 
     /// Whether the entry of package `id` contains a plugin. `terraform` and `tofu` ignore entries
     /// without one.
-    pub fn has_plugin(&self, id: &PackageId) -> bool {
+    pub(crate) fn has_plugin(&self, id: &PackageId) -> bool {
         find_plugin(self.entries.dir(id).unchecked(), id.addr.ty())
             .is_ok_and(|plugin| plugin.is_some())
     }
 
     /// Locks the entry of package `id`, which need not exist, in the same way as the tool that owns
     /// the plugin cache; `None` if another process holds the lock.
-    pub fn try_lock(&self, id: &PackageId) -> Result<Option<PluginCacheLock>, CacheError> {
+    pub(crate) fn try_lock(&self, id: &PackageId) -> Result<Option<PluginCacheLock>, CacheError> {
         if self.tool == Tool::Terraform {
             return Ok(Some(PluginCacheLock { _lock: None }));
         }
+
         let path = self.lock_path(id);
         let created = path.parent_dir().map_or(Ok(()), |dir| crate::fs::create_dir_all(&dir));
         match created.and_then(|()| FcntlLock::try_exclusive(&path)) {
@@ -96,7 +93,7 @@ impl PluginCache {
     /// caller must hold the lock of the entry. `cache` will remember the files.
     ///
     /// After a failure, the entry is unchanged.
-    pub fn insert(
+    pub(crate) fn insert(
         &self,
         id: &PackageId,
         package: &StagedPackage,
@@ -105,15 +102,23 @@ impl PluginCache {
         if self.hash(id, cache).as_ref() == Some(package.h1()) {
             return Ok(());
         }
-        let (staged, entry) = (self.entries.create_staging_dir(id)?, self.entries.dir(id));
+
+        let entry = self.entries.dir(id);
+        let staged = self.entries.create_staging_dir(id)?;
         package.copy_to(staged.path(), LinkMode::Copy)?;
+
         let dir_hashes = cache.and_then(PackageCache::dir_hashes);
-        // Other processes can change the entry as soon as it is in place.
-        let key = dir_hashes.and_then(|_| fingerprint_new_dir(staged.path().unchecked()));
+        // Take the fingerprint first: other processes can change the entry once it is in place.
+        let key = if dir_hashes.is_some() {
+            fingerprint_new_dir(staged.path().unchecked())
+        } else {
+            None
+        };
         staged.persist(&entry)?;
         if let (Some(dir_hashes), Some(key)) = (dir_hashes, key) {
             dir_hashes.insert(entry.unchecked(), key, package.h1());
         }
+
         tracing::info!("added {id} to the plugin cache");
         Ok(())
     }
@@ -121,22 +126,26 @@ impl PluginCache {
     /// Creates a link to the entry of package `id` in `providers_dir`, or a copy if links are not
     /// possible. Replaces the installed package, unless it already is such a link. `h1` is the hash
     /// of the entry.
-    pub fn link(
+    pub(crate) fn link(
         &self,
         id: &PackageId,
         h1: &PackageHash,
         providers_dir: &ProvidersDir,
     ) -> Result<(), CacheError> {
-        let (entry, target) = (self.entries.dir(id), providers_dir.dir(id));
+        let entry = self.entries.dir(id);
+        let target = providers_dir.dir(id);
+
         // After a failure, `ProvidersDir::make_executable` replaces the link with a copy.
         if let Some(plugin) = self.entries.non_executable_plugin(id)
             && let Err(error) = crate::fs::make_executable(&plugin)
         {
             tracing::info!("{error}: {}", error.source);
         }
+
         if is_same_dir(entry.unchecked(), target.unchecked()) {
             return Ok(());
         }
+
         if let Err(error) = crate::fs::link_dir(entry.unchecked(), &target) {
             let cause = &error.source;
             tracing::info!("{error} ({cause}): copying {id} instead");
@@ -144,6 +153,7 @@ impl PluginCache {
             copy_verified(entry.unchecked(), h1, &staged)?;
             staged.persist(&target)?;
         }
+
         Ok(())
     }
 

@@ -18,7 +18,7 @@ use crate::provider::providers_dir_scan::ProvidersDirScan;
 
 /// Stores packages as `HOST/NAMESPACE/TYPE/VERSION/OS_ARCH/`.
 #[derive(Debug, Clone)]
-pub struct ProvidersDir {
+pub(crate) struct ProvidersDir {
     root: RootedPath,
     links: LinkPolicy,
     /// `None` if no file may be a hard link.
@@ -54,7 +54,7 @@ enum LinkPolicy {
 /// A package that is ready to be moved into its providers directory. If it is dropped before
 /// [`StagedPackage::install`], nothing remains.
 #[derive(Debug)]
-pub struct StagedPackage {
+pub(crate) struct StagedPackage {
     providers_dir: ProvidersDir,
     id: PackageId,
     h1: PackageHash,
@@ -64,7 +64,7 @@ pub struct StagedPackage {
 /// The files of a staged package.
 #[derive(Debug)]
 enum StagedContent {
-    /// A temporary directory next to it.
+    /// A temporary directory next to the destination.
     Staged(TempDir),
     /// The link with the name [`STAGED_LINK_NAME`] in a temporary directory.
     Link(TempDir),
@@ -78,12 +78,12 @@ const STAGED_LINK_NAME: &str = "link";
 impl ProvidersDir {
     /// A providers directory whose packages are checked with a lock file. `root` need not
     /// exist.
-    pub fn new(root: RootedPath) -> Self {
+    pub(crate) fn new(root: RootedPath) -> Self {
         Self { root, links: LinkPolicy::Allow, hard_links: None }
     }
 
     /// Creates a filesystem mirror in `root`, which does not depend on other mirrors.
-    pub fn for_mirror(root: RootedPath) -> Self {
+    pub(crate) fn for_mirror(root: RootedPath) -> Self {
         Self { root, links: LinkPolicy::Copy, hard_links: None }
     }
 
@@ -109,12 +109,8 @@ impl ProvidersDir {
         Ok(())
     }
 
-    pub fn root(&self) -> &RootedPath {
-        &self.root
-    }
-
     /// The directory of package `id`, which need not exist.
-    pub fn dir(&self, id: &PackageId) -> RootedPath {
+    pub(crate) fn dir(&self, id: &PackageId) -> RootedPath {
         self.provider_dir(&id.addr).join(id.version.to_string()).join(id.platform.to_string())
     }
 
@@ -155,21 +151,25 @@ impl ProvidersDir {
         if !self.root.checked_exists()? {
             return Ok(BTreeSet::new());
         }
+
         Ok(ProvidersDirScan::read(&self.root)?.providers)
     }
 
     /// Whether any package of the provider may be installed.
-    pub fn may_contain(&self, addr: &ProviderAddr) -> bool {
+    pub(crate) fn may_contain(&self, addr: &ProviderAddr) -> bool {
         self.provider_dir(addr).checked_exists().unwrap_or(true)
     }
 
-    /// Other paths from which `terraform` and `tofu` may run a package: those with an equivalent
-    /// name, each with its package, and those with an invalid name, without one. For Terraform,
-    /// `XN--a-` is `a`. Blocks.
-    pub fn find_ambiguous_dirs(&self) -> Result<Vec<(Option<PackageId>, RootedPath)>, DiskError> {
+    /// Other paths from which `terraform` and `tofu` may run a package. A path with an equivalent
+    /// name is returned with its package, and a path with an invalid name with `None`. For
+    /// example, Terraform reads `XN--a-` as `a`. Blocks.
+    pub(crate) fn find_ambiguous_dirs(
+        &self,
+    ) -> Result<Vec<(Option<PackageId>, RootedPath)>, DiskError> {
         if !self.root.unchecked().is_dir() {
             return Ok(Vec::new());
         }
+
         let ProvidersDirScan { packages, invalid_dirs, .. } = ProvidersDirScan::read(&self.root)?;
         let packages = packages.into_iter().map(|(id, path)| (id, self.root.join(path)));
         let aliases = packages.filter(|(id, path)| !self.is_canonical_path(id, path));
@@ -179,24 +179,25 @@ impl ProvidersDir {
 
     /// Whether `path` is the normalized spelling of the directory or the archive of `id`.
     fn is_canonical_path(&self, id: &PackageId, path: &RootedPath) -> bool {
-        let (dir, name) = (self.dir(id), id.archive_name());
+        let dir = self.dir(id);
+        let name = id.archive_name();
         [self.provider_dir(&id.addr).join(&name), dir.with_file_name(name), dir].contains(path)
     }
 
     /// Removes the directories that [`Self::find_ambiguous_dirs`] finds. Blocks.
-    pub fn remove_ambiguous_dirs(&self) -> Result<(), DiskError> {
+    pub(crate) fn remove_ambiguous_dirs(&self) -> Result<(), DiskError> {
         let ambiguous = self.find_ambiguous_dirs()?;
         ambiguous.iter().try_for_each(|(_, dir)| fs::remove_dir_all(dir))
     }
 
     /// Whether the directory of `id` exists.
-    pub fn contains(&self, id: &PackageId) -> bool {
+    pub(crate) fn contains(&self, id: &PackageId) -> bool {
         self.dir(id).unchecked().is_dir()
     }
 
     /// The plugin of package `id`, if it has no executable bit. Hashes do not cover that bit, and
     /// CI caches often lose it. Blocks.
-    pub fn non_executable_plugin(&self, id: &PackageId) -> Option<RootedPath> {
+    pub(crate) fn non_executable_plugin(&self, id: &PackageId) -> Option<RootedPath> {
         let dir = self.dir(id);
         let plugin = find_plugin(dir.unchecked(), id.addr.ty()).ok()??;
         let lacks_bit = fs::is_executable(&plugin).is_ok_and(|is_executable| !is_executable);
@@ -205,23 +206,26 @@ impl ProvidersDir {
 
     /// Gives the plugin of package `id` its executable bit. If it belongs to another user or is
     /// behind a link (promise 2), a copy replaces the package. Blocks.
-    pub fn make_executable(&self, id: &PackageId) -> Result<(), CacheError> {
+    pub(crate) fn make_executable(&self, id: &PackageId) -> Result<(), CacheError> {
         let Some(plugin) = self.non_executable_plugin(id) else {
             return Ok(());
         };
+
         if let Err(error) = fs::make_executable(&plugin) {
             tracing::info!("{error} ({}): copying {id} instead", error.source);
-            let (dir, staged) = (self.dir(id), self.create_staging_dir(id)?);
+            let dir = self.dir(id);
+            let staged = self.create_staging_dir(id)?;
             fs::copy_tree(dir.unchecked(), staged.path(), CopyOptions::RESOLVED)?;
             fs::make_executable(&staged.path().join(plugin.file_name().unwrap_or_default()))?;
             staged.persist(&dir)?;
         }
+
         Ok(())
     }
 
     /// The `h1:` of the installed directory; `None` if it does not exist. Its files are not read if
     /// `cache` remembers them.
-    pub fn hash(
+    pub(crate) fn hash(
         &self,
         id: &PackageId,
         cache: Option<&PackageCache>,
@@ -229,13 +233,14 @@ impl ProvidersDir {
         if !self.contains(id) {
             return Ok(None);
         }
+
         let dir = self.dir(id);
-        let cached_hash = cache.and_then(|it| it.hash_installed_dir(dir.unchecked()));
+        let cached_hash = cache.and_then(|cache| cache.hash_installed_dir(dir.unchecked()));
         Ok(Some(cached_hash.map_or_else(|| hash_directory(dir.unchecked()), Ok)?))
     }
 
     /// Unpacks a verified package next to its destination. Blocks, so call it on the blocking pool.
-    pub fn stage(&self, package: &VerifiedPackage) -> Result<StagedPackage, CacheError> {
+    pub(crate) fn stage(&self, package: &VerifiedPackage) -> Result<StagedPackage, CacheError> {
         let staged = self.create_staging_dir(package.id())?;
         let h1 = package.unpack(staged.path())?.h1_directory;
         Ok(self.staged_package(package.id(), h1, StagedContent::Staged(staged)))
@@ -245,11 +250,15 @@ impl ProvidersDir {
     /// packages, this creates a link to its directory, as `terraform` and `tofu` do
     /// (facts/providers 6.6). Otherwise, or if links are not possible, it copies the package.
     /// Blocks.
-    pub fn stage_unpacked(&self, package: &UnpackedPackage) -> Result<StagedPackage, CacheError> {
+    pub(crate) fn stage_unpacked(
+        &self,
+        package: &UnpackedPackage,
+    ) -> Result<StagedPackage, CacheError> {
         let staged = self.create_staging_dir(package.id())?;
         let h1 = package.h1().clone();
+
         // With `-plugin-dir=.terraform/providers`, a link would replace its own target.
-        let parent = |dir: &Path| dir.parent().and_then(|it| fs::real_path(it).ok());
+        let parent = |dir: &Path| dir.parent().and_then(|parent| fs::real_path(parent).ok());
         let is_installed = parent(package.path()) == parent(self.dir(package.id()).unchecked());
         let is_linked = self.links == LinkPolicy::Allow
             && !is_installed
@@ -257,13 +266,14 @@ impl ProvidersDir {
         if is_linked {
             return Ok(self.staged_package(package.id(), h1, StagedContent::Link(staged)));
         }
+
         copy_verified(package.path(), &h1, &staged)?;
         Ok(self.staged_package(package.id(), h1, StagedContent::Staged(staged)))
     }
 
     /// Prepares the files of a package in the cache, or unpacks the package if `entry` has no files
     /// for it. Blocks.
-    pub fn stage_cached(
+    pub(crate) fn stage_cached(
         &self,
         package: &VerifiedPackage,
         cached: CachedPackage,
@@ -295,6 +305,7 @@ impl ProvidersDir {
             // A killed run leaves its temporary directories here.
             fs::remove_stale_temps(&versions)?;
         }
+
         Ok(staged)
     }
 }
@@ -312,13 +323,13 @@ impl StagedPackage {
         Ok(())
     }
 
-    pub fn h1(&self) -> &PackageHash {
+    pub(crate) fn h1(&self) -> &PackageHash {
         &self.h1
     }
 
     /// Installs the package, in place of an older one. A link is replaced, never followed, since it
     /// may point to a cache that other root modules use. Blocks.
-    pub fn install(self) -> Result<(), CacheError> {
+    pub(crate) fn install(self) -> Result<(), CacheError> {
         let target = self.providers_dir.dir(&self.id);
         let hard_links =
             self.providers_dir.hard_links.as_ref().filter(|links| links.allows(&self.h1));
@@ -328,14 +339,16 @@ impl StagedPackage {
             StagedContent::Staged(dir) => dir,
             StagedContent::Link(dir) => {
                 remove_symlink(&target)?;
-                return Ok(fs::move_dir(&dir.path().join(STAGED_LINK_NAME), &target)?);
+                return Ok(fs::move_dir_unsynced(&dir.path().join(STAGED_LINK_NAME), &target)?);
             }
         };
+
         remove_symlink(&target)?;
         staged.persist(&target)?;
         if let Some(hard_links) = hard_links {
             hard_links.pool.insert(self.id, self.h1, target.unchecked().to_owned());
         }
+
         Ok(())
     }
 
@@ -348,6 +361,7 @@ impl StagedPackage {
                 return Ok(staged);
             }
         }
+
         let staged = self.providers_dir.create_staging_dir(&self.id)?;
         self.copy_to(staged.path(), hard_links.map_or(LinkMode::Copy, |links| links.mode))?;
         Ok(staged)
@@ -361,6 +375,7 @@ pub(crate) fn copy_verified(from: &Path, h1: &PackageHash, to: &TempDir) -> Resu
         let error = std::io::Error::other("it changed while it was copied");
         return Err(DiskError::wrap("copy", from)(error).into());
     }
+
     Ok(())
 }
 
@@ -382,7 +397,9 @@ mod tests {
         for dir in &dirs {
             std::fs::create_dir_all(dir).unwrap();
         }
+
         providers_dir.remove_ambiguous_dirs().unwrap();
+
         assert_eq!(dirs.map(|dir| dir.exists()), [true, false, false, false, false]);
     }
 
@@ -398,8 +415,10 @@ mod tests {
             platform: "linux_amd64".parse().unwrap(),
         };
         let package = UnpackedPackage::open(id.clone(), mirror.clone()).unwrap();
+
         let locked = ProvidersDir::new(RootedPath::new(root.path()).join("a"));
         let copied = ProvidersDir::for_mirror(RootedPath::new(root.path()).join("b"));
+
         for providers_dir in [&locked, &copied] {
             // Over nothing, over a directory or link, and over itself.
             for _ in 0..2 {
@@ -407,12 +426,15 @@ mod tests {
                 let hash = providers_dir.hash(&id, None).unwrap();
                 assert_eq!(hash.as_ref(), Some(package.h1()));
             }
+
             let parent = providers_dir.dir(&id).unchecked().parent().unwrap().to_owned();
             let names = fs::file_names(&parent).unwrap();
             assert!(!names.iter().any(|name| name.contains("tmp")), "{names:?}");
         }
+
         assert_eq!(std::fs::read_link(locked.dir(&id).unchecked()).unwrap(), mirror);
         assert!(!copied.dir(&id).unchecked().is_symlink());
+
         std::fs::remove_file(locked.dir(&id).unchecked()).unwrap();
         std::fs::create_dir(locked.dir(&id).unchecked()).unwrap();
         locked.stage_unpacked(&package).unwrap().install().unwrap();

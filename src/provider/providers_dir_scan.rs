@@ -34,11 +34,13 @@ impl ProvidersDirScan {
             if !dir.is_directory() || MIRROR_DIRS.contains(&dir.name.as_str()) {
                 continue;
             }
+
             match Hostname::lenient_display(&dir.name).parse::<Hostname>() {
                 Ok(host) => scan.add_host(root, &host, &dir)?,
                 Err(_) => scan.invalid_dirs.push(dir.path),
             }
         }
+
         Ok(scan)
     }
 
@@ -79,6 +81,7 @@ impl ProvidersDirScan {
                 self.packages.push((id(version, platform), entry.path));
             }
         }
+
         self.providers.insert(addr);
         Ok(())
     }
@@ -90,6 +93,7 @@ fn package_platform(entry: &TreeEntry, version: &Version, ty: &str) -> Option<Pl
     if !entry.is_file() {
         return entry.name.parse().ok();
     }
+
     let (_, platform) = parse_packed_name(&entry.name, ty)?;
     // `parse_packed_name` lower-cases the version, as the tools do.
     let archive_version: Version = entry.name.split('_').nth(1)?.parse().ok()?;
@@ -102,6 +106,7 @@ fn children(root: &RootedPath, dir: &TreeEntry) -> Result<Vec<TreeEntry>, DiskEr
     if !dir.is_directory() {
         return Ok(Vec::new());
     }
+
     match dir_entries(root, &dir.path) {
         Err(error) if error.source.kind() == ErrorKind::NotFound => Ok(Vec::new()),
         entries => entries,

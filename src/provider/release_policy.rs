@@ -17,7 +17,7 @@ use crate::version::Version;
 /// The rules for releases, and a record of the decisions made with them in this run.
 #[derive(Debug, Default)]
 pub struct ReleasePolicy {
-    pub rules: ReleaseRules,
+    pub(crate) rules: ReleaseRules,
     undated_hosts: Mutex<BTreeSet<Hostname>>,
     rejected: Mutex<BTreeSet<BlockedRelease>>,
     /// The versions that were old enough, and how old they had to be.
@@ -29,11 +29,11 @@ pub struct ReleasePolicy {
 
 impl ReleasePolicy {
     /// Allows all releases.
-    pub const fn allow_all() -> Self {
+    pub(crate) const fn allow_all() -> Self {
         Self::new(ReleaseRules::none())
     }
 
-    pub const fn new(rules: ReleaseRules) -> Self {
+    pub(crate) const fn new(rules: ReleaseRules) -> Self {
         Self {
             rules,
             undated_hosts: Mutex::new(BTreeSet::new()),
@@ -45,7 +45,7 @@ impl ReleasePolicy {
     }
 
     /// Why a release is too new; `None` if it is not, or if it has no date.
-    pub fn check_age(
+    pub(crate) fn check_age(
         &self,
         (addr, host, version): (&dyn fmt::Display, &Hostname, &dyn fmt::Display),
         limit: AgeLimit,
@@ -56,6 +56,7 @@ impl ReleasePolicy {
             undated_hosts.insert(host.clone());
             return None;
         };
+
         let reason = limit.block_reason(released, Timestamp::now())?;
         let rejected = BlockedRelease::new(addr, version, reason);
         self.record_rejected(&rejected);
@@ -64,7 +65,7 @@ impl ReleasePolicy {
 
     /// Like [`Self::check_age`], for a version of a provider. If it passes, each of its packages
     /// has to pass as well.
-    pub fn check_provider_age(
+    pub(crate) fn check_provider_age(
         &self,
         addr: &ProviderAddr,
         version: &Version,
@@ -79,7 +80,12 @@ impl ReleasePolicy {
     }
 
     /// Records the hashes that a lock file has for a version.
-    pub fn record_locked(&self, addr: &ProviderAddr, version: &Version, hashes: &[PackageHash]) {
+    pub(crate) fn record_locked(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+        hashes: &[PackageHash],
+    ) {
         let mut locked = self.locked.lock();
         for hash in hashes {
             locked.entry((addr.clone(), version.clone())).or_default().insert(hash.clone());
@@ -87,14 +93,17 @@ impl ReleasePolicy {
     }
 
     /// Fails if a package is too new, although its version is old enough or locked. `h1_hashes` are
-    /// its `h1:` hashes, or empty before it is fetched. They decide if lock files name no archives.
-    pub fn check_package(
+    /// its `h1:` hashes, or empty before it is fetched. They identify a locked package if the lock
+    /// files have no `zh:` hashes.
+    pub(crate) fn check_package(
         &self,
         meta: &PackageMeta,
         h1_hashes: &[PackageHash],
     ) -> Result<(), SourceError> {
-        self.check_package_age(meta, h1_hashes)
-            .map_or(Ok(()), |it| Err(SourceError::Other(it.into())))
+        match self.check_package_age(meta, h1_hashes) {
+            Some(blocked) => Err(SourceError::Other(blocked.into())),
+            None => Ok(()),
+        }
     }
 
     fn check_package_age(
@@ -104,6 +113,7 @@ impl ReleasePolicy {
     ) -> Option<Box<BlockedRelease>> {
         let id = &meta.id;
         let release = (id.addr.clone(), id.version.clone());
+
         let unless_locked = || {
             let locked = self.locked.lock();
             let locked = locked.get(&release)?;
@@ -112,8 +122,9 @@ impl ReleasePolicy {
             } else {
                 h1_hashes.is_empty() || h1_hashes.iter().any(|hash| locked.contains(hash))
             };
-            self.rules.provider_age_limit(&id.addr, &id.version).filter(|_| !is_locked)
+            if is_locked { None } else { self.rules.provider_age_limit(&id.addr, &id.version) }
         };
+
         let limit = self.lock_accepted().get(&release).copied().or_else(unless_locked)?;
         let reason = limit.block_reason(meta.signed_at()?, Timestamp::now())?;
         Some(BlockedRelease::new(&id.addr, &id.version, reason))
@@ -124,7 +135,7 @@ impl ReleasePolicy {
     }
 
     /// Records denied versions that a registry offers, so that a mirror can store their status.
-    pub fn record_denied(&self, denied: impl Iterator<Item = Box<BlockedRelease>>) {
+    pub(crate) fn record_denied(&self, denied: impl Iterator<Item = Box<BlockedRelease>>) {
         denied.for_each(|denied| self.record_rejected(&denied));
     }
 
@@ -144,19 +155,21 @@ impl ReleasePolicy {
     }
 
     /// The releases that were denied or too new so far.
-    pub fn rejected_releases(&self) -> BTreeSet<BlockedRelease> {
+    pub(crate) fn rejected_releases(&self) -> BTreeSet<BlockedRelease> {
         self.rejected.lock().clone()
     }
 
     /// A warning that names the hosts whose releases had no date, if there are any.
-    pub fn undated_warning(&self) -> Option<String> {
+    pub(crate) fn undated_warning(&self) -> Option<String> {
         let undated_hosts = self.undated_hosts.lock();
+        if undated_hosts.is_empty() {
+            return None;
+        }
+
         let hosts: Vec<String> = undated_hosts.iter().map(|host| format!("`{host}`")).collect();
-        (!hosts.is_empty()).then(|| {
-            format!(
-                "some releases from {} have no date, so their age was not checked",
-                hosts.join(", ")
-            )
-        })
+        Some(format!(
+            "some releases from {} have no date, so their age was not checked",
+            hosts.join(", ")
+        ))
     }
 }

@@ -9,18 +9,18 @@ use crate::version::{LatestVersions, Version, VersionConstraints};
 /// A provider, and which of its versions to resolve.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ProviderRequirement {
-    pub addr: ProviderAddr,
-    pub constraints: VersionConstraints,
-    pub choice: VersionChoice,
+    pub(crate) addr: ProviderAddr,
+    pub(crate) constraints: VersionConstraints,
+    pub(crate) choice: VersionChoice,
     /// The version in a lock file, which may have any age.
-    pub previous: Option<Version>,
+    pub(crate) previous: Option<Version>,
     /// The hashes that a lock file has for an exactly chosen version. If a package matches none of
     /// them, it will be rejected where that lock file is used.
-    pub locked: Vec<PackageHash>,
+    pub(crate) locked: Vec<PackageHash>,
     /// The root module, lock file or project file that requires the provider, as shown to users.
-    pub by: Option<String>,
+    pub(crate) by: Option<String>,
     /// Who chose the provider's registry.
-    pub host_by: SpecifiedBy,
+    pub(crate) host_by: SpecifiedBy,
 }
 
 /// How many of the matching versions to select.

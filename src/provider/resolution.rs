@@ -1,7 +1,6 @@
 //! Resolves provider requirements to exact packages, before anything is downloaded.
 
 use std::collections::{BTreeMap, BTreeSet};
-
 use std::sync::Arc;
 
 use futures_util::{StreamExt, stream};
@@ -67,6 +66,7 @@ pub(crate) async fn resolve(
     for requirement in requirements {
         by_addr.entry(&requirement.addr).or_default().push(requirement);
     }
+
     let parts = stream::iter(by_addr)
         .map(|(addr, requirements)| async move {
             resolve_provider(source, addr, &requirements, platforms, prereleases)
@@ -76,6 +76,7 @@ pub(crate) async fn resolve(
         .buffered(jobs)
         .collect::<Vec<_>>()
         .await;
+
     let mut resolution = Resolution::default();
     for part in parts {
         resolution.packages.extend(part.packages);
@@ -86,6 +87,7 @@ pub(crate) async fn resolve(
         resolution.unlisted.extend(part.unlisted);
         resolution.failures.extend(part.failures);
     }
+
     resolution
 }
 
@@ -102,6 +104,7 @@ async fn resolve_provider(
             source.policy().record_locked(addr, version, &requirement.locked);
         }
     }
+
     let exact = |requirement: &&ProviderRequirement| {
         matches!(requirement.choice, VersionChoice::Exactly(_))
     };
@@ -111,12 +114,17 @@ async fn resolve_provider(
         match source.available_versions(addr).await {
             Ok(response) => {
                 report_registry_warnings(addr, &response);
-                let (policy, offered) = (source.policy(), response.versions.iter());
-                let check = |it: &AvailableVersion| policy.rules.check_provider(addr, &it.version);
-                policy.record_denied(offered.filter_map(|it| check(it).err()));
+
+                let policy = source.policy();
+                let denied = response
+                    .versions
+                    .iter()
+                    .filter_map(|entry| policy.rules.check_provider(addr, &entry.version).err());
+                policy.record_denied(denied);
+
                 // Mirrors have only some versions, and name no protocols.
-                if response.versions.iter().any(|it| !it.protocols.is_empty()) {
-                    let versions = response.versions.iter().map(|it| it.version.clone());
+                if response.versions.iter().any(|entry| !entry.protocols.is_empty()) {
+                    let versions = response.versions.iter().map(|entry| entry.version.clone());
                     resolution.offered.insert(addr.clone(), versions.collect());
                 }
                 response
@@ -129,6 +137,7 @@ async fn resolve_provider(
     } else {
         Arc::default()
     };
+
     let mut refusals = Vec::new();
     for requirement in requirements {
         let candidates =
@@ -148,14 +157,16 @@ async fn resolve_provider(
             Err(ChoiceError::Other(error)) => resolution.failures.push(error),
         }
     }
+
     resolution
 }
 
 impl Resolution {
-    /// Reports a refused version once, with all that need it. `earlier` has the refusals so far,
-    /// each with the index of its failure.
+    /// Reports a refused version once, with every root module or file that needs it. `earlier` has
+    /// the refusals so far, each with the index of its failure.
     fn refuse(&mut self, earlier: &mut Vec<(usize, BlockedRelease)>, mut refused: BlockedRelease) {
-        if let Some((index, known)) = earlier.iter_mut().find(|(_, it)| it.is_same(&refused)) {
+        if let Some((index, known)) = earlier.iter_mut().find(|(_, known)| known.is_same(&refused))
+        {
             known.needed_by.append(&mut refused.needed_by);
             self.failures[*index] = known.to_diagnostic();
         } else {
@@ -181,6 +192,7 @@ impl Resolution {
             if selected.is_empty() {
                 self.failures.push(no_platforms(addr, &version, entry));
             }
+
             for platform in selected {
                 let unlisted = !listed.is_empty() && !listed.contains(&platform);
                 let id = PackageId { addr: addr.clone(), version: version.clone(), platform };

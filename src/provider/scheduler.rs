@@ -77,6 +77,7 @@ where
     let mut ready = ReadyQueue::default();
     let mut working = FuturesUnordered::new();
     let mut outcomes = Vec::with_capacity(items.size_hint().0);
+
     loop {
         while preparing.len() < jobs && preparing.len() + ready.len() < MAX_PREFETCH {
             let Some(item) = items.next() else { break };
@@ -84,9 +85,11 @@ where
             preparing
                 .push(prepare(item).instrument(span.clone()).map(move |prepared| (prepared, span)));
         }
+
         if preparing.is_empty() && ready.is_empty() && working.is_empty() {
             return outcomes;
         }
+
         tokio::select! {
             Some((prepared, span)) = preparing.next() => match prepared {
                 Prepared::Done(outcome) => outcomes.push(outcome),
@@ -128,7 +131,8 @@ impl<W> ReadyQueue<W> {
     fn pop_largest(&mut self) -> Option<W> {
         let sizes = self.0.iter().enumerate().rev();
         let (index, _) = sizes.max_by_key(|(_, (size, _))| *size)?;
-        Some(self.0.remove(index).1)
+        let (_, work) = self.0.remove(index);
+        Some(work)
     }
 }
 
@@ -149,20 +153,22 @@ mod tests {
         for (work, size) in [("a", 1), ("b", 7), ("c", 0), ("d", 7)] {
             waiting.push(work, size);
         }
+
         let order: Vec<_> = std::iter::from_fn(|| waiting.pop_largest()).collect();
         assert_eq!(order, ["b", "d", "a", "c"]);
     }
 
     #[tokio::test]
     async fn all_items_finish_within_the_concurrency_limit() {
-        let (working, peak) = (Cell::new(0), Cell::new(0));
+        let working = &Cell::new(0);
+        let peak = &Cell::new(0);
         let prepare = |item: u64| {
             ready(match item % 3 {
                 0 => Prepared::Done(item),
                 _ => Prepared::Work { work: item, size: item },
             })
         };
-        let (working, peak) = (&working, &peak);
+
         let work = |item, slot: WorkerSlot| async move {
             working.set(working.get() + 1);
             peak.set(peak.get().max(working.get()));
@@ -171,8 +177,10 @@ mod tests {
             drop(slot);
             item
         };
+
         let mut outcomes = run_largest_first(0..200, 4, |_| Span::none(), prepare, work).await;
         outcomes.sort_unstable();
+
         assert_eq!(outcomes, (0..200).collect::<Vec<_>>());
         assert_eq!(peak.get(), 4);
     }
@@ -180,9 +188,9 @@ mod tests {
     #[tokio::test]
     async fn waiting_task_releases_its_slot() {
         let (wake, woken) = oneshot::channel::<()>();
-        let woken = RefCell::new(Some(woken));
-        let wake = RefCell::new(Some(wake));
-        let (woken, wake) = (&woken, &wake);
+        let woken = &RefCell::new(Some(woken));
+        let wake = &RefCell::new(Some(wake));
+
         let prepare = |item: u64| ready(Prepared::Work { work: item, size: item });
         // The larger task waits until the other one is done. With one slot, the other one needs
         // that slot.
@@ -195,6 +203,7 @@ mod tests {
             }
             item
         };
+
         let outcomes: Vec<u64> =
             run_largest_first([2, 1], 1, |_| Span::none(), prepare, work).await;
         assert_eq!(outcomes, [1, 2]);

@@ -27,7 +27,7 @@ impl SeenSigners {
     /// Saves these signers and the `revoked` keys in `file`. Only the first signers of a provider
     /// are trusted, because the tools accept every key that a registry lists, and `mirror` does
     /// not.
-    pub async fn save(
+    pub(crate) async fn save(
         &self,
         file: &KnownSignersFile,
         revoked: impl IntoIterator<Item = String>,
@@ -57,7 +57,8 @@ pub(crate) async fn add_signers(
     new: &KnownSigners,
 ) -> Result<(), Diagnostic> {
     let try_add = || {
-        let (file, new) = (file.clone(), new.clone());
+        let file = file.clone();
+        let new = new.clone();
         move || file.try_add(&new)
     };
     fs::poll_until_ready(try_add, || {}).await

@@ -67,9 +67,15 @@ impl StreamingUnpack {
         {
             return;
         }
-        let (progress, has_started) = (DownloadState::default(), Arc::new(AtomicBool::new(false)));
-        let (started, path, ty) = (Arc::clone(&has_started), self.path.clone(), self.ty.clone());
-        let (unpack_mode, task_progress) = (self.unpack_mode, progress.clone());
+
+        let progress = DownloadState::default();
+        let has_started = Arc::new(AtomicBool::new(false));
+
+        let started = Arc::clone(&has_started);
+        let path = self.path.clone();
+        let ty = self.ty.clone();
+        let unpack_mode = self.unpack_mode;
+        let task_progress = progress.clone();
         let task = async move {
             let _permit = READER_PERMITS.try_acquire().ok()?;
             let tail = range_source.fetch_tail(TAIL_BYTES).await?;
@@ -82,6 +88,7 @@ impl StreamingUnpack {
             };
             run_blocking(move || unpack(archive, &ty, unpack_mode)).await
         };
+
         let task = tokio::spawn(task.in_current_span());
         *unpack_task = Some(UnpackTask { progress, has_started, task });
     }
@@ -94,7 +101,7 @@ impl StreamingUnpack {
     /// The contents, if the whole file has arrived and they could be read.
     pub(crate) async fn finish(&self) -> Option<StreamedContents> {
         let mut unpack_task =
-            self.take_task().filter(|it| it.has_started.load(Ordering::Relaxed))?;
+            self.take_task().filter(|task| task.has_started.load(Ordering::Relaxed))?;
         unpack_task.progress.mark_complete();
         (&mut unpack_task.task).await.ok().flatten()
     }
@@ -114,6 +121,7 @@ fn unpack(
         UnpackMode::Files => Some(TempDir::create_beside(&RootedPath::new(&path)).ok()?),
         UnpackMode::HashesOnly | UnpackMode::Nothing => None,
     };
+
     let result = archive.read(ty, dir);
     result
         .inspect_err(|error| {

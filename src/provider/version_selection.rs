@@ -67,7 +67,7 @@ impl From<ChoiceError> for Diagnostic {
 /// How many releases may be refused before one is chosen.
 const MAX_REJECTED: usize = 1000;
 
-/// How many of them may be too new. A registry has to be asked for the date of each.
+/// How many releases may be refused for being too new. Each needs a request for its date.
 const MAX_HELD_BACK: usize = 100;
 
 /// Chooses among `candidates`, which are sorted from newest to oldest. `check_release` says why the
@@ -85,10 +85,12 @@ where
     let mut quota = latest.quota();
     let mut selection = VersionSelection { versions: Vec::new(), rejected: Vec::new() };
     let mut held_back = 0;
+
     for version in candidates {
         if !quota.has_room_for(version) {
             continue;
         }
+
         match check_release(version).await? {
             None => {
                 quota.try_take(version);
@@ -101,11 +103,13 @@ where
                 }
             }
         }
+
         let has_enough = quota.is_full() || selection.rejected.len() >= MAX_REJECTED;
         if has_enough || held_back >= MAX_HELD_BACK {
             break;
         }
     }
+
     Ok(selection)
 }
 
@@ -120,10 +124,11 @@ impl<V> VersionSelection<V> {
         let (denied, mut held_back): (Vec<_>, Vec<_>) =
             self.rejected.into_iter().partition(BlockedRelease::is_denied);
         if self.versions.is_empty() {
-            // The oldest is usually the first that may be used.
+            // Report the oldest held-back release, which is usually the first to become usable.
             let rejected = held_back.pop().or(denied.into_iter().next());
             return rejected.map_or(Ok(self.versions), |rejected| Err(Box::new(rejected)));
         }
+
         for newest in [denied.first(), held_back.first()].into_iter().flatten() {
             warnings.log(&newest.to_string());
         }
@@ -173,11 +178,13 @@ impl<'a> VersionCandidates<'a> {
                 };
             }
         };
+
         let selection = self.select_latest(constraints, latest, prereleases).await?;
         let versions = selection.into_versions(self.policy.warnings())?;
         if versions.is_empty() {
             return Err(no_matching_version(self.addr, constraints, self.available).into());
         }
+
         Ok(versions)
     }
 
@@ -196,19 +203,25 @@ impl<'a> VersionCandidates<'a> {
         &self,
         version: &Version,
     ) -> Result<Option<Box<BlockedRelease>>, Diagnostic> {
-        let (addr, rules) = (self.addr, &self.policy.rules);
+        let addr = self.addr;
+        let rules = &self.policy.rules;
         if let Err(denied) = rules.check_provider(addr, version) {
             return Ok(Some(denied));
         }
-        let limit = rules.provider_age_limit(addr, version);
-        let Some(limit) = limit.filter(|_| self.locked != Some(version)) else {
+
+        let Some(limit) = rules.provider_age_limit(addr, version) else {
             return Ok(None);
         };
+        if self.locked == Some(version) {
+            return Ok(None);
+        }
+
         let released = self.source.release_date(addr, version).await;
         let released = released.map_err(|error| {
             with_min_age_hint(error)
                 .context(format!("cannot find out when `{addr}` {version} was released"))
         })?;
+
         Ok(self.policy.check_provider_age(addr, version, limit, released))
     }
 }
@@ -224,6 +237,7 @@ pub(crate) fn with_min_age_hint(error: impl Into<Diagnostic>) -> Diagnostic {
     if error.exit_code() == ExitCode::Verification {
         return error;
     }
+
     error.hint("to select releases of any age, pass `--min-age 0d`")
 }
 
@@ -240,16 +254,19 @@ pub(crate) fn no_matching_version(
         );
         return error(message).hint("give the package another version, e.g. 0.0.1");
     }
+
     let unlisted =
         constraints.matching(available.unlisted.keys().rev(), Prereleases::ExactOnly).next();
     if let Some(version) = unlisted {
         let hint = "allow another version, or ask the mirror's operator for this one";
         return error(format!("`{addr}` {version} is {}", available.unlisted[version])).hint(hint);
     }
+
     let stable = available.versions.iter().rfind(|entry| !entry.version.is_prerelease());
     let Some(newest) = stable.or(available.versions.last()).map(|entry| &entry.version) else {
         return error(format!("`{addr}` has no versions"));
     };
+
     if !available.shadowed_by.is_empty() {
         let dirs = available.shadowed_by.join(" or ");
         let hint = "an implied local mirror hides the registry's versions; delete the provider from that directory to use the registry";
@@ -257,12 +274,13 @@ pub(crate) fn no_matching_version(
             .hint(hint);
     }
 
-    let place = available.mirror.as_ref().map(|name| format!(" in {name}")).unwrap_or_default();
+    let location = available.mirror.as_ref().map(|name| format!(" in {name}")).unwrap_or_default();
     let message = if constraints.is_empty() {
-        format!("all versions of `{addr}`{place} are prereleases")
+        format!("all versions of `{addr}`{location} are prereleases")
     } else {
-        format!("no version of `{addr}`{place} matches `{constraints}`")
+        format!("no version of `{addr}`{location} matches `{constraints}`")
     };
+
     let list = hint!("run ", ["versions", addr], " to list all versions");
     let all_versions = available.versions.iter().map(|entry| &entry.version);
     let prerelease = constraints.matching(all_versions, Prereleases::Included).next();
@@ -297,6 +315,7 @@ mod tests {
         let source = OfflineSource::for_network_mirror();
         let candidates = VersionCandidates::new(&source, &addr, &available, None);
         let constraints = constraints.parse().unwrap();
+
         let selection =
             candidates.select(&constraints, choice, prereleases).now_or_never().unwrap();
         let selection = selection.map_err(Diagnostic::from);
@@ -306,15 +325,17 @@ mod tests {
     }
 
     #[test]
-    fn newest_all_and_exact_choices() {
+    fn select_returns_newest_all_or_exact_versions() {
         let newest =
             |count| VersionChoice::Newest(LatestVersions::new(NonZeroUsize::new(count).unwrap()));
         let all = VersionChoice::Newest(LatestVersions::ALL);
+
         assert_eq!(select("", &newest(1), Prereleases::ExactOnly), ["1.2.0"]);
         assert_eq!(select("< 1.2", &newest(2), Prereleases::ExactOnly), ["1.1.0", "1.0.0"]);
         assert_eq!(select("", &newest(1), Prereleases::Included), ["2.0.0-rc1"]);
         assert_eq!(select("", &all, Prereleases::ExactOnly), ["1.2.0", "1.1.0", "1.0.0"]);
         assert_eq!(select("> 2", &all, Prereleases::ExactOnly), [""; 0]);
+
         let exact = VersionChoice::Exactly("9.0.0".parse().unwrap());
         assert_eq!(select("", &exact, Prereleases::ExactOnly), ["9.0.0"]);
     }
@@ -325,6 +346,7 @@ mod tests {
         let denied = BlockReason::Denied { reason: None, file: String::new() };
         let day = Timestamp::UNIX_EPOCH;
         let after = BlockReason::AfterCutoff { released: day, not_after: day };
+
         for (refusal, rejected, expected_checks) in [
             (&denied, 0, 1),
             (&denied, 10, 11),
@@ -332,16 +354,19 @@ mod tests {
             (&after, 10, 11),
             (&after, 5000, MAX_HELD_BACK),
         ] {
-            let (seen, checked) = (Cell::new(0), Cell::new(0));
+            let seen = Cell::new(0);
+            let checked = Cell::new(0);
             let newest_first = all_versions.iter().rev().inspect(|_| seen.set(seen.get() + 1));
             let refusal = async |version: &Version| {
                 checked.set(checked.get() + 1);
                 let refusal = || BlockedRelease::new(&"net", version, refusal.clone());
                 Ok::<_, Diagnostic>((checked.get() <= rejected).then(refusal))
             };
+
             let selection =
                 select_latest(newest_first, LatestVersions::ONE, refusal).now_or_never();
             let selection = selection.unwrap().unwrap();
+
             assert_eq!(selection.newest().is_some(), rejected < 5000);
             assert_eq!((seen.get(), checked.get()), (expected_checks, expected_checks));
         }

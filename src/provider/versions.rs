@@ -11,9 +11,9 @@ use crate::version::Prereleases;
 /// Versions of a provider, newest first.
 #[derive(Debug)]
 pub(crate) struct ListedVersions {
-    pub addr: ProviderAddr,
+    pub(crate) addr: ProviderAddr,
     /// Only versions that match the constraints.
-    pub versions: Vec<AvailableVersion>,
+    pub(crate) versions: Vec<AvailableVersion>,
 }
 
 /// Lists the versions that match the requested constraints. Without constraints, it lists all
@@ -26,6 +26,7 @@ pub(crate) async fn list_versions(
     let available = source.available_versions(addr).await;
     let available = available.map_err(|source| versions_error(addr, source))?;
     report_registry_warnings(addr, &available);
+
     let allowed = |entry: &&AvailableVersion| {
         request.constraints.is_empty()
             || request.constraints.allows(&entry.version, Prereleases::ExactOnly)
@@ -34,6 +35,7 @@ pub(crate) async fn list_versions(
     if versions.is_empty() {
         return Err(no_matching_version(addr, &request.constraints, &available));
     }
+
     Ok(ListedVersions { addr: addr.clone(), versions })
 }
 
@@ -48,10 +50,12 @@ pub(crate) fn report_registry_warnings(
             one_line_excerpt(warning, 500)
         );
     }
+
     let hidden = available.warning_count - available.warnings.len();
     if hidden > 0 {
         tracing::warn!("{hidden} more warnings from the registry about `{addr}` are not shown");
     }
+
     if !available.unparsable.is_empty() {
         let texts = available.unparsable.iter();
         let texts: Vec<String> =

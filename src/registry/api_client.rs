@@ -11,7 +11,7 @@ use crate::address::Hostname;
 use crate::credentials::Credentials;
 use crate::diagnostic::{Diagnostic, ExitCode, ResultExt, Scope, hint};
 use crate::http::{
-    Client, GetRequest, Response, RetryPolicy, SpecifiedBy, allow_host_hint, host_and_port,
+    Client, DocumentRequest, Response, RetryPolicy, SpecifiedBy, allow_host_hint, host_and_port,
     is_same_origin,
 };
 use crate::json::JsonError;
@@ -76,22 +76,26 @@ impl ApiClient {
 
     async fn send_unboxed(&self, api_request: ApiRequest<'_>) -> Result<ApiResponse, Diagnostic> {
         let (base, specified_by) = self.service_url(api_request.host).await.map_err(|error| {
-            let (kind, host) = (self.kind.noun(), api_request.host);
+            let kind = self.kind.noun();
+            let host = api_request.host;
             error
                 .with_scope(Scope::Host)
                 .context(format!("cannot find the {kind} registry of `{host}`"))
         })?;
+
         let request_url = join_service_url(&base, &api_request.path);
         if specified_by == SpecifiedBy::User {
             self.http.access_rules().add_user_origin(&base);
         }
+
         let token = self.discovery.token(api_request.host).await;
-        let request = GetRequest {
+        let request = DocumentRequest {
             accept: Some("application/json"),
             bearer: token.as_ref(),
-            ..GetRequest::new(request_url.clone(), api_request.max_size)
+            ..DocumentRequest::new(request_url.clone(), api_request.max_size)
         };
         let response = self.get(request, specified_by, &api_request.description).await?;
+
         Ok(ApiResponse {
             request_url,
             response,
@@ -110,7 +114,7 @@ impl ApiClient {
         description: &str,
         max_size: u64,
     ) -> Result<Vec<u8>, Diagnostic> {
-        let request = GetRequest::new(url.clone(), max_size);
+        let request = DocumentRequest::new(url.clone(), max_size);
         let response = self.get(request, SpecifiedBy::ThirdParty, description).await?;
         match response.status {
             200 => Ok(response.body),
@@ -120,11 +124,11 @@ impl ApiClient {
 
     async fn get(
         &self,
-        request: GetRequest<'_>,
+        request: DocumentRequest<'_>,
         specified_by: SpecifiedBy,
         description: &str,
     ) -> Result<Response, Diagnostic> {
-        let request = GetRequest { retry: self.retry, ..request };
+        let request = DocumentRequest { retry: self.retry, ..request };
         let http = self.http.with_specified_by(specified_by);
         http.get(&request).await.with_context(|| format!("cannot get {description}"))
     }
@@ -133,6 +137,7 @@ impl ApiClient {
     async fn service_url(&self, host: &Hostname) -> Result<(Url, SpecifiedBy), Diagnostic> {
         let services = self.discovery.services(host).await?;
         let mut base = services.url(self.kind.service())?;
+
         let host_url = host.url("/");
         let specified_by = if self.discovery.has_override(host) {
             SpecifiedBy::User
@@ -141,10 +146,12 @@ impl ApiClient {
         } else {
             SpecifiedBy::ThirdParty
         };
+
         // Unlike for providers, a missing final slash is added (facts/modules 2.1).
         if self.kind == RegistryKind::Modules && !base.path().ends_with('/') {
             base.set_path(&format!("{}/", base.path()));
         }
+
         Ok((base, specified_by))
     }
 }
@@ -172,26 +179,32 @@ impl ApiResponse {
         let host = &self.host;
         let response = format!("{} from `{}`", self.response.status, self.url());
         let error = |problem| ExitCode::Authentication.error(format!("host `{host}` {problem}"));
+
         if !self.allows_token {
             let problem = format!(
                 "requires credentials ({response}), but none are sent to addresses that come from a mirror or its clients"
             );
-            return error(problem)
-                .with_hints(host_and_port(&host.url("/")).map(|it| allow_host_hint(&it)));
+            return error(problem).with_hints(
+                host_and_port(&host.url("/")).map(|address| allow_host_hint(&address)),
+            );
         }
+
         if self.response.token_sent {
             let reason =
                 hint!("the token for `{host}` may have expired or lack access to this address");
             return error(format!("rejected its credentials ({response})"))
                 .hint(reason.and(token_hint(host, &self.credentials)));
         }
+
         error(format!("requires credentials ({response}), but none are configured"))
             .hint(token_hint(host, &self.credentials))
     }
 
     /// The error for a body that cannot be parsed.
     pub(crate) fn malformed_error(&self, cause: &JsonError) -> Diagnostic {
-        let (description, url) = (&self.description, self.url());
+        let description = &self.description;
+        let url = self.url();
+
         protocol_violation(format!(
             "the registry's response for {description} (`{url}`) is malformed"
         ))
@@ -201,13 +214,16 @@ impl ApiResponse {
 
 /// The error for a status that has no meaning in the protocol.
 fn unexpected_status(response: &Response, description: &str, expected: &[u16]) -> Diagnostic {
-    let (status, url) = (response.status, RedactedUrl::new(&response.final_url));
+    let status = response.status;
+    let url = RedactedUrl::new(&response.final_url);
     let expected = expected.iter().map(ToString::to_string).collect::<Vec<_>>().join(" or ");
     let message = format!(
         "the registry responded with status {status} for {description} (`{url}`), expected {expected}"
     );
+
     // `provender serve` sends the reason for a denial as the body.
-    let is_text = response.content_type.as_deref().is_some_and(|it| it.starts_with("text/plain"));
+    let is_text =
+        response.content_type.as_deref().is_some_and(|value| value.starts_with("text/plain"));
     if status == 410 && is_text {
         let reason = sanitize_server_text(String::from_utf8_lossy(&response.body).trim());
         return ExitCode::Remote
@@ -216,6 +232,7 @@ fn unexpected_status(response: &Response, description: &str, expected: &[u16]) -
             ))
             .hint("ask the registry's operator");
     }
+
     ExitCode::Remote.error(message).hint(match status {
         429 => "the registry limits requests; try again later or with a lower `--jobs`",
         300..=499 => "check the registry's URL, and that the address exists there",

@@ -40,19 +40,22 @@ impl ApiClient {
         if host.for_comparison() != Tool::Terraform.default_host() {
             return Ok(None);
         }
+
         let description = format!("the publication date of {release}");
         let response =
             self.send(ApiRequest { host, path, description, max_size: MAX_RESPONSE_SIZE }).await?;
         let time = json::from_first_value(&response.response.body)
-            .map(|it: ReleaseResponse| it.published_at);
-        // A `host` block may name a mirror that has nothing but the protocol. A web server then
-        // responds with a page, or refuses to list a directory.
+            .map(|document: ReleaseResponse| document.published_at);
+
+        // A `host` block may name a mirror that only implements the registry protocol. Its web
+        // server may return an HTML page or a 4xx status here, which means that the date is unknown.
         if self.discovery.has_override(host) && response.response.status < 500 {
             return Ok(time.unwrap_or_default());
         }
         if response.response.status == 404 && missing == MissingDate::Unknown {
             return Ok(None);
         }
+
         response.expect_status(&[200])?;
         time.map_err(|source| response.malformed_error(&source))
     }

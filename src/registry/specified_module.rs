@@ -11,14 +11,14 @@ use crate::http::SpecifiedBy;
 /// networks a download may use (promise 6).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SpecifiedModule {
-    pub module: RemoteModule,
-    pub specified_by: SpecifiedBy,
+    pub(crate) module: RemoteModule,
+    pub(crate) specified_by: SpecifiedBy,
 }
 
 impl SpecifiedModule {
     /// The source of the whole package, without the subdirectory.
     #[must_use]
-    pub fn without_subdir(&self) -> Self {
+    pub(crate) fn without_subdir(&self) -> Self {
         Self { module: self.module.with_subdir(""), specified_by: self.specified_by }
     }
 }

@@ -36,6 +36,7 @@ impl SummaryDocument {
             document.policy.extend(summary.policy.iter().map(PolicyRow::new));
             document.totals.failed += summary.failures.len();
         }
+
         document
     }
 
@@ -63,7 +64,7 @@ pub(crate) struct Totals {
     actions: BTreeMap<Action, usize>,
     /// Includes the failures that concern no single package.
     failed: usize,
-    /// The size of the new packages. One that several root modules use counts once.
+    /// The size of the new packages. A package that several root modules use counts once.
     bytes: u64,
 }
 
@@ -150,7 +151,7 @@ impl PackageRow {
     }
 }
 
-/// The error of a package or a root module. The errors of the whole run have its causes and hints.
+/// The error of a package or a root module. Its causes and hints are in the run's list of errors.
 #[derive(Debug, Serialize)]
 pub(crate) struct ErrorRow {
     kind: &'static str,

@@ -10,46 +10,46 @@ use crate::version::Version;
 /// One problem that `verify` found.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Finding {
-    pub kind: FindingKind,
-    pub subject: FindingSubject,
-    pub path: Option<PathBuf>,
-    pub actual: Option<String>,
-    pub expected: Option<String>,
+    pub(crate) kind: FindingKind,
+    pub(crate) subject: FindingSubject,
+    pub(crate) path: Option<PathBuf>,
+    pub(crate) actual: Option<String>,
+    pub(crate) expected: Option<String>,
     /// What the problem means, if the kind and the values do not say it.
-    pub explanation: Option<String>,
+    pub(crate) explanation: Option<String>,
     /// Only if several lock files are verified: the path of the root module below the searched
     /// directory.
-    pub lock_name: Option<String>,
+    pub(crate) lock_name: Option<String>,
     /// Whether `--fix` repaired the problem, according to a second verification.
-    pub fixed: bool,
+    pub(crate) fixed: bool,
     /// Whether `--fix` must leave the problem alone, although it can repair others of this kind.
-    pub needs_manual_fix: bool,
+    pub(crate) needs_manual_fix: bool,
 }
 
-/// The provider package or module that a problem concerns, as far as it concerns one.
+/// The provider package or module that a problem concerns. Fields that do not apply are `None`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub struct FindingSubject {
-    pub module: Option<ModuleSubject>,
-    pub addr: Option<ProviderAddr>,
-    pub version: Option<Version>,
-    pub platform: Option<Platform>,
+pub(crate) struct FindingSubject {
+    pub(crate) module: Option<ModuleSubject>,
+    pub(crate) addr: Option<ProviderAddr>,
+    pub(crate) version: Option<Version>,
+    pub(crate) platform: Option<Platform>,
 }
 
 /// A called module that a problem concerns.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct ModuleSubject {
+pub(crate) struct ModuleSubject {
     /// Names of the module calls from the root, joined with `.`; empty in a mirror.
-    pub key: String,
+    pub(crate) key: String,
     /// The normalized source, without secrets.
-    pub source: String,
+    pub(crate) source: String,
     /// Only for modules from registries.
-    pub version: Option<String>,
+    pub(crate) version: Option<String>,
 }
 
 /// The kind of a problem; see [`Self::description`]. Reports list the problems of one subject in
 /// this order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub enum FindingKind {
+pub(crate) enum FindingKind {
     Mismatch,
     Damaged,
     BadSignature,
@@ -71,7 +71,7 @@ pub enum FindingKind {
 
 /// What `--fix` can do about a kind of problem.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Fixability {
+pub(crate) enum Fixability {
     /// Fetching the package again, or writing a new index, may repair it.
     Automatic,
     /// The user has to decide.
@@ -79,7 +79,7 @@ pub enum Fixability {
 }
 
 impl FindingKind {
-    pub const ALL: [Self; 17] = [
+    pub(crate) const ALL: [Self; 17] = [
         Self::Mismatch,
         Self::Damaged,
         Self::BadSignature,
@@ -102,37 +102,62 @@ impl FindingKind {
     /// The name, exit code, description and hint of each kind.
     fn spec(self) -> KindSpec {
         match self {
-            Self::Mismatch => KindSpec::new("mismatch", ExitCode::Verification, "bytes, a size, a listed hash, or the source or version of a module differ from what they should be").invalidating_verdict().fixable(),
-            Self::Damaged => KindSpec::new("damaged", ExitCode::Verification, "an archive or directory is malicious or broken, or cannot be hashed").invalidating_verdict().fixable(),
-            Self::BadSignature => KindSpec::new("bad-signature", ExitCode::Verification, "a signature, or the document that it signs, is not valid for the package").invalidating_verdict().fixable(),
-            Self::Unsigned => KindSpec::new("unsigned", ExitCode::Verification, "a signature is missing, although one was announced or `--require-signature` is set").invalidating_verdict().fixable(),
-            Self::ChangedKey => KindSpec::new("changed-key", ExitCode::Verification, "the signing key is not one of those that are known for the provider").invalidating_verdict().with_hint(|| hint!("if the publisher changed keys, confirm the new key through a channel other than the registry, then mirror the version with ", ["mirror", "ADDRESS@VERSION", "--accept-new-keys"], " and the same `--mirror` and `--keys`")),
-            Self::ExpiredKey => KindSpec::new("expired-key", ExitCode::Verification, "the signing key has expired, and `--expired-keys reject` is set").invalidating_verdict().with_hint(|| hint!("ask the publisher to renew the key, or accept the expired one with `--expired-keys warn`")),
-            Self::UnpublishedHash => KindSpec::new("unpublished-hash", ExitCode::Verification, "a lock file has a hash that is malformed, or is not published because the release was replaced").with_hint(|| hint!("look for the commit that added the hash, and remove it from the lock file if it was forged; otherwise ask the publisher whether the release was replaced")),
-            Self::WrongIndex => KindSpec::new("wrong-index", ExitCode::Verification, "an index, or another document for clients, is missing or does not match the catalog").fixable(),
-            Self::NotPublished => KindSpec::new("not-published", ExitCode::NotFound, "the registry does not have the version, or not for the platform").with_hint(|| hint!("run ", ["versions", "ADDRESS"], " to list the available versions").and("a mirror may still have this one")),
-            Self::Missing => KindSpec::new("missing", ExitCode::Difference, "a file, package or module is missing").invalidating_verdict().fixable(),
-            Self::Unlocked => KindSpec::new("unlocked", ExitCode::Difference, "a package or module is not in the lock file").with_hint(|| hint!("lock it with ", ["lock"])),
-            Self::Incomparable => KindSpec::new("incomparable", ExitCode::Difference, "the locked hashes cannot be compared with the package, e.g. `zh` hashes or the `h1` hash of an archive with a directory").with_hint(|| hint!("run ", ["lock"], " to add the `h1` and `zh` hashes of the package that the registry publishes")),
-            Self::NotExecutable => KindSpec::new("not-executable", ExitCode::Difference, "the plugin of an installed package is not executable").fixable().with_hint(|| hint!("run with `--fix` to make the plugin executable again")),
-            Self::Leftover => KindSpec::new("leftover", ExitCode::Difference, "an interrupted run left a git bundle, or a hidden `.terraform-provider-*.zip` that `terraform providers mirror` may use as the package").fixable(),
-            Self::UnexpectedFile => KindSpec::new("stray", ExitCode::Difference, "a file that no catalog or index explains; the tools may install from it").with_hint(|| hint!("delete it").or(hint!("mirror the package with ", ["mirror"]))),
-            Self::ManuallyEdited => KindSpec::new("hand-edited", ExitCode::Difference, "a lock file has a list of hashes that no tool would write").with_hint(|| hint!("compare the lock file with its last reviewed version").and(hint!(["lock"], " writes it as the tools do"))),
-            Self::InvalidLockFile => KindSpec::new("bad-lock", ExitCode::Local, "a lock file cannot be parsed, or has an unresolved merge conflict").with_hint(|| hint!(["lock"], " repairs `constraints`").and(hint!("after a merge conflict, keep one side, e.g. with `git checkout --ours FILE`, then run ", ["lock"], " to complete it"))),
+            Self::Mismatch => KindSpec::new("mismatch", ExitCode::Verification, "bytes, a size, a listed hash, or the source or version of a module differ from what they should be")
+                .invalidating_verdict()
+                .fixable(),
+            Self::Damaged => KindSpec::new("damaged", ExitCode::Verification, "an archive or directory is malicious or broken, or cannot be hashed")
+                .invalidating_verdict()
+                .fixable(),
+            Self::BadSignature => KindSpec::new("bad-signature", ExitCode::Verification, "a signature, or the document that it signs, is not valid for the package")
+                .invalidating_verdict()
+                .fixable(),
+            Self::Unsigned => KindSpec::new("unsigned", ExitCode::Verification, "a signature is missing, although one was announced or `--require-signature` is set")
+                .invalidating_verdict()
+                .fixable(),
+            Self::ChangedKey => KindSpec::new("changed-key", ExitCode::Verification, "the signing key is not one of those that are known for the provider")
+                .invalidating_verdict()
+                .with_hint(|| hint!("if the publisher changed keys, confirm the new key through a channel other than the registry, then mirror the version with ", ["mirror", "ADDRESS@VERSION", "--accept-new-keys"], " and the same `--mirror` and `--keys`")),
+            Self::ExpiredKey => KindSpec::new("expired-key", ExitCode::Verification, "the signing key has expired, and `--expired-keys reject` is set")
+                .invalidating_verdict()
+                .with_hint(|| hint!("ask the publisher to renew the key, or accept the expired one with `--expired-keys warn`")),
+            Self::UnpublishedHash => KindSpec::new("unpublished-hash", ExitCode::Verification, "a lock file has a hash that is malformed, or is not published because the release was replaced")
+                .with_hint(|| hint!("look for the commit that added the hash, and remove it from the lock file if it was forged; otherwise ask the publisher whether the release was replaced")),
+            Self::WrongIndex => KindSpec::new("wrong-index", ExitCode::Verification, "an index, or another document for clients, is missing or does not match the catalog")
+                .fixable(),
+            Self::NotPublished => KindSpec::new("not-published", ExitCode::NotFound, "the registry does not have the version, or not for the platform")
+                .with_hint(|| hint!("run ", ["versions", "ADDRESS"], " to list the available versions").and("a mirror may still have this one")),
+            Self::Missing => KindSpec::new("missing", ExitCode::Difference, "a file, package or module is missing")
+                .invalidating_verdict()
+                .fixable(),
+            Self::Unlocked => KindSpec::new("unlocked", ExitCode::Difference, "a package or module is not in the lock file")
+                .with_hint(|| hint!("lock it with ", ["lock"])),
+            Self::Incomparable => KindSpec::new("incomparable", ExitCode::Difference, "the locked hashes cannot be compared with the package, e.g. `zh` hashes or the `h1` hash of an archive with a directory")
+                .with_hint(|| hint!("run ", ["lock"], " to add the `h1` and `zh` hashes of the package that the registry publishes")),
+            Self::NotExecutable => KindSpec::new("not-executable", ExitCode::Difference, "the plugin of an installed package is not executable")
+                .fixable()
+                .with_hint(|| hint!("run with `--fix` to make the plugin executable again")),
+            Self::Leftover => KindSpec::new("leftover", ExitCode::Difference, "an interrupted run left a git bundle, or a hidden `.terraform-provider-*.zip` that `terraform providers mirror` may use as the package")
+                .fixable(),
+            Self::UnexpectedFile => KindSpec::new("stray", ExitCode::Difference, "a file that no catalog or index explains; the tools may install from it")
+                .with_hint(|| hint!("delete it").or(hint!("mirror the package with ", ["mirror"]))),
+            Self::ManuallyEdited => KindSpec::new("hand-edited", ExitCode::Difference, "a lock file has a list of hashes that no tool would write")
+                .with_hint(|| hint!("compare the lock file with its last reviewed version").and(hint!(["lock"], " writes it as the tools do"))),
+            Self::InvalidLockFile => KindSpec::new("bad-lock", ExitCode::Local, "a lock file cannot be parsed, or has an unresolved merge conflict")
+                .with_hint(|| hint!(["lock"], " repairs `constraints`").and(hint!("after a merge conflict, keep one side, e.g. with `git checkout --ours FILE`, then run ", ["lock"], " to complete it"))),
         }
     }
 
     /// The name in reports.
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         self.spec().name
     }
 
-    pub fn exit_code(self) -> ExitCode {
+    pub(crate) fn exit_code(self) -> ExitCode {
         self.spec().exit_code
     }
 
     /// Describes the kind for the manual.
-    pub fn description(self) -> &'static str {
+    pub(crate) fn description(self) -> &'static str {
         self.spec().description
     }
 
@@ -142,7 +167,7 @@ impl FindingKind {
     }
 
     /// What `--fix` can do about problems of this kind.
-    pub fn fixability(self) -> Fixability {
+    pub(crate) fn fixability(self) -> Fixability {
         self.spec().fixability
     }
 
@@ -191,28 +216,28 @@ impl KindSpec {
 
 impl FindingSubject {
     /// The key of the module's call; `None` outside of a root module.
-    pub fn module_key(&self) -> Option<&String> {
+    pub(crate) fn module_key(&self) -> Option<&String> {
         self.module.as_ref().map(|module| &module.key).filter(|key| !key.is_empty())
     }
 
     /// The address of the provider, or the source of the module.
-    pub fn address(&self) -> Option<String> {
+    pub(crate) fn address(&self) -> Option<String> {
         let module = self.module.as_ref();
         let source = module.map(|module| module.source.clone());
         self.addr.as_ref().map(ToString::to_string).or(source)
     }
 
     /// The version of the provider or module, as text.
-    pub fn version_text(&self) -> Option<String> {
-        let module_version = self.module.as_ref().and_then(|it| it.version.clone());
+    pub(crate) fn version_text(&self) -> Option<String> {
+        let module_version = self.module.as_ref().and_then(|module| module.version.clone());
         self.version.as_ref().map(ToString::to_string).or(module_version)
     }
 
-    pub fn provider(addr: &ProviderAddr) -> Self {
+    pub(crate) fn provider(addr: &ProviderAddr) -> Self {
         Self { addr: Some(addr.clone()), ..Self::default() }
     }
 
-    pub fn version(addr: &ProviderAddr, version: &Version) -> Self {
+    pub(crate) fn version(addr: &ProviderAddr, version: &Version) -> Self {
         Self { version: Some(version.clone()), ..Self::provider(addr) }
     }
 }
@@ -224,7 +249,7 @@ impl From<&PackageId> for FindingSubject {
 }
 
 impl Finding {
-    pub fn new(kind: FindingKind, subject: impl Into<FindingSubject>) -> Self {
+    pub(crate) fn new(kind: FindingKind, subject: impl Into<FindingSubject>) -> Self {
         Self {
             kind,
             subject: subject.into(),
@@ -240,34 +265,34 @@ impl Finding {
 
     /// Sets the file or directory that has the problem.
     #[must_use]
-    pub fn at(self, path: &Path) -> Self {
+    pub(crate) fn at(self, path: &Path) -> Self {
         Self { path: Some(path.to_owned()), ..self }
     }
 
     #[must_use]
-    pub fn actual(self, actual: &(impl ToString + ?Sized)) -> Self {
+    pub(crate) fn actual(self, actual: &(impl ToString + ?Sized)) -> Self {
         Self { actual: Some(actual.to_string()), ..self }
     }
 
     #[must_use]
-    pub fn expected(self, expected: &(impl ToString + ?Sized)) -> Self {
+    pub(crate) fn expected(self, expected: &(impl ToString + ?Sized)) -> Self {
         Self { expected: Some(expected.to_string()), ..self }
     }
 
     /// Sets the explanation.
     #[must_use]
-    pub fn because(self, explanation: impl Into<String>) -> Self {
+    pub(crate) fn because(self, explanation: impl Into<String>) -> Self {
         Self { explanation: Some(explanation.into()), ..self }
     }
 
     /// Marks a problem that `--fix` leaves alone.
     #[must_use]
-    pub fn manual(self) -> Self {
+    pub(crate) fn manual(self) -> Self {
         Self { needs_manual_fix: true, ..self }
     }
 
     /// What `--fix` can do about this finding.
-    pub fn fixability(&self) -> Fixability {
+    pub(crate) fn fixability(&self) -> Fixability {
         if self.needs_manual_fix { Fixability::Manual } else { self.kind.fixability() }
     }
 
@@ -277,7 +302,7 @@ impl Finding {
     }
 
     /// The package that the problem concerns, if it concerns a single one.
-    pub fn package(&self) -> Option<PackageId> {
+    pub(crate) fn package(&self) -> Option<PackageId> {
         Some(PackageId {
             addr: self.subject.addr.clone()?,
             version: self.subject.version.clone()?,

@@ -15,6 +15,7 @@ pub(crate) fn format_bytes(size: u64) -> String {
             return format!("{}.{} {unit}", tenths / 10, tenths % 10);
         }
     }
+
     format!("{size} B")
 }
 
@@ -26,6 +27,7 @@ mod tests {
     fn counts_and_sizes_are_formatted() {
         assert_eq!(pluralize(1, "package"), "1 package");
         assert_eq!(pluralize(0, "package"), "0 packages");
+
         for (size, text) in [
             (0, "0 B"),
             (1023, "1023 B"),

@@ -10,15 +10,17 @@ use crate::version::ModuleVersion;
 #[derive(Debug)]
 pub struct ModuleOutcome {
     /// Names of the module calls from the root, joined with `.`; empty outside of a root module.
-    pub key: String,
+    pub(crate) key: String,
     /// The normalized source, without secrets.
-    pub source: String,
+    pub(crate) source: String,
     /// Only for modules from registries.
-    pub version: Option<String>,
+    pub(crate) version: Option<String>,
+    /// What the run did with the module.
     pub action: Action,
+    /// The cause, if the module failed.
     pub error: Option<Diagnostic>,
     /// Only if the run has several root modules.
-    pub root: Option<String>,
+    pub(crate) root: Option<String>,
 }
 
 impl ModuleOutcome {

@@ -17,24 +17,30 @@ pub(crate) const NAME_PLATFORMS_HINT: &str =
 /// The result for one provider package.
 #[derive(Debug)]
 pub struct PackageOutcome {
+    /// The provider, its selected version and the platform.
     pub id: PackageId,
-    pub action: Action,
+    pub(crate) action: Action,
     /// The version that was locked before, if it is another one.
-    pub previous: Option<Version>,
+    pub(crate) previous: Option<Version>,
     /// How the package was authenticated, if known.
     pub verdict: Option<Verdict>,
     /// Size of the archive in bytes, if known.
-    pub size: Option<u64>,
-    pub error: Option<Diagnostic>,
+    pub(crate) size: Option<u64>,
+    pub(crate) error: Option<Diagnostic>,
     /// Whether the source has a package, but it failed verification. The user has to find the
     /// cause.
-    pub is_refused: bool,
+    pub(crate) is_refused: bool,
     /// Path of the root module below the searched directory, if the run has several.
-    pub root: Option<String>,
+    pub(crate) root: Option<String>,
 }
 
 impl PackageOutcome {
-    pub fn new(id: PackageId, action: Action, verdict: Option<Verdict>, size: Option<u64>) -> Self {
+    pub(crate) fn new(
+        id: PackageId,
+        action: Action,
+        verdict: Option<Verdict>,
+        size: Option<u64>,
+    ) -> Self {
         Self {
             id,
             action,
@@ -48,7 +54,11 @@ impl PackageOutcome {
     }
 
     /// The outcome with the error "cannot `verb` `id`".
-    pub fn failed(verb: &'static str, id: PackageId, failure: impl Into<Diagnostic>) -> Self {
+    pub(crate) fn failed(
+        verb: &'static str,
+        id: PackageId,
+        failure: impl Into<Diagnostic>,
+    ) -> Self {
         let error = package_error(verb, &id, failure);
         Self::from_error(id, error)
     }
@@ -76,27 +86,31 @@ pub struct Summary {
     /// One entry for each call of a module that is not local, sorted by key.
     pub modules: Vec<ModuleOutcome>,
     /// The versions that a mirror denies, holds back or allows again.
-    pub policy: BTreeSet<PolicyOutcome>,
+    pub(crate) policy: BTreeSet<PolicyOutcome>,
     /// Failures that concern no single package, such as an address without a matching version.
-    pub failures: Vec<Diagnostic>,
+    pub(crate) failures: Vec<Diagnostic>,
     /// The names of the lock files that were written.
-    pub written_lock_files: Vec<&'static str>,
+    pub(crate) written_lock_files: Vec<&'static str>,
     /// The lock files that a preview would change. Only `--check` counts these as failures.
-    pub differences: Vec<Diagnostic>,
+    pub(crate) differences: Vec<Diagnostic>,
 }
 
 impl Summary {
     /// Adds the results for another tool. Packages and modules that both tools need appear only
     /// once.
-    pub fn merge(&mut self, other: Self) {
-        let seen: BTreeSet<_> = self.packages.iter().map(|it| it.id.clone()).collect();
+    pub(crate) fn merge(&mut self, other: Self) {
+        let seen: BTreeSet<_> = self.packages.iter().map(|package| package.id.clone()).collect();
         let packages = other.packages.into_iter();
-        self.packages.extend(packages.filter(|it| !seen.contains(&it.id)));
+        self.packages.extend(packages.filter(|package| !seen.contains(&package.id)));
         self.sort();
-        let name = |it: &ModuleOutcome| (it.key.clone(), it.source.clone(), it.version.clone());
+
+        let name = |module: &ModuleOutcome| {
+            (module.key.clone(), module.source.clone(), module.version.clone())
+        };
         let seen: BTreeSet<_> = self.modules.iter().map(name).collect();
         let modules = other.modules.into_iter();
-        self.modules.extend(modules.filter(|it| !seen.contains(&name(it))));
+        self.modules.extend(modules.filter(|module| !seen.contains(&name(module))));
+
         self.policy.extend(other.policy);
         self.failures.extend(other.failures);
         self.written_lock_files.extend(other.written_lock_files);
@@ -104,13 +118,15 @@ impl Summary {
     }
 
     /// Errors for the versions that were skipped for every platform.
-    pub fn skipped_version_errors(&self) -> Vec<Diagnostic> {
-        let version = |it: &PackageOutcome| (it.id.addr.clone(), it.id.version.clone());
+    pub(crate) fn skipped_version_errors(&self) -> Vec<Diagnostic> {
+        let version =
+            |package: &PackageOutcome| (package.id.addr.clone(), package.id.version.clone());
         let (skipped, rest): (Vec<_>, Vec<_>) =
-            self.packages.iter().partition(|it| it.action == Action::Skipped);
+            self.packages.iter().partition(|package| package.action == Action::Skipped);
         let present: BTreeSet<_> = rest.into_iter().map(version).collect();
         let skipped: BTreeSet<_> = skipped.into_iter().map(version).collect();
         let absent = skipped.difference(&present).cloned();
+
         // Without `--platform`, a mirror gets only the platforms that it has.
         let error = |(addr, version)| {
             let message =
@@ -120,22 +136,27 @@ impl Summary {
         absent.map(error).collect()
     }
 
-    pub fn sort(&mut self) {
+    pub(crate) fn sort(&mut self) {
         self.packages.sort_by(|a, b| a.id.cmp(&b.id));
     }
 
-    pub fn count(&self, action: Action) -> usize {
+    pub(crate) fn count(&self, action: Action) -> usize {
         self.packages.iter().filter(|outcome| outcome.action == action).count()
     }
 
-    pub fn count_modules(&self, action: Action) -> usize {
+    pub(crate) fn count_modules(&self, action: Action) -> usize {
         let modules = self.modules.iter();
         modules.filter(|outcome| outcome.action == action).count()
     }
 
     /// The total size of the packages with this `action`, and whether all sizes were known.
-    pub fn bytes(&self, action: Action) -> (u64, bool) {
-        let sizes = || self.packages.iter().filter(|o| o.action == action).map(|o| o.size);
+    pub(crate) fn bytes(&self, action: Action) -> (u64, bool) {
+        let sizes = || {
+            self.packages
+                .iter()
+                .filter(|outcome| outcome.action == action)
+                .map(|outcome| outcome.size)
+        };
         (sizes().flatten().sum(), sizes().all(|size| size.is_some()))
     }
 

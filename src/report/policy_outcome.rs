@@ -2,17 +2,17 @@
 
 /// A version that a mirror denies, holds back or allows again. None of these is a failure.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct PolicyOutcome {
-    /// Of a provider or a registry module.
-    pub address: String,
-    pub decision: PolicyDecision,
+pub(crate) struct PolicyOutcome {
+    /// The address of a provider or a registry module.
+    pub(crate) address: String,
+    pub(crate) decision: PolicyDecision,
     /// Completes "version 1.2.3 is …", e.g. `denied: deletes buckets`.
-    pub description: String,
-    pub version: String,
+    pub(crate) description: String,
+    pub(crate) version: String,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum PolicyDecision {
+pub(crate) enum PolicyDecision {
     Denied,
     HeldBack,
     /// It was denied before.
@@ -21,7 +21,7 @@ pub enum PolicyDecision {
 
 impl PolicyDecision {
     /// The word in JSON output.
-    pub fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Denied => "denied",
             Self::HeldBack => "held_back",

@@ -24,7 +24,7 @@ pub enum Stage {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Warnings {
     Show,
-    /// For callers that only look something up, so that the warnings do not concern their users.
+    /// For callers that only look something up, where the warnings would be irrelevant.
     Hide,
 }
 
@@ -59,7 +59,7 @@ pub trait Reporter: Send + Sync {
     fn on_finish(&self, outcome: &PackageOutcome);
     /// The only upload of the run begins, with this many bytes.
     fn on_upload_start(&self, _size: u64) {}
-    /// This many of them are sent in total.
+    /// This many bytes of the upload have been sent so far.
     fn on_upload_progress(&self, _sent: u64) {}
     /// For messages that are worth a line in a normal run.
     fn note(&self, text: &str);
@@ -71,7 +71,7 @@ pub trait Reporter: Send + Sync {
     fn on_root_start(&self, _index: usize, _total: usize) {}
     /// A root module begins to wait for provider packages.
     fn on_root_pending(&self) {}
-    /// That root module has all of its packages.
+    /// A waiting root module has received all of its packages.
     fn on_root_finish(&self) {}
 }
 

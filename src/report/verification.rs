@@ -18,18 +18,18 @@ pub struct VerifyReport {
     /// All problems, sorted by address, version, platform and kind.
     pub findings: Vec<Finding>,
     /// Whether `--fix` was tried or can be tried.
-    pub fix_state: FixState,
-    pub verified_against: VerifiedAgainst,
+    pub(crate) fix_state: FixState,
+    pub(crate) verified_against: VerifiedAgainst,
     /// Whether it covers all root modules of `--recursive`, so that hints are about all of them.
-    pub is_recursive: bool,
+    pub(crate) is_recursive: bool,
     /// Whether packages are missing because none is installed, as in a fresh clone. One error then
     /// stands for these findings.
-    pub has_nothing_installed: bool,
+    pub(crate) has_nothing_installed: bool,
 }
 
 /// The reference that packages were compared with.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub enum VerifiedAgainst {
+pub(crate) enum VerifiedAgainst {
     /// A lock file, whatever the signatures say.
     #[default]
     LockFile,
@@ -39,7 +39,7 @@ pub enum VerifiedAgainst {
 
 /// Whether hints suggest `--fix`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub enum FixState {
+pub(crate) enum FixState {
     /// It can be tried.
     #[default]
     Available,
@@ -68,22 +68,26 @@ impl VerifyReport {
     ) -> Self {
         findings.sort_by(|a, b| sort_key(a).cmp(&sort_key(b)));
         findings.dedup();
+
         let by_package = FindingsByPackage::new(&findings);
         let outcome = |CheckedPackage { id, root, details }: CheckedPackage| {
             let is_in_root = |finding: &&Finding| root.is_none() || finding.lock_name == root;
             let related = by_package.for_package(&id);
             let package_findings = || related.iter().copied().filter(is_in_root);
+
             let action = match package_findings().next() {
                 Some(_) => Action::Failed,
                 None => Action::Verified,
             };
             let is_invalidated =
                 package_findings().any(|finding| finding.kind.invalidates_verdict());
-            let verdict = details.verdict.filter(|_| !is_invalidated);
+            let verdict = if is_invalidated { None } else { details.verdict };
+
             let outcome = PackageOutcome::new(id, action, verdict, details.size);
             PackageOutcome { root, ..outcome }
         };
         let packages = checked.into_iter().map(outcome).collect();
+
         Self {
             summary: Summary { packages, failures, ..Summary::default() },
             findings,
@@ -95,24 +99,24 @@ impl VerifyReport {
     }
 
     /// The problems that are not fixed.
-    pub fn remaining(&self) -> impl Iterator<Item = &Finding> {
+    pub(crate) fn remaining(&self) -> impl Iterator<Item = &Finding> {
         self.findings.iter().filter(|finding| !finding.fixed)
     }
 
     /// Whether `--fix` may repair any of the problems.
-    pub fn is_fixable(&self) -> bool {
-        self.findings.iter().any(|it| it.fixability() == Fixability::Automatic)
+    pub(crate) fn is_fixable(&self) -> bool {
+        self.findings.iter().any(|finding| finding.fixability() == Fixability::Automatic)
     }
 
-    /// The findings without those that [`Self::has_nothing_installed`] stands for.
-    pub fn specific_findings(&self) -> impl Iterator<Item = &Finding> {
+    /// The findings to list. If nothing is installed, a single error replaces the `Missing` findings.
+    pub(crate) fn specific_findings(&self) -> impl Iterator<Item = &Finding> {
         let findings = self.findings.iter();
         findings
             .filter(|finding| !self.has_nothing_installed || finding.kind != FindingKind::Missing)
     }
 
     /// The error for the remaining problems, and the errors that prevented a check or a repair.
-    pub fn errors(&self) -> Vec<Diagnostic> {
+    pub(crate) fn errors(&self) -> Vec<Diagnostic> {
         let mut errors = Vec::from_iter(self.failure());
         errors.extend(self.summary.errors().cloned());
 
@@ -121,18 +125,19 @@ impl VerifyReport {
             let message = format!("nothing is installed; run `provender install{option}` first");
             errors.push(FindingKind::Missing.exit_code().error(message));
         }
+
         errors
     }
 
     /// The error for the remaining problems; `None` if there are none.
-    pub fn failure(&self) -> Option<Diagnostic> {
+    pub(crate) fn failure(&self) -> Option<Diagnostic> {
         let remaining = || self.specific_findings().filter(|finding| !finding.fixed);
         let exit_code = ExitCode::most_severe(remaining().map(|finding| finding.kind.exit_code()))?;
 
         let mut hints: Vec<Hint> = Vec::new();
         for kind in FindingKind::ALL {
             let findings = remaining().filter(|finding| finding.kind == kind);
-            for hint in findings.filter_map(|it| hint_for(it, self.fix_state)) {
+            for hint in findings.filter_map(|finding| hint_for(finding, self.fix_state)) {
                 if !hints.contains(&hint) {
                     hints.push(hint);
                 }
@@ -147,20 +152,16 @@ impl VerifyReport {
         Some(if self.is_recursive { error.with_scope(Scope::AllRoots) } else { error })
     }
 
-    /// The exit code of the most serious problem or failure; `None` if there is none.
-    pub fn exit_code(&self) -> Option<ExitCode> {
-        let exit_codes = self.remaining().map(|finding| finding.kind.exit_code());
-        ExitCode::most_severe(exit_codes.chain(self.summary.errors().map(Diagnostic::exit_code)))
-    }
-
     /// Adds the problems of the verification `before` that `--fix` has repaired, marked as fixed.
     #[must_use]
-    pub fn after_fix(mut self, before: &Self) -> Self {
+    pub(crate) fn after_fix(mut self, before: &Self) -> Self {
         let remaining: BTreeSet<_> = self.findings.iter().map(Finding::dedup_key).collect();
-        let resolved = before.findings.iter().filter(|it| !remaining.contains(&it.dedup_key()));
+        let resolved =
+            before.findings.iter().filter(|finding| !remaining.contains(&finding.dedup_key()));
         let fixed = |finding: &Finding| Finding { fixed: true, ..finding.clone() };
         let fixed: Vec<Finding> = resolved.map(fixed).collect();
         drop(remaining);
+
         self.findings.extend(fixed);
         self.findings.sort_by(|a, b| sort_key(a).cmp(&sort_key(b)));
         self.fix_state = FixState::Unavailable;
@@ -201,6 +202,7 @@ impl<'f> FindingsByPackage<'f> {
                 all.entry(key).or_default().push(finding);
             }
         }
+
         Self(all)
     }
 
@@ -210,7 +212,7 @@ impl<'f> FindingsByPackage<'f> {
         let related = keys.into_iter().filter_map(|key| self.0.get(&key));
         let matches_platform = |finding: &&Finding| {
             let platform = finding.subject.platform.as_ref();
-            platform.is_none_or(|it| *it == id.platform)
+            platform.is_none_or(|platform| *platform == id.platform)
         };
         related.flatten().copied().filter(matches_platform).collect()
     }
@@ -233,10 +235,11 @@ fn hint_for(finding: &Finding, fix_state: FixState) -> Option<Hint> {
     if is_fixable_kind && (!is_fixable || fix_state == FixState::Unavailable) {
         return None;
     }
+
     if finding.kind == FindingKind::Unlocked && finding.subject.module.is_some() {
         return Some(hint!("run ", ["lock"], ", then commit `.provender.lock.hcl`"));
     }
-    // Other hashes than the locked ones mean that only other platforms are locked.
+    // The provider is locked, but not with this package's hashes, so only the platform is missing.
     if finding.kind == FindingKind::Unlocked && finding.actual.is_some() {
         return Some(hint!(
             "run ",
@@ -244,5 +247,6 @@ fn hint_for(finding: &Finding, fix_state: FixState) -> Option<Hint> {
             " to add the platform to the lock file"
         ));
     }
+
     finding.kind.hint()
 }

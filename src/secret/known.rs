@@ -16,9 +16,10 @@ static KNOWN_SECRETS: RwLock<BTreeSet<String>> = RwLock::new(BTreeSet::new());
 impl Secret {
     /// Masks this secret in all later output if `data` contains it. A short secret could be part
     /// of any text by chance, and is left alone.
-    pub fn register_if_in(&self, data: &[u8]) {
+    pub(crate) fn register_if_in(&self, data: &[u8]) {
         let encoded = Self::new(byte_serialize(self.expose().as_bytes()).collect::<String>());
         let forms = [self, &encoded];
+
         if !self.is_short() && forms.iter().any(|form| form.redact_bytes(data.to_vec()) != data) {
             register(forms.map(|form| form.expose().to_owned()));
         }
@@ -34,10 +35,8 @@ pub(crate) fn register_path_tokens(url: &Url) {
 /// Masks the known secrets in a text.
 pub(crate) fn redact_known_secrets(text: &str) -> String {
     let known = KNOWN_SECRETS.read();
-    redact_ranges(
-        text,
-        known.iter().flat_map(|secret| Secret::new(secret).find_ranges(text)).collect(),
-    )
+    let ranges = known.iter().flat_map(|secret| Secret::new(secret).find_ranges(text)).collect();
+    redact_ranges(text, ranges)
 }
 
 /// At most `length` characters of untrusted text, for a message. A secret is masked before the cut,
@@ -54,10 +53,12 @@ fn register(secrets: impl IntoIterator<Item = String>) {
     KNOWN_SECRETS.write().extend(secrets);
 }
 
-/// The segments that follow the usual end of a service's path, and long ones that are not names.
+/// The path segments that may be tokens: segments after `/v1/providers/` or `/v1/modules/`, and
+/// long segments that do not look like names.
 fn find_tokens(path: &str) -> impl Iterator<Item = &str> {
     let ends = ["/v1/providers/", "/v1/modules/"];
     let (start, rest) = ends.iter().find_map(|end| path.split_once(end)).unwrap_or((path, ""));
+
     let looks_random =
         |segment: &&str| segment.len() >= 12 && !segment.split(['-', '_', '.']).all(is_word);
     let appended = rest.split('/').filter(|segment| !Secret::new(*segment).is_short());
@@ -68,6 +69,7 @@ fn find_tokens(path: &str) -> impl Iterator<Item = &str> {
 fn is_word(text: &str) -> bool {
     let letters = text.trim_end_matches(|c: char| c.is_ascii_digit());
     let capitals = letters.bytes().filter(u8::is_ascii_uppercase).count();
+
     letters.bytes().all(|byte| byte.is_ascii_alphabetic())
         && letters.len() < 20
         && text.len() - letters.len() <= 4
@@ -94,9 +96,12 @@ mod tests {
 
     #[test]
     fn secret_is_masked_once_data_has_repeated_it() {
-        let (secret, text) = (Secret::new("known/by=this-test"), "known/by=this-test");
+        let text = "known/by=this-test";
+        let secret = Secret::new(text);
+
         secret.register_if_in(b"other data");
         assert_eq!(redact_known_secrets(text), text);
+
         secret.register_if_in(b"/files/known%2Fby%3Dthis-test/a.zip");
         assert_eq!(redact_known_secrets(&format!("{text} known%2Fby%3Dthis-test")), "*** ***");
         assert_eq!(excerpt(&format!("a {text} b"), 6), "a *** …");

@@ -33,14 +33,15 @@ const MAX_QUOTES: usize = 8;
 /// The characters that start a part of a query, or a fragment.
 const PAIR_STARTS: [char; 3] = ['?', '&', '#'];
 
-/// From this length on, a list of numbers counts as quoted bytes. Libraries quote a line of a PEM
-/// file that they cannot read in this way. If its line breaks were lost, it is a whole private key.
+/// From this length on, a list of numbers counts as quoted bytes. Libraries print an invalid line
+/// of a PEM file as such a list. If the file lost its line breaks, the line is a whole private key.
 const MIN_BYTE_LIST_LEN: usize = 100;
 
 /// Masks the secrets of all URLs in a text, e.g. the output of another program, known secrets, and
 /// quoted bytes.
 pub(crate) fn redact(text: &str) -> String {
     let text = redact_urls(&redact_known_secrets(text));
+
     let mut parts = text.split('[');
     let start = parts.next().unwrap_or_default().to_owned();
     parts.fold(start, |redacted, part| {
@@ -54,8 +55,9 @@ pub(crate) fn redact(text: &str) -> String {
 /// looks like `USER:PASSWORD@HOST`.
 fn is_commit_purl(text: &str) -> bool {
     let rest = text.strip_prefix("pkg:git/").or_else(|| text.strip_prefix("pkg:github/"));
-    let Some((path, rest)) = rest.and_then(|it| it.split_once('@')) else { return false };
+    let Some((path, rest)) = rest.and_then(|rest| rest.split_once('@')) else { return false };
     let (commit, dir) = rest.split_once('#').unwrap_or((rest, ""));
+
     commit.len() >= 40
         && commit.bytes().all(|byte| byte.is_ascii_hexdigit())
         && path.chars().chain(dir.chars()).all(|c| is_name_char(c) || "/~".contains(c))
@@ -65,6 +67,7 @@ fn redact_urls(text: &str) -> String {
     if is_commit_purl(text) {
         return text.to_owned();
     }
+
     let mut redacted = String::with_capacity(text.len());
     let mut rest = text;
     while let Some((start, end)) = next_url(rest) {
@@ -72,6 +75,7 @@ fn redact_urls(text: &str) -> String {
         redacted.push_str(&redact_url(&rest[start..end]));
         rest = &rest[end..];
     }
+
     redacted + rest
 }
 
@@ -80,17 +84,19 @@ pub(crate) fn redact_url(url: &str) -> String {
     let (getter, url) = url.split_at(getter_length(url));
     let (scheme, rest) = url.split_at(scheme_length(url));
     let has_userinfo = !scheme.is_empty() || is_bare_userinfo(url);
-    let Some(end) = userinfo_end(rest).filter(|_| has_userinfo) else {
+    let end = if has_userinfo { userinfo_end(rest) } else { None };
+    let Some(end) = end else {
         return format!("{getter}{scheme}{}", redact_query(rest));
     };
+
     let (userinfo, rest) = rest.split_at(end);
     let rest = redact_query(rest.strip_prefix('@').unwrap_or_default());
     let userinfo = if is_ssh_user(scheme, userinfo) { userinfo } else { "***" };
     format!("{getter}{scheme}{userinfo}@{rest}")
 }
 
-/// Finds the start and the end of the next URL, of a query without one, or of the rest of a query
-/// with a space in it.
+/// Finds the start and the end of the next URL. A query without a URL counts too, and so does the
+/// rest of a query after a space.
 fn next_url(text: &str) -> Option<(usize, usize)> {
     let (start, mark) = text.match_indices([':', '?', '&', ';', '#']).find_map(|(at, mark)| {
         let start = if mark == ":" { name_start(&text[..at]) } else { at };
@@ -98,6 +104,7 @@ fn next_url(text: &str) -> Option<(usize, usize)> {
             if mark == ":" { begins_url(text, start, at) } else { is_pair(&text[at + 1..]) };
         begins.then_some((start, at))
     })?;
+
     let end = mark + url_length(&text[mark..], quote_before(&text[..start]));
     Some((start, end))
 }
@@ -126,7 +133,8 @@ fn name_start(text: &str) -> usize {
 fn begins_url(text: &str, start: usize, colon: usize) -> bool {
     let before = text[..start].chars().next_back();
     let begins_word = before.is_none_or(|c| !matches!(c, '/' | '@' | '\\') && !c.is_alphanumeric())
-        || ["//", "./"].iter().any(|it| text[..start].ends_with(it));
+        || ["//", "./"].iter().any(|prefix| text[..start].ends_with(prefix));
+
     start < colon
         && (scheme_length(&text[start..]) > 0 || (begins_word && is_bare_userinfo(&text[start..])))
 }
@@ -136,6 +144,7 @@ fn is_bare_userinfo(text: &str) -> bool {
     let Some(password) = text[name_length(text)..].strip_prefix(':') else {
         return false;
     };
+
     let mut userinfo = password.char_indices().take(MAX_USERINFO_LEN);
     let end = userinfo.find(|&(_, c)| c == '@' || is_url_terminator(c));
     end.is_some_and(|(at, c)| at > 0 && c == '@')
@@ -168,6 +177,7 @@ fn url_length(text: &str, quote: Option<char>) -> usize {
             after.is_none_or(|c| c.is_whitespace() || ",;:.)]}".contains(c))
         })
     });
+
     closing.or_else(|| text.find(is_url_terminator)).unwrap_or(text.len())
 }
 
@@ -192,9 +202,11 @@ fn getter_length(url: &str) -> usize {
 /// number of slashes and backslashes.
 fn scheme_length(url: &str) -> usize {
     let name = name_length(url);
-    let Some(rest) = url[name..].strip_prefix(':').filter(|_| name > 0) else {
+    let after_colon = if name > 0 { url[name..].strip_prefix(':') } else { None };
+    let Some(rest) = after_colon else {
         return if url.starts_with("//") { 2 } else { 0 };
     };
+
     let slashes = rest.len() - rest.trim_start_matches(['/', '\\']).len();
     if ["http", "https"].contains(&url[..name].to_ascii_lowercase().as_str()) {
         name + 1 + slashes
@@ -215,6 +227,7 @@ fn userinfo_end(rest: &str) -> Option<usize> {
     if !is_host(host) {
         return last.or(Some(rest.len()));
     }
+
     // Half of a token also looks like a host, unless the real host follows.
     let may_be_token = inner.is_some() || !(host.is_empty() || is_definitely_host(host));
     last.filter(|at| may_be_token && is_definitely_host_and_path(&rest[at + 1..])).or(inner)
@@ -226,6 +239,7 @@ fn is_host(text: &str) -> bool {
         Some(address) => address.split_once(']').map(|(_, port)| port),
         None => Some(text.find(':').map_or("", |at| &text[at..])),
     };
+
     port.is_some_and(|port| {
         port.is_empty()
             || port
@@ -240,6 +254,7 @@ fn is_definitely_host(text: &str) -> bool {
     let (_, last) = name.rsplit_once('.').unwrap_or_default();
     let is_top_level = last.len() > 1 && last.bytes().all(|byte| byte.is_ascii_alphabetic());
     let is_address = name.starts_with('[') || name.parse::<std::net::Ipv4Addr>().is_ok();
+
     is_host(text) && (is_top_level || is_address || name == "localhost")
 }
 
@@ -262,6 +277,7 @@ fn redact_query(address: &str) -> String {
         }
         Some(_) | None => path.to_owned(),
     };
+
     let mut separator = if address.starts_with('&') { '&' } else { '?' };
     // A fragment or a value can contain another query, whose keys mean nothing here.
     let mut is_nested = false;
@@ -269,6 +285,7 @@ fn redact_query(address: &str) -> String {
         let after = &rest[1..];
         let (pair, next) = after.split_at(after.find(PAIR_STARTS).unwrap_or(after.len()));
         rest = next;
+
         is_nested |= start == '#' || (start == '?' && separator == '&');
         if !pair.is_empty() {
             redacted.push(if start == '#' { '#' } else { separator });
@@ -276,13 +293,14 @@ fn redact_query(address: &str) -> String {
             redacted.push_str(&redact_pair(pair, if is_nested { &[] } else { &PUBLIC_QUERY_KEYS }));
         }
     }
+
     redacted
 }
 
 fn redact_pair(pair: &str, public_keys: &[&str]) -> String {
     match pair.split_once('=') {
         Some((key, value)) if public_keys.contains(&key) => {
-            // An encoded login, or another query.
+            // The value may hold an encoded login or another query.
             let upper = value.to_ascii_uppercase();
             let may_contain_secret = (upper.contains("%40") && upper.contains("%2"))
                 || ["%3F", "%3D", "="].iter().any(|mark| upper.contains(mark));
@@ -293,7 +311,7 @@ fn redact_pair(pair: &str, public_keys: &[&str]) -> String {
         Some((key, value))
             if !looks_like_key(key)
                 || value.is_empty()
-                || ["=", "%3D"].iter().any(|it| value.starts_with(it)) =>
+                || ["=", "%3D"].iter().any(|mark| value.starts_with(mark)) =>
         {
             "***".to_owned()
         }
@@ -314,9 +332,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_package_urls_of_commits_are_not_taken_for_logins() {
+    fn commit_package_urls_are_not_masked() {
         let purl = format!("pkg:github/a/b@{}#c/d", "0a".repeat(20));
         assert_eq!(redact(&purl), purl);
+
         for text in ["pkg:git/secret@example.com".to_owned(), format!("{purl}?token=secret")] {
             assert!(!redact(&text).contains("secret"), "{text}");
         }

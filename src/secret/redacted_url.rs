@@ -15,6 +15,7 @@ const MAX_URL_LEN: usize = 300;
 pub struct RedactedUrl(String);
 
 impl RedactedUrl {
+    /// Masks the secrets in `url`, drops its fragment, and shortens it if it is long.
     pub fn new(url: &Url) -> Self {
         let text = redact_url(url.as_str().split('#').next().unwrap_or_default());
         Self(excerpt(&text, MAX_URL_LEN))

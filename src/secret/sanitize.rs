@@ -8,6 +8,7 @@ const MAX_LEN: usize = 300;
 pub(crate) fn sanitize_server_text(text: &str) -> String {
     let printable = text.chars().filter(|c| !c.is_control());
     let mut sanitized: String = printable.take(MAX_LEN + 1).collect();
+
     if let Some((end, _)) = sanitized.char_indices().nth(MAX_LEN) {
         sanitized.truncate(end);
         sanitized.push('…');

@@ -10,19 +10,20 @@ use serde_json::Value;
 pub struct Secret(String);
 
 impl Secret {
+    /// Wraps `text` unchanged, so that it cannot be printed by accident.
     pub fn new(text: impl Into<String>) -> Self {
         Self(text.into())
     }
 
     /// Whether the secret could be part of any text by chance.
-    pub fn is_short(&self) -> bool {
+    pub(crate) fn is_short(&self) -> bool {
         self.0.len() < 8
     }
 
     /// Masks the secret in a response body, also if it is JSON-escaped. A short secret is only
     /// masked as a whole word. If the body has the secret, bytes that are not UTF-8 are replaced.
     #[must_use]
-    pub fn redact_bytes(&self, body: Vec<u8>) -> Vec<u8> {
+    pub(crate) fn redact_bytes(&self, body: Vec<u8>) -> Vec<u8> {
         let text = String::from_utf8_lossy(&body);
         let secret = Self::new(self.0.trim());
         let plain = secret.redact_text(&text);
@@ -38,7 +39,11 @@ impl Secret {
     /// JSON has several escapes for each character, so the document and the secret are serialised
     /// again first.
     fn redact_json(&self, text: &str) -> Option<String> {
-        let document: Value = text.contains('\\').then(|| serde_json::from_str(text))?.ok()?;
+        if !text.contains('\\') {
+            return None;
+        }
+
+        let document: Value = serde_json::from_str(text).ok()?;
         let quoted = Value::from(self.expose()).to_string();
         let escaped = quoted.strip_prefix('"')?.strip_suffix('"')?;
         Self::new(escaped).redact_text(&document.to_string())
@@ -46,14 +51,16 @@ impl Secret {
 
     /// The byte ranges of the secret in `text`, which can overlap. A short secret only matches as a
     /// whole word.
-    pub fn find_ranges(&self, text: &str) -> Vec<Range<usize>> {
+    pub(crate) fn find_ranges(&self, text: &str) -> Vec<Range<usize>> {
         if self.0.is_empty() || !text.contains(&self.0) {
             return Vec::new();
         }
+
         let is_in_word = |range: &Range<usize>| {
             text[..range.start].ends_with(char::is_alphanumeric)
                 || text[range.end..].starts_with(char::is_alphanumeric)
         };
+
         let starts = text.char_indices().map(|(start, _)| start);
         let starts = starts.filter(|start| text[*start..].starts_with(&self.0));
         let ranges = starts.map(|start| start..start + self.0.len());
@@ -67,20 +74,23 @@ impl Secret {
 }
 
 /// Masks all `ranges` at once, since one mask could keep another secret from being recognised.
-pub fn redact_ranges(text: &str, mut ranges: Vec<Range<usize>>) -> String {
+pub(crate) fn redact_ranges(text: &str, mut ranges: Vec<Range<usize>>) -> String {
     ranges.sort_by_key(|range| range.start);
-    let (mut redacted, mut end) = (String::new(), 0);
+
+    let mut redacted = String::new();
+    let mut end = 0;
     for range in ranges {
         if let Some(before) = text.get(end..range.start) {
             redacted.extend([before, "***"]);
         }
         end = end.max(range.end);
     }
+
     redacted + &text[end..]
 }
 
 /// Whether a user name for git looks like a token: it is long, and not an email address.
-pub fn looks_like_token(user: &str) -> bool {
+pub(crate) fn looks_like_token(user: &str) -> bool {
     user.len() >= 20 && !user.contains('@')
 }
 

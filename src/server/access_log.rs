@@ -1,4 +1,5 @@
-//! One line for each request. It has no header and no query, which may be secret (promise 5).
+//! The access log: one line for each request. Headers and queries are left out, because they may
+//! contain secrets (promise 5).
 
 use std::net::IpAddr;
 use std::sync::{Arc, OnceLock};
@@ -13,7 +14,7 @@ use serde_json::json;
 
 use crate::server::access::Token;
 use crate::server::metrics::CacheResult;
-use crate::server::request::{Connection, header_text};
+use crate::server::request::Connection;
 use crate::server::settings::BaseUrl;
 
 /// The `tracing` target of the lines. They are ASCII, and safe to print as they are.
@@ -45,21 +46,21 @@ pub(super) struct LogEntry {
     token: TokenName,
 }
 
-/// An extension of a logged request, in which the access check leaves the name of its token.
+/// A request extension in which the access check stores the token's name for the log.
 #[derive(Clone, Default)]
 struct TokenName(Arc<OnceLock<String>>);
 
 /// Adds the name of `token` to the line of `request`, if there is an access log.
 pub(super) fn record_token(request: &Parts, token: &Token) {
     if let Some(TokenName(name)) = request.extensions.get() {
-        name.get_or_init(|| field(token.name()));
+        name.get_or_init(|| escape_field(token.name()));
     }
 }
 
 /// Like [`record_token`], for a signed-in user. No token's name has an unescaped `:`.
 pub(super) fn record_user(request: &Parts, user: &str) {
     if let Some(TokenName(name)) = request.extensions.get() {
-        name.get_or_init(|| format!("user:{}", field(user)));
+        name.get_or_init(|| format!("user:{}", escape_field(user)));
     }
 }
 
@@ -71,8 +72,8 @@ impl LogEntry {
         Self {
             format,
             client: client_address(request),
-            method: field(request.method().as_str()),
-            path: field(request.uri().path()),
+            method: escape_field(request.method().as_str()),
+            path: escape_field(request.uri().path()),
             token,
         }
     }
@@ -114,14 +115,23 @@ impl LogEntry {
     }
 }
 
-fn field(text: &str) -> String {
+fn escape_field(text: &str) -> String {
     utf8_percent_encode(text, ESCAPED).flat_map(str::chars).take(MAX_FIELD_LEN).collect()
 }
 
-/// With a public URL, a proxy is in front, and appends its client to `X-Forwarded-For`.
+/// The client's IP address. `X-Forwarded-For` is trusted only if the server has a public URL, which
+/// means that a proxy is in front of it.
 fn client_address(request: &Request) -> Option<IpAddr> {
     let has_proxy = request.extensions().get::<BaseUrl>().is_some();
-    let forwarded = header_text(request.headers(), "x-forwarded-for").filter(|_| has_proxy);
-    let forwarded = forwarded.and_then(|list| list.rsplit(',').next()?.trim().parse().ok());
-    forwarded.or_else(|| Some(request.extensions().get::<Connection>()?.peer))
+    if has_proxy && let Some(address) = forwarded_address(request) {
+        return Some(address);
+    }
+
+    Some(request.extensions().get::<Connection>()?.peer)
+}
+
+/// The address that the nearest proxy has appended to `X-Forwarded-For`.
+fn forwarded_address(request: &Request) -> Option<IpAddr> {
+    let last_line = request.headers().get_all("x-forwarded-for").into_iter().next_back()?;
+    last_line.to_str().ok()?.rsplit(',').next()?.trim().parse().ok()
 }

@@ -1,5 +1,5 @@
-//! [`Activity`]: writes down in the mirror what clients use, for `mirror prune` and the size limit.
-//! Requests never wait for that, and do not notice if it fails.
+//! [`Activity`]: records in the mirror which entries clients use, for `mirror prune` and the size
+//! limit. The writes run in the background, so they never delay or fail a request.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::mem;
@@ -24,15 +24,15 @@ const MAX_CONCURRENT_WRITES: usize = 8;
 /// How a server may change its mirror.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ActivityMode {
-    /// Not at all, because an untrusted project file has named the mirror (promise 2).
+    /// The server writes nothing, because an untrusted project file named the mirror (promise 2).
     ReadOnly,
-    /// It records requests, while other processes fill the mirror.
+    /// The server records requests, while other processes fill the mirror.
     Record,
-    /// It fills the mirror itself, and records requests.
+    /// The server fills the mirror itself, and records requests.
     PullThrough,
 }
 
-/// Clones share the events.
+/// Collects the uses of entries until they are written. Clones share their state.
 #[derive(Debug, Clone)]
 pub(crate) struct Activity(Arc<Shared>);
 
@@ -59,7 +59,7 @@ struct UseLog {
 #[derive(Debug, Clone, Copy)]
 struct Use {
     time: Timestamp,
-    /// The last time that was written, also if that has failed.
+    /// The time of use in the last attempted write, even if that write failed.
     written: Option<Timestamp>,
 }
 
@@ -125,7 +125,7 @@ impl Activity {
         entry.used.max(own.map(|last| last.time))
     }
 
-    /// Makes a use be written if the stored one is older than `delay`.
+    /// Sets how old the stored time of use may be before a new use is written.
     pub(super) fn set_max_delay(&self, delay: SignedDuration) {
         self.0.log.lock().max_delay = Some(delay);
     }
@@ -139,7 +139,7 @@ impl Activity {
         }
     }
 
-    /// Returns when all earlier events are written, also those that were not due.
+    /// Writes all earlier events, including events that are not due yet.
     pub(super) async fn flush(&self) {
         {
             let mut log = self.0.log.lock();
@@ -170,7 +170,8 @@ impl Activity {
     async fn write_uses(&self, id: &CatalogId) -> Result<(), Diagnostic> {
         let Shared { mirror, mode, log, .. } = &*self.0;
 
-        // The write could undo one of `mirror` or `import` (promise 10).
+        // Without conditional writes, this could overwrite a concurrent change by `mirror` or
+        // `import` (promise 10).
         if *mode == ActivityMode::Record && !mirror.backend().allows_concurrent_writers().await? {
             return Ok(());
         }

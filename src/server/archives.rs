@@ -13,8 +13,8 @@ use url::Url;
 use crate::mirror::modules::archive_id;
 use crate::mirror::{CatalogId, Contents, EntryId};
 use crate::server::download::send_package;
+use crate::server::error::RequestError;
 use crate::server::files::listed_entry;
-use crate::server::refusal::Refusal;
 use crate::server::reply::MODULE_LOCATION;
 use crate::server::request::requested_origin;
 use crate::server::state::ServerState;
@@ -25,15 +25,16 @@ pub(super) async fn get(
     state: &Arc<ServerState>,
     uri: &Uri,
     request: &Parts,
-) -> Result<Response, Refusal> {
+) -> Result<Response, RequestError> {
     let base = requested_origin(request)?;
     let target = uri.path_and_query().and_then(|target| target.as_str().strip_prefix('/'));
     let id = target.and_then(|target| archive_id(&format!("{base}{target}")));
-    let id = id.ok_or_else(Refusal::not_found)?;
+    let id = id.ok_or_else(RequestError::not_found)?;
 
     let catalog = &state.catalogs.get(&id).await?.catalog;
     let entry = listed_entry(catalog, &EntryId::Source)?;
-    let file = entry.files(&id).pop().ok_or_else(Refusal::not_found)?;
+    let file = entry.files(&id).pop().ok_or_else(RequestError::not_found)?;
+
     if !asks_for_location(request) {
         return send_package(state, entry, &file, request).await;
     }
@@ -48,7 +49,7 @@ pub(super) async fn is_from_requested_host(
     state: &ServerState,
     id: &CatalogId,
     request: &Parts,
-) -> Result<bool, Refusal> {
+) -> Result<bool, RequestError> {
     let requested = requested_origin(request)?;
     let catalog = state.catalog_or_empty(id).await?;
 
@@ -62,5 +63,5 @@ pub(super) async fn is_from_requested_host(
 
 /// Whether the client expects the location of a package instead of an archive.
 fn asks_for_location(request: &Parts) -> bool {
-    request.uri.query().is_some_and(|query| query.split('&').any(|it| it == "terraform-get=1"))
+    request.uri.query().is_some_and(|query| query.split('&').any(|pair| pair == "terraform-get=1"))
 }

@@ -20,15 +20,15 @@ const MAX_NAMES: usize = 10;
 /// How long a line is not logged again.
 const LOG_INTERVAL: Duration = Duration::from_secs(3600);
 
-/// One problem. Clients may read it, so it names no URL of an upstream or of the storage.
+/// A problem with a package. Clients may read notices, so they contain no upstream or storage URL.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Notice {
-    /// The mirror need not have it.
+    /// The affected catalog, which may not exist in the mirror.
     pub(super) catalog: CatalogId,
     /// An address and a version, or a repository.
     pub(super) subject: String,
     pub(super) problem: String,
-    /// Has backticks around commands.
+    /// Advice for the operator, with commands in backticks.
     pub(super) remedy: String,
     pub(super) since: Timestamp,
 }
@@ -41,7 +41,7 @@ pub(super) struct Attention(Arc<Shared>);
 struct Shared {
     /// The pulls that have failed.
     failures: Mutex<HashMap<(CatalogId, EntryId), Failure>>,
-    /// What the catalogs say about their origins. Has no empty lists.
+    /// The upstream changes that each catalog records. No list is empty.
     changes: Mutex<HashMap<CatalogId, Vec<Notice>>>,
     logged: Mutex<HashMap<String, Instant>>,
 }
@@ -50,7 +50,7 @@ struct Shared {
 struct Failure {
     notice: Notice,
     expires: Instant,
-    /// How many packages the entry had. One more shows that the cause is gone.
+    /// How many packages the entry had when the pull failed. A higher count clears the failure.
     stored_files: usize,
 }
 
@@ -147,7 +147,7 @@ impl Attention {
         }
     }
 
-    /// Logs the versions of a module that the rules take away. The tools show no warnings of a
+    /// Logs the versions of a module that the policy blocks. The tools show no warnings of a
     /// module's list, so their users see only that a version is missing.
     pub(super) fn log_blocked<'s>(
         &self,
@@ -241,7 +241,7 @@ fn change_notice(catalog: &Catalog, entry: &Entry) -> Option<Notice> {
     Some(Notice { since: changes.withdrawn.unwrap_or(notice.since), ..notice })
 }
 
-/// How to accept other content for what these arguments of `mirror` select.
+/// Advises how to accept changed content. `arguments` select the package for `provender mirror`.
 pub(super) fn replace_remedy(arguments: &str) -> String {
     format!(
         "ask the publisher why; to accept other content, run `provender mirror {arguments} --to MIRROR --replace`"

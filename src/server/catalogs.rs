@@ -12,8 +12,8 @@ use crate::address::Platform;
 use crate::diagnostic::{Diagnostic, with_causes};
 use crate::mirror::{Catalog, CatalogId, Entry, EntryId, Mirror, Snapshot};
 use crate::server::attention::Attention;
+use crate::server::error::RequestError;
 use crate::server::policy::{LivePolicy, PolicyView};
-use crate::server::refusal::Refusal;
 use crate::server::routes::ProviderList;
 use crate::server::settings::BaseUrl;
 use crate::version::Version;
@@ -21,7 +21,7 @@ use crate::version::Version;
 /// How many rendered documents are kept for each catalog.
 const MAX_DOCUMENTS: usize = 64;
 
-/// Holds only catalogs that exist, so that unknown names take no memory.
+/// Caches only the catalogs that exist, so that requests for unknown names take no memory.
 #[derive(Debug)]
 pub(super) struct CatalogCache {
     mirror: Mirror,
@@ -48,7 +48,7 @@ pub(super) struct CachedCatalog {
     documents: Mutex<HashMap<DocumentKey, Bytes>>,
 }
 
-/// All that a rendered document depends on, besides its catalog.
+/// Identifies a rendered document within its catalog.
 #[derive(Debug, PartialEq, Eq, Hash)]
 pub(super) enum DocumentKey {
     Catalog,
@@ -65,31 +65,38 @@ impl CatalogCache {
 
     /// The catalog as it is now. Concurrent requests share one comparison. If that fails, the last
     /// good catalog is returned.
-    pub(super) async fn get(&self, id: &CatalogId) -> Result<Arc<CachedCatalog>, Refusal> {
-        let asked = Instant::now();
+    pub(super) async fn get(&self, id: &CatalogId) -> Result<Arc<CachedCatalog>, RequestError> {
+        let requested_at = Instant::now();
         let known = self.slots.lock().get(id).cloned();
         let slot = match known {
             Some(slot) => slot,
-            None => self.load(id).await?.ok_or_else(Refusal::not_found)?,
+            None => self.load(id).await?.ok_or_else(RequestError::not_found)?,
         };
+
         let mut slot = slot.lock().await;
-        if slot.checked < asked {
+        if slot.checked < requested_at {
             self.refresh(&mut slot).await;
         }
+
         if slot.snapshot.revision.is_none() {
             self.slots.lock().remove(id);
-            return Err(Refusal::not_found());
+            return Err(RequestError::not_found());
         }
+
         if !self.policy.is_current(&slot.cached.view) {
             slot.cached = self.accept(&slot.snapshot);
         }
+
         Ok(Arc::clone(&slot.cached))
     }
 
     /// Like [`Self::get`], but returns an empty catalog if the mirror has none.
-    pub(super) async fn get_or_empty(&self, id: &CatalogId) -> Result<Arc<CachedCatalog>, Refusal> {
+    pub(super) async fn get_or_empty(
+        &self,
+        id: &CatalogId,
+    ) -> Result<Arc<CachedCatalog>, RequestError> {
         match self.get(id).await {
-            Err(refusal) if refusal.is_unknown_path() => {
+            Err(error) if error.is_unknown_path() => {
                 Ok(CachedCatalog::new(&Arc::new(Catalog::new(id.clone())), &self.policy))
             }
             result => result,
@@ -105,12 +112,15 @@ impl CatalogCache {
         if snapshot.revision.is_none() {
             return Ok(None);
         }
+
         let slot = Slot { cached: self.accept(&snapshot), snapshot, checked };
         let mut slots = self.slots.lock();
-        Ok(Some(Arc::clone(slots.entry(id.clone()).or_insert_with(|| Arc::new(slot.into())))))
+        let slot = slots.entry(id.clone()).or_insert_with(|| Arc::new(slot.into()));
+
+        Ok(Some(Arc::clone(slot)))
     }
 
-    /// Applies the policy to a revision, and updates what needs attention.
+    /// Applies the policy to a new revision, and updates the operator's notices.
     fn accept(&self, snapshot: &Snapshot) -> Arc<CachedCatalog> {
         let cached = CachedCatalog::new(&snapshot.catalog, &self.policy);
         self.attention.observe(&cached.catalog);
@@ -141,12 +151,12 @@ impl CachedCatalog {
         })
     }
 
-    /// Calls `render`, unless the document `key` was requested recently. Keeps none without a key.
+    /// Returns the cached document for `key`, or renders it. Without a key, nothing is cached.
     pub(super) fn document(
         &self,
         key: Option<DocumentKey>,
-        render: impl FnOnce(&Catalog) -> Result<Bytes, Refusal>,
-    ) -> Result<Bytes, Refusal> {
+        render: impl FnOnce(&Catalog) -> Result<Bytes, RequestError>,
+    ) -> Result<Bytes, RequestError> {
         let Some(key) = key else { return render(&self.catalog) };
         if let Some(bytes) = self.documents.lock().get(&key) {
             return Ok(bytes.clone());

@@ -17,7 +17,7 @@ use tokio::sync::Mutex;
 
 use crate::address::{Hostname, Tool};
 use crate::mirror::CatalogId;
-use crate::server::refusal::Refusal;
+use crate::server::error::RequestError;
 use crate::server::reply::{Reply, to_json};
 use crate::server::request::requested_origin;
 use crate::server::routes::{DEFAULT_HOST, Route, Service, UnqualifiedRoute, parse_host};
@@ -45,13 +45,13 @@ pub(super) fn services(state: &ServerState, registry: Option<&Hostname>, urls: &
     Reply::Metadata(to_json(&document))
 }
 
-/// Responds as the registry that the request means.
+/// Responds to a request that names no registry, from the server's own or a public registry.
 pub(super) async fn get(
     state: &Arc<ServerState>,
     route: &UnqualifiedRoute,
     urls: &Urls<'_>,
     request: &Parts,
-) -> Result<Reply, Refusal> {
+) -> Result<Reply, RequestError> {
     for host in own_hosts(state, request) {
         if is_own(state, &host, route).await? {
             return get_from(state, route.on_host(host.for_comparison()), urls, request).await;
@@ -61,7 +61,7 @@ pub(super) async fn get(
     if !may_fall_back(state, &route.namespace).await? {
         let reason =
             "not among this server's own releases; public packages need `--public-fallback`";
-        return Err(Refusal::new(StatusCode::NOT_FOUND, reason));
+        return Err(RequestError::new(StatusCode::NOT_FOUND, reason));
     }
 
     // The registries have different builds of some providers, and bots assume Terraform's.
@@ -72,9 +72,10 @@ pub(super) async fn get(
     };
 
     match get_from(state, route.on_host(first.default_host()), urls, request).await {
-        Err(refusal) if refusal.is_unknown_path() => {}
+        Err(error) if error.is_unknown_path() => {}
         reply => return reply,
     }
+
     get_from(state, route.on_host(second.default_host()), urls, request).await
 }
 
@@ -83,17 +84,17 @@ async fn get_from(
     route: Option<Route>,
     urls: &Urls<'_>,
     request: &Parts,
-) -> Result<Reply, Refusal> {
+) -> Result<Reply, RequestError> {
     match &route {
         Some(Route::Provider(addr, route)) => {
             providers::get(state, addr, route, urls, request).await
         }
         Some(Route::Module(addr, route)) => modules::get(state, addr, route, urls, request).await,
-        _ => Err(Refusal::not_found()),
+        _ => Err(RequestError::not_found()),
     }
 }
 
-/// The host that the request names, and that of the public URL.
+/// The server's own names: the host of the request, and the host of the public URL.
 fn own_hosts(state: &ServerState, request: &Parts) -> Vec<Hostname> {
     let requested = requested_origin(request).ok();
     let urls = requested.iter().chain(&state.public_url);
@@ -108,7 +109,7 @@ async fn is_own(
     state: &ServerState,
     host: &Hostname,
     route: &UnqualifiedRoute,
-) -> Result<bool, Refusal> {
+) -> Result<bool, RequestError> {
     if state.pull_through.as_ref().is_some_and(|pull| pull.upstreams.has_registry(host)) {
         return Ok(true);
     }
@@ -128,7 +129,7 @@ async fn is_own(
 }
 
 /// Whether a public registry may respond for `namespace`, under whichever name the server was reached.
-async fn may_fall_back(state: &ServerState, namespace: &str) -> Result<bool, Refusal> {
+async fn may_fall_back(state: &ServerState, namespace: &str) -> Result<bool, RequestError> {
     if !state.publishing.has_public_fallback {
         return Ok(!is_publishing(state).await?);
     }
@@ -141,7 +142,7 @@ async fn may_fall_back(state: &ServerState, namespace: &str) -> Result<bool, Ref
 }
 
 /// Whether the server accepts or has own releases. A catalog that cannot be read may have some.
-pub(super) async fn is_publishing(state: &ServerState) -> Result<bool, Refusal> {
+pub(super) async fn is_publishing(state: &ServerState) -> Result<bool, RequestError> {
     if state.access.current().accepts_uploads() {
         return Ok(true);
     }
@@ -154,19 +155,19 @@ pub(super) async fn is_publishing(state: &ServerState) -> Result<bool, Refusal> 
 #[derive(Debug, Default)]
 pub(super) struct Namespaces(Mutex<Option<Arc<NamespaceList>>>);
 
-/// In lower case, since registries ignore the case.
+/// One listing of the namespaces. Names are in lower case, since registries ignore case.
 #[derive(Debug)]
 struct NamespaceList {
     names: HashSet<(Hostname, String)>,
-    /// Those with own releases. None ever leaves this set.
+    /// The namespaces with own releases. A namespace is never removed from this set.
     published: HashSet<String>,
-    /// Those with a catalog that this listing could not read, and that may have own releases.
+    /// The namespaces with an unreadable catalog, which may contain own releases.
     unreadable: HashSet<String>,
     listed: Instant,
 }
 
 impl Namespaces {
-    async fn current(&self, state: &ServerState) -> Result<Arc<NamespaceList>, Refusal> {
+    async fn current(&self, state: &ServerState) -> Result<Arc<NamespaceList>, RequestError> {
         let mut cached = self.0.lock().await;
         if let Some(list) = cached.as_ref().filter(|list| list.listed.elapsed() <= NAMESPACES_TTL) {
             return Ok(Arc::clone(list));
@@ -202,7 +203,7 @@ async fn new_own_namespace(
     state: &ServerState,
     id: &CatalogId,
     known: &HashSet<String>,
-) -> Result<Option<String>, Refusal> {
+) -> Result<Option<String>, RequestError> {
     let Some((_, namespace)) = catalog_namespace(id) else { return Ok(None) };
     if known.contains(&namespace) {
         return Ok(None);

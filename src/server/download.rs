@@ -16,8 +16,8 @@ use futures_util::TryStreamExt as _;
 use crate::diagnostic::with_causes;
 use crate::mirror::backend::ByteStream;
 use crate::mirror::{CatalogId, Entry, PackageFile};
+use crate::server::error::RequestError;
 use crate::server::pull_through::pull_again;
-use crate::server::refusal::Refusal;
 use crate::server::request::header_text;
 use crate::server::state::ServerState;
 
@@ -27,25 +27,30 @@ pub(super) async fn send_package(
     entry: &Entry,
     file: &PackageFile,
     request: &Parts,
-) -> Result<Response, Refusal> {
+) -> Result<Response, RequestError> {
     if request.method != Method::HEAD {
         state.activity.record_request(&file.catalog, entry);
     }
-    let (size, tag) = (file.size, format!("\"{}\"", file.sha256));
+
+    let size = file.size;
+    let tag = format!("\"{}\"", file.sha256);
     let header = |name| header_text(&request.headers, name);
     if header(IF_NONE_MATCH).is_some_and(|tags| tags.contains(&tag)) {
         return Ok((StatusCode::NOT_MODIFIED, [(ETAG, tag)]).into_response());
     }
-    let range = header(RANGE).filter(|_| header(IF_RANGE).is_none_or(|it| it == tag));
+
+    let is_unchanged = header(IF_RANGE).is_none_or(|expected| expected == tag);
+    let range = if is_unchanged { header(RANGE) } else { None };
     let part = range.and_then(|range| parse_range(range, size));
     if part.as_ref().is_some_and(Range::is_empty) {
         let range = [(CONTENT_RANGE, format!("bytes */{size}"))];
         return Ok((StatusCode::RANGE_NOT_SATISFIABLE, range).into_response());
     }
+
     let status = if part.is_some() { StatusCode::PARTIAL_CONTENT } else { StatusCode::OK };
     let content_range = part
         .as_ref()
-        .map(|it| (CONTENT_RANGE, format!("bytes {}-{}/{size}", it.start, it.end - 1)));
+        .map(|part| (CONTENT_RANGE, format!("bytes {}-{}/{size}", part.start, part.end - 1)));
     let range = part.unwrap_or(0..size);
     let headers = [
         (CONTENT_TYPE, content_type(&file.catalog).to_owned()),
@@ -53,6 +58,7 @@ pub(super) async fn send_package(
         (ACCEPT_RANGES, "bytes".to_owned()),
         (ETAG, tag),
     ];
+
     let body = if request.method == Method::HEAD {
         Body::empty()
     } else {
@@ -60,15 +66,16 @@ pub(super) async fn send_package(
         let bytes = in_use.attach(open(state, file, range).await?);
         Body::from_stream(bytes.inspect_err(|error| tracing::warn!("{}", with_causes(error))))
     };
+
     Ok((status, headers, AppendHeaders(content_range), body).into_response())
 }
 
-/// Opens a package. One that is lost, or was evicted a moment ago, is pulled again.
+/// Opens a package. If its file is missing, for example after an eviction, pulls it again.
 async fn open(
     state: &Arc<ServerState>,
     file: &PackageFile,
     range: Range<u64>,
-) -> Result<ByteStream, Refusal> {
+) -> Result<ByteStream, RequestError> {
     state.capacity.retry_unfinished(&file.catalog);
 
     let backend = state.mirror.backend();
@@ -97,7 +104,8 @@ fn parse_range(header: &str, size: u64) -> Option<Range<u64>> {
         ("", len) => Some(size.saturating_sub(len.parse().ok()?)..size),
         (first, "") => Some(first.parse().ok()?..size),
         (first, last) => {
-            let (first, last): (u64, u64) = (first.parse().ok()?, last.parse().ok()?);
+            let first: u64 = first.parse().ok()?;
+            let last: u64 = last.parse().ok()?;
             (first <= last).then(|| first..size.min(last.saturating_add(1)))
         }
     }

@@ -9,18 +9,21 @@ use crate::mirror::backend::PULL_THROUGH_HEADER;
 use crate::mirror::{Catalog, CatalogId, Entry, EntryId, MirrorPath};
 use crate::server::catalogs::DocumentKey;
 use crate::server::download::send_package;
-use crate::server::refusal::Refusal;
+use crate::server::error::RequestError;
 use crate::server::reply::Reply;
 use crate::server::state::ServerState;
 
 /// Responds with the public form of a catalog.
-pub(super) async fn get_catalog(state: &ServerState, id: &CatalogId) -> Result<Response, Refusal> {
+pub(super) async fn get_catalog(
+    state: &ServerState,
+    id: &CatalogId,
+) -> Result<Response, RequestError> {
     let stored = state.catalogs.get_or_empty(id).await?;
     state.activity.record_list(&stored);
 
     let body = stored.document(Some(DocumentKey::Catalog), |catalog| {
         if catalog.is_empty() {
-            return Err(Refusal::not_found());
+            return Err(RequestError::not_found());
         }
         Ok(catalog.render_public().into())
     });
@@ -40,7 +43,7 @@ pub(super) async fn get_source_file(
     id: &CatalogId,
     path: &MirrorPath,
     request: &Parts,
-) -> Result<Response, Refusal> {
+) -> Result<Response, RequestError> {
     let stored = state.catalogs.get(id).await?;
     send_listed(state, &stored.catalog, &EntryId::Source, path, request).await
 }
@@ -52,18 +55,21 @@ pub(super) async fn send_listed(
     id: &EntryId,
     path: &MirrorPath,
     request: &Parts,
-) -> Result<Response, Refusal> {
+) -> Result<Response, RequestError> {
     let entry = listed_entry(catalog, id)?;
     let file = entry.files(&catalog.id).into_iter().find(|file| file.path == *path);
-    let file = file.ok_or_else(Refusal::not_found)?;
+    let file = file.ok_or_else(RequestError::not_found)?;
 
     send_package(state, entry, &file, request).await
 }
 
 /// Looks up an entry. Fails with 404 if it is unknown, and with 410 if it is not listed.
-pub(super) fn listed_entry<'c>(catalog: &'c Catalog, id: &EntryId) -> Result<&'c Entry, Refusal> {
-    let entry = catalog.get(id).ok_or_else(Refusal::not_found)?;
-    Refusal::unless_listed(catalog, entry)?;
+pub(super) fn listed_entry<'c>(
+    catalog: &'c Catalog,
+    id: &EntryId,
+) -> Result<&'c Entry, RequestError> {
+    let entry = catalog.get(id).ok_or_else(RequestError::not_found)?;
+    RequestError::unless_listed(catalog, entry)?;
 
     Ok(entry)
 }

@@ -17,8 +17,8 @@ use crate::diagnostic::Diagnostic;
 use crate::git::{GitClient, GitSource, WireProtocol};
 use crate::mirror::git::{RepositoryCopies, RepositoryCopy, repository_id};
 use crate::mirror::{Catalog, CatalogId, EntryId};
+use crate::server::error::RequestError;
 use crate::server::metrics::mark_miss;
-use crate::server::refusal::Refusal;
 use crate::server::request::{decode_path, header_text};
 use crate::server::routes::GitRoute;
 use crate::server::state::ServerState;
@@ -26,11 +26,11 @@ use crate::server::{files, pull_through};
 
 /// The largest request, in bytes: about 80,000 object ids.
 const MAX_REQUEST_LEN: usize = 4 << 20;
-/// Further requests wait.
+/// How many `git` processes run at once. Further requests wait.
 const MAX_PROCESSES: usize = 32;
 
 const SERVICE: &str = "git-upload-pack";
-/// What precedes the list of refs in version 0 of the protocol.
+/// The packet that precedes the list of refs in version 0 of the protocol.
 const SERVICE_LINE: &[u8] = b"001e# service=git-upload-pack\n0000";
 
 /// The private copies of the repositories that clients have asked for.
@@ -60,7 +60,7 @@ pub(super) async fn respond(
     route: GitRoute,
     request: &Parts,
     body: Body,
-) -> Result<Response, Refusal> {
+) -> Result<Response, RequestError> {
     let body = match route {
         GitRoute::Refs => None,
         GitRoute::UploadPack => Some(read_body(request, body).await?),
@@ -69,9 +69,9 @@ pub(super) async fn respond(
     upload_pack(Arc::clone(state), address, protocol(request), body).await
 }
 
-async fn read_body(request: &Parts, body: Body) -> Result<Bytes, Refusal> {
+async fn read_body(request: &Parts, body: Body) -> Result<Bytes, RequestError> {
     let body = to_bytes(body, MAX_REQUEST_LEN).await.map_err(|_| {
-        Refusal::new(StatusCode::PAYLOAD_TOO_LARGE, "the request is too large or incomplete")
+        RequestError::new(StatusCode::PAYLOAD_TOO_LARGE, "the request is too large or incomplete")
     })?;
 
     let is_compressed = header_text(&request.headers, CONTENT_ENCODING) == Some("gzip");
@@ -80,19 +80,19 @@ async fn read_body(request: &Parts, body: Body) -> Result<Bytes, Refusal> {
 
 fn protocol(request: &Parts) -> WireProtocol {
     let parameters = header_text(&request.headers, "git-protocol").unwrap_or_default();
-    if parameters.split(':').any(|it| it == "version=2") {
+    if parameters.split(':').any(|parameter| parameter == "version=2") {
         WireProtocol::V2
     } else {
         WireProtocol::V0
     }
 }
 
-fn decompress(body: &[u8]) -> Result<Bytes, Refusal> {
+fn decompress(body: &[u8]) -> Result<Bytes, RequestError> {
     let mut plain = Vec::new();
     match GzDecoder::new(body).take(MAX_REQUEST_LEN as u64 + 1).read_to_end(&mut plain) {
         Ok(..=MAX_REQUEST_LEN) => Ok(plain.into()),
-        Ok(_) => Err(Refusal::new(StatusCode::PAYLOAD_TOO_LARGE, "the request is too large")),
-        Err(_) => Err(Refusal::bad_request("the request is not valid gzip")),
+        Ok(_) => Err(RequestError::new(StatusCode::PAYLOAD_TOO_LARGE, "the request is too large")),
+        Err(_) => Err(RequestError::bad_request("the request is not valid gzip")),
     }
 }
 
@@ -101,14 +101,16 @@ async fn upload_pack(
     address: &str,
     protocol: WireProtocol,
     request: Option<Bytes>,
-) -> Result<Response, Refusal> {
+) -> Result<Response, RequestError> {
     let _in_use = state.capacity.protect(&parse_repository(address)?, &EntryId::Source);
     let is_miss = pull_through::git::prepare(&state, address, request.as_deref()).await?;
     let catalog = find_repository(&state, address).await?;
+
     let kind = if request.is_some() { "result" } else { "advertisement" };
     // The task goes on if the client hangs up, so that its next attempt finds the copy.
     let body = tokio::spawn(async move { start_git(&state, &catalog, protocol, request).await });
     let body = body.await.expect("the task neither panics nor is cancelled")?;
+
     let content_type = format!("application/x-{SERVICE}-{kind}");
     let headers = [(CONTENT_TYPE, content_type.as_str()), (CACHE_CONTROL, "no-cache")];
     let response = (headers, body).into_response();
@@ -116,14 +118,15 @@ async fn upload_pack(
 }
 
 /// The catalog for `HOST/PATH`.
-pub(super) fn parse_repository(address: &str) -> Result<CatalogId, Refusal> {
+pub(super) fn parse_repository(address: &str) -> Result<CatalogId, RequestError> {
     // `git@HOST:/PATH` arrives with two slashes, and some hosts have `%2F` in names.
     decode_path(&format!("/{}", address.replace("//", "/").replace("%2F", "/")))?;
-    // This scheme has no default port that a repository's name could contain.
-    repository_id(&format!("ssh://{address}")).ok_or_else(Refusal::not_found)
+
+    // Use `ssh`, because URL parsing would drop the default port of `https` from the name.
+    repository_id(&format!("ssh://{address}")).ok_or_else(RequestError::not_found)
 }
 
-async fn find_repository(state: &ServerState, name: &str) -> Result<Arc<Catalog>, Refusal> {
+async fn find_repository(state: &ServerState, name: &str) -> Result<Arc<Catalog>, RequestError> {
     let id = parse_repository(name)?;
     let catalog = state.catalog_or_empty(&id).await?;
 
@@ -133,18 +136,22 @@ async fn find_repository(state: &ServerState, name: &str) -> Result<Arc<Catalog>
 }
 
 impl ServerState {
-    /// Whether the repository of `catalog` has what `source` refers to.
+    /// Whether the repository of `catalog` has the commit that `source` refers to.
     pub(super) async fn has_commit(
         self: &Arc<Self>,
         catalog: &Arc<Catalog>,
         source: &GitSource,
     ) -> Result<bool, Diagnostic> {
-        let (state, catalog, source) = (Arc::clone(self), Arc::clone(catalog), source.clone());
+        let state = Arc::clone(self);
+        let catalog = Arc::clone(catalog);
+        let source = source.clone();
+
         // As in `upload_pack`, the copy is finished even if the request ends.
         let task = tokio::spawn(async move {
             let Repositories { git, copies, .. } = &state.repositories;
             let mut slot = copies.lock(&catalog.id).await;
             let copy = RepositoryCopy::open_in(&mut slot, git, &state.mirror, &catalog).await?;
+
             Ok(copy.find_commit(&source).await?.is_some())
         });
         task.await.expect("the task neither panics nor is cancelled")
@@ -160,7 +167,9 @@ async fn start_git(
     let Repositories { git, copies, processes } = &state.repositories;
     let mut slot = copies.lock(&catalog.id).await;
     let copy = RepositoryCopy::open_in(&mut slot, git, &state.mirror, catalog).await?;
+
     let permit = Arc::clone(processes).acquire_owned().await;
+
     let has_service_line = request.is_none() && protocol == WireProtocol::V0;
     let service_line = has_service_line.then_some(Ok(Bytes::from_static(SERVICE_LINE)));
     let output = copy.workspace().upload_pack(protocol, request)?.inspect(move |_| {

@@ -11,7 +11,7 @@ use axum::http::{Method, StatusCode, Uri};
 use axum::response::Response;
 
 use crate::http::is_loopback;
-use crate::server::refusal::Refusal;
+use crate::server::error::RequestError;
 use crate::server::request::requested_origin;
 use crate::server::routes::Route;
 use crate::server::settings::BaseUrl;
@@ -51,7 +51,7 @@ pub(super) async fn get_foreign(
     route: Option<&Route>,
     original: &Uri,
     request: &Parts,
-) -> Result<Response, Refusal> {
+) -> Result<Response, RequestError> {
     if request.method != Method::GET && request.method != Method::HEAD {
         return Err(foreign_host());
     }
@@ -63,11 +63,11 @@ pub(super) async fn get_foreign(
     }
 
     let archive = archives::get(state, original, request).await;
-    archive.map_err(|refusal| if refusal.is_unknown_path() { foreign_host() } else { refusal })
+    archive.map_err(|error| if error.is_unknown_path() { foreign_host() } else { error })
 }
 
-fn foreign_host() -> Refusal {
+fn foreign_host() -> RequestError {
     let reason = "this server has private sources and no tokens, so it accepts only loopback names; \
                   use `localhost`, or start it with `--token-file`";
-    Refusal::new(StatusCode::FORBIDDEN, reason)
+    RequestError::new(StatusCode::FORBIDDEN, reason)
 }

@@ -1,7 +1,7 @@
 //! [`Server`]: accepts connections, and lets running requests finish when it stops.
 
 use std::error::Error;
-use std::net::{IpAddr, SocketAddr};
+use std::net::IpAddr;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,21 +22,14 @@ use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
 
 use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::git::GitClient;
 use crate::mirror::Mirror;
-use crate::server::access::Access;
-use crate::server::access_log::LogFormat;
-use crate::server::activity::Activity;
 use crate::server::capacity::maintain;
-use crate::server::host_check::HostCheck;
+use crate::server::options::ServerOptions;
 use crate::server::pipeline::router;
-use crate::server::policy::LivePolicy;
-use crate::server::pull_through::PullThroughOptions;
 use crate::server::reload::Reloadable;
 use crate::server::request::Connection;
 use crate::server::settings::BaseUrl;
 use crate::server::state::ServerState;
-use crate::server::upload::PublishingOptions;
 use crate::server::write_timeout::WriteTimeout;
 
 /// The pause after `accept` has failed, usually for lack of file descriptors.
@@ -44,27 +37,6 @@ const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);
 
 /// Limits the head of a request, and how far a body is read ahead of a slow client.
 const MAX_BUFFER_LEN: usize = 64 << 10;
-
-/// How a server is reached.
-#[derive(Debug)]
-pub(crate) struct ServerOptions {
-    pub(crate) access: Reloadable<Access>,
-    pub(crate) host_check: HostCheck,
-    pub(crate) activity: Activity,
-    pub(crate) policy: LivePolicy,
-    pub(crate) access_log: Option<LogFormat>,
-    /// Where clients reach the proxy in front of the server.
-    pub(crate) public_url: Option<BaseUrl>,
-    /// `None` if the server hands out only what its mirror has.
-    pub(crate) pull_through: Option<PullThroughOptions>,
-    pub(crate) publishing: PublishingOptions,
-    pub(crate) listen: SocketAddr,
-    pub(crate) tls: Option<Reloadable<ServerConfig>>,
-    /// How long a client may take for the handshake or the headers, or pause in a body.
-    pub(crate) timeout: Duration,
-    /// Runs git on private copies of repositories.
-    pub(crate) git: GitClient,
-}
 
 /// A server that has its port, but does not respond yet.
 pub(crate) struct Server {
@@ -74,7 +46,7 @@ pub(crate) struct Server {
     state: Arc<ServerState>,
 }
 
-/// What each connection needs.
+/// The router and settings that each connection gets a copy of.
 #[derive(Clone)]
 struct Service {
     router: Router,
@@ -99,6 +71,7 @@ impl Server {
 
         let state = Arc::new(ServerState::new(mirror, options, address.port()));
         let router = router(Arc::clone(&state), timeout);
+
         Ok(Self { listener, url, state, service: Service { router, tls, timeout } })
     }
 
@@ -149,7 +122,8 @@ impl Server {
 }
 
 impl Service {
-    /// The handshake is part of the task, so that a slow client delays no other.
+    /// Serves a connection in a new task. The TLS handshake runs there too, so that a slow client
+    /// delays no other.
     fn spawn(&self, socket: TcpStream, peer: IpAddr, watcher: Watcher) {
         let service = self.clone();
         tokio::spawn(async move {
@@ -189,6 +163,7 @@ impl Service {
             request.extensions_mut().insert(origin);
             router.call(request)
         });
+
         let connection = http1::Builder::new()
             .timer(TokioTimer::new())
             .header_read_timeout(self.timeout)

@@ -53,10 +53,13 @@ pub(super) fn mark_miss(mut response: Response) -> Response {
 impl CacheResult {
     /// `None` unless `response` is a download. Only stored packages accept ranges.
     pub(super) fn from_response(method: &Method, path: &str, response: &Response) -> Option<Self> {
+        if method != Method::GET {
+            return None;
+        }
+
         let is_stored = response.status().is_success()
             && (response.headers().contains_key(ACCEPT_RANGES) || path.ends_with("/info/refs"));
-        let result = response.extensions().get().copied().or(is_stored.then_some(Self::Hit));
-        result.filter(|_| method == Method::GET)
+        response.extensions().get().copied().or(is_stored.then_some(Self::Hit))
     }
 }
 

@@ -1,4 +1,4 @@
-//! What happens around every request: metrics and the access log. It is one layer,
+//! Records the metrics and the access log for every request. Both share one middleware layer,
 //! since each layer costs time.
 
 use std::sync::Arc;
@@ -60,11 +60,12 @@ struct Transfer {
 
 impl Transfer {
     fn measure(mut self, body: Body) -> Body {
-        // Such a body is in memory, and would lose its length in a wrapper.
+        // A body of known size is in memory, and wrapping it would lose its `Content-Length`.
         if let Some(len) = body.size_hint().exact() {
             self.add(len);
             return body;
         }
+
         Body::new(body.map_frame(move |frame| {
             self.add(frame.data_ref().map_or(0, Bytes::len) as u64);
             frame

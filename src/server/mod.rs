@@ -1,4 +1,4 @@
-//! The server of `provender serve`: hands a mirror out to unmodified tools, from any backend.
+//! The server of `provender serve`: serves a mirror to unmodified tools, from any backend.
 //!
 //! A request never names a stored file: it selects a catalog, and the response is a document about
 //! that catalog or one of its listed packages (promise 9).
@@ -17,7 +17,7 @@
 //! - `policy` applies the project file to them, and `activity` records requests.
 //! - `attention` logs and keeps the problems with packages, each with its remedy.
 //! - `page` is the site for browsers.
-//! - `download` streams a package, and `refusal` is every response that is not a success.
+//! - `download` streams a package, and `error` is every response that is not a success.
 
 mod access;
 mod access_log;
@@ -28,6 +28,7 @@ mod capacity;
 mod catalogs;
 mod discovery;
 mod download;
+mod error;
 mod files;
 mod git;
 mod host_check;
@@ -35,6 +36,7 @@ mod listener;
 mod metrics;
 mod middleware;
 mod modules;
+mod options;
 mod origin_factory;
 mod page;
 mod pipeline;
@@ -42,7 +44,6 @@ mod policy;
 mod providers;
 mod pull_through;
 mod readiness;
-mod refusal;
 mod reload;
 mod reply;
 mod request;

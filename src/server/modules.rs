@@ -14,23 +14,23 @@ use crate::mirror::modules::stored_package;
 use crate::mirror::{Catalog, CatalogId, Contents, EntryId, Status};
 use crate::server::attention::Attention;
 use crate::server::catalogs::DocumentKey;
+use crate::server::error::RequestError;
 use crate::server::files::{listed_entry, send_listed};
 use crate::server::pull_through::modules::UpstreamModule;
-use crate::server::refusal::Refusal;
 use crate::server::reply::Reply;
 use crate::server::routes::ModuleRoute;
 use crate::server::state::ServerState;
 use crate::server::urls::Urls;
 use crate::version::ModuleVersion;
 
-/// Responds from the mirror, or from the upstream if that has more.
+/// Responds from the mirror, or from the upstream if the mirror alone cannot serve `route`.
 pub(super) async fn get(
     state: &Arc<ServerState>,
     addr: &ModuleAddr,
     route: &ModuleRoute,
     urls: &Urls<'_>,
     request: &Parts,
-) -> Result<Reply, Refusal> {
+) -> Result<Reply, RequestError> {
     let stored = state.catalogs.get_or_empty(&CatalogId::Module(addr.clone())).await?;
     let catalog = &stored.catalog;
     if matches!(route, ModuleRoute::Versions) {
@@ -52,7 +52,7 @@ pub(super) async fn get(
         ModuleRoute::Location(version) => {
             let entry = listed_entry(catalog, &EntryId::Module(version.clone()))?;
             let (package, file) =
-                stored_package(catalog, &entry.id()).ok_or_else(Refusal::not_found)?;
+                stored_package(catalog, &entry.id()).ok_or_else(RequestError::not_found)?;
 
             Ok(Reply::ModuleLocation(urls.module(&file.path, package.subdir.as_deref())))
         }
@@ -68,23 +68,24 @@ pub(super) async fn send_version(
     catalog: &Catalog,
     version: &ModuleVersion,
     request: &Parts,
-) -> Result<Response, Refusal> {
+) -> Result<Response, RequestError> {
     let entry = EntryId::Module(version.clone());
     let path = module_archive(&catalog.id, version);
 
     send_listed(state, catalog, &entry, &path, request).await
 }
 
-/// A module's `versions`, without those of an upstream.
+/// Renders a module's `versions` document from its catalog alone.
 pub(super) fn stored_versions(
     catalog: &Catalog,
     warning: Option<&str>,
     attention: &Attention,
-) -> Result<Bytes, Refusal> {
-    module_versions(catalog, BTreeMap::new(), warning, attention).ok_or_else(Refusal::not_found)
+) -> Result<Bytes, RequestError> {
+    module_versions(catalog, BTreeMap::new(), warning, attention)
+        .ok_or_else(RequestError::not_found)
 }
 
-/// A module's `versions`: those of its catalog, and the `upstream` ones.
+/// Renders a module's `versions` document from its catalog and the `upstream` versions.
 ///
 /// The tools show a reason only for a refused `download`, so the list also has the denied and
 /// held-back versions that are older than every listed release. A constraint that selects one of

@@ -65,7 +65,7 @@ pub(crate) fn origin_factory(
     }))
 }
 
-/// Names the settings that work for the tools on this machine, but not for the server.
+/// Warns about settings that apply to the tools on this machine, but not to the server.
 fn warn_about_ignored_config(
     context: &RunContext<'_>,
     sources: &PackageSources,

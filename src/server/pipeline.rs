@@ -13,9 +13,9 @@ use tower_http::catch_panic::CatchPanicLayer;
 use tower_http::timeout::RequestBodyTimeoutLayer;
 
 use crate::server::access::Identity;
+use crate::server::error::RequestError;
 use crate::server::middleware::around_request;
 use crate::server::pull_through::pull;
-use crate::server::refusal::Refusal;
 use crate::server::request::base_url;
 use crate::server::routes::Route;
 use crate::server::settings::{self, BaseUrl};
@@ -38,7 +38,7 @@ pub(super) fn router(state: Arc<ServerState>, timeout: Duration) -> Router {
 async fn respond(
     State(state): State<Arc<ServerState>>,
     request: Request,
-) -> Result<Response, Refusal> {
+) -> Result<Response, RequestError> {
     let (mut request, body) = request.into_parts();
     let original = request.uri.clone();
     let route = parse_route(state.public_url.as_ref(), &mut request);
@@ -50,25 +50,26 @@ async fn respond(
 
     let access = state.access.current();
     let identity = match access.admit(route.as_ref().ok(), &request) {
-        Err(refusal) if access.sign_in.is_some() => {
-            return browser::ask_to_sign_in(route.as_ref().ok(), &request).ok_or(refusal);
+        Err(error) if access.sign_in.is_some() => {
+            return browser::ask_to_sign_in(route.as_ref().ok(), &request).ok_or(error);
         }
         admitted => admitted?,
     };
 
     let response = match &route {
         Ok(route) => dispatch(&state, route, identity.as_ref(), &request, body).await,
-        Err(refusal) => redirect_to_home(&state, &original).ok_or_else(|| refusal.clone()),
+        Err(error) => redirect_to_home(&state, &original).ok_or_else(|| error.clone()),
     };
-    let refusal = match response {
-        Err(refusal) if refusal.is_unknown_path() => refusal,
+    let error = match response {
+        Err(error) if error.is_unknown_path() => error,
         response => return response,
     };
 
-    // The original URL of a module archive can have any path, also that of an open route.
+    // The original URL of a module archive can have any path, even the path of a route that needs
+    // no token. So check access again, without a route.
     let archive = match access.admit(None, &request) {
         Ok(_) => Box::pin(archives::get(&state, &original, &request)).await,
-        Err(_) => Err(Refusal::not_found()),
+        Err(_) => Err(RequestError::not_found()),
     };
 
     match archive {
@@ -76,7 +77,7 @@ async fn respond(
             if let Ok(route) = &route {
                 log_miss(route, &request);
             }
-            Err(refusal)
+            Err(error)
         }
         response => response,
     }
@@ -89,7 +90,7 @@ async fn dispatch(
     identity: Option<&Identity<'_>>,
     request: &Parts,
     body: Body,
-) -> Result<Response, Refusal> {
+) -> Result<Response, RequestError> {
     let urls = || base_url(request).map(|base| Urls::new(base, identity));
 
     Ok(match route {
@@ -136,11 +137,11 @@ async fn dispatch(
     })
 }
 
-/// Parses the route, and removes the path of the public URL from `request` unless the proxy has.
+/// Parses the route, and strips the public URL's path prefix from `request` if the proxy left it.
 ///
 /// The prefix may equal the start of a route, as `/modules` does. So it counts as a prefix only if a
 /// route follows it.
-fn parse_route(public_url: Option<&BaseUrl>, request: &mut Parts) -> Result<Route, Refusal> {
+fn parse_route(public_url: Option<&BaseUrl>, request: &mut Parts) -> Result<Route, RequestError> {
     let Some(stripped) = public_url.and_then(|url| strip_prefix(url, &request.uri)) else {
         return Route::parse(&request.method, &request.uri);
     };
@@ -150,7 +151,7 @@ fn parse_route(public_url: Option<&BaseUrl>, request: &mut Parts) -> Result<Rout
             request.uri = stripped;
             Ok(route)
         }
-        Err(refusal) => Route::parse(&request.method, &request.uri).or(Err(refusal)),
+        Err(error) => Route::parse(&request.method, &request.uri).or(Err(error)),
     }
 }
 
@@ -182,10 +183,10 @@ fn log_miss(route: &Route, request: &Parts) {
     }
 }
 
-async fn check_readiness(state: &ServerState) -> Result<Response, Refusal> {
+async fn check_readiness(state: &ServerState) -> Result<Response, RequestError> {
     if state.readiness.is_ready(&state.mirror).await {
         return Ok("ok\n".into_response());
     }
 
-    Err(Refusal::new(StatusCode::SERVICE_UNAVAILABLE, "the server cannot reach its storage"))
+    Err(RequestError::new(StatusCode::SERVICE_UNAVAILABLE, "the server cannot reach its storage"))
 }

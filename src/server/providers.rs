@@ -11,23 +11,23 @@ use crate::mirror::layout::provider_archive;
 use crate::mirror::{Catalog, CatalogId, Contents, EntryId, index};
 use crate::registry::PackageResponse;
 use crate::server::catalogs::{CachedCatalog, DocumentKey};
+use crate::server::error::RequestError;
 use crate::server::files::{listed_entry, send_listed};
 use crate::server::pull_through::providers::Provider;
-use crate::server::refusal::Refusal;
 use crate::server::reply::{Reply, to_json};
 use crate::server::routes::{ChecksumsRoute, ProviderList, ProviderRoute};
 use crate::server::state::ServerState;
 use crate::server::urls::Urls;
 use crate::version::Version;
 
-/// Responds from the mirror, or from the upstream if that has more.
+/// Responds from the upstream if it may add to the stored data, and from the mirror otherwise.
 pub(super) async fn get(
     state: &Arc<ServerState>,
     addr: &ProviderAddr,
     route: &ProviderRoute,
     urls: &Urls<'_>,
     request: &Parts,
-) -> Result<Reply, Refusal> {
+) -> Result<Reply, RequestError> {
     let stored = state.catalogs.get_or_empty(&CatalogId::Provider(addr.clone())).await?;
     if matches!(route, ProviderRoute::List(_)) {
         state.activity.record_list(&stored);
@@ -57,17 +57,17 @@ pub(super) async fn get(
     }
 }
 
-fn list(stored: &CachedCatalog, format: ProviderList) -> Result<Bytes, Refusal> {
+fn list(stored: &CachedCatalog, format: ProviderList) -> Result<Bytes, RequestError> {
     stored.document(Some(DocumentKey::ProviderList(format)), |catalog| {
         let body = match format {
             ProviderList::Registry => {
-                Refusal::unless_any_listed(catalog)?;
+                RequestError::unless_any_listed(catalog)?;
                 index::version_list(catalog)
             }
             ProviderList::NetworkMirror => index::mirror_index(catalog),
         };
 
-        body.map(Bytes::from).ok_or_else(Refusal::not_found)
+        body.map(Bytes::from).ok_or_else(RequestError::not_found)
     })
 }
 
@@ -76,13 +76,13 @@ fn archives(
     addr: &ProviderAddr,
     version: &Version,
     urls: &Urls<'_>,
-) -> Result<Bytes, Refusal> {
+) -> Result<Bytes, RequestError> {
     let key = urls.reusable_base().map(|base| DocumentKey::Archives(base, version.clone()));
 
     stored.document(key, |catalog| {
         let document = index::archives(addr, listed_release(catalog, version)?, urls);
         if document.archives.is_empty() {
-            return Err(Refusal::not_found());
+            return Err(RequestError::not_found());
         }
 
         Ok(to_json(&document))
@@ -94,7 +94,7 @@ fn metadata(
     stored: &CachedCatalog,
     id: &PackageId,
     urls: &Urls<'_>,
-) -> Result<Bytes, Refusal> {
+) -> Result<Bytes, RequestError> {
     let key = urls
         .reusable_base()
         .map(|base| DocumentKey::Metadata(base, id.version.clone(), id.platform.clone()));
@@ -114,23 +114,23 @@ pub(super) fn package_response(
     catalog: &Catalog,
     id: &PackageId,
     urls: &dyn index::FileUrls,
-) -> Result<PackageResponse, Refusal> {
+) -> Result<PackageResponse, RequestError> {
     let release = listed_release(catalog, &id.version)?;
     let package = release.checksummed().find(|(platform, _)| **platform == id.platform);
-    let (_, package) = package.ok_or_else(Refusal::not_found)?;
+    let (_, package) = package.ok_or_else(RequestError::not_found)?;
 
     Ok(index::package_response(catalog, release, id, package, urls))
 }
 
 /// SHA256SUMS of a listed version of `catalog`, or its signature.
-pub(super) fn checksums(catalog: &Catalog, route: &ChecksumsRoute) -> Result<Reply, Refusal> {
+pub(super) fn checksums(catalog: &Catalog, route: &ChecksumsRoute) -> Result<Reply, RequestError> {
     let id = EntryId::Provider(route.version.clone());
     let release = match (catalog.get(&id), catalog.evicted(&id)) {
         // The client has read the metadata just before the eviction.
         (None, Some(Contents::Provider(evicted))) => evicted,
         _ => listed_release(catalog, &route.version)?,
     };
-    let checksums = release.checksums.as_ref().ok_or_else(Refusal::not_found)?;
+    let checksums = release.checksums.as_ref().ok_or_else(RequestError::not_found)?;
 
     Ok(Reply::Checksums(index::checksums_file(checksums, route.part).into()))
 }
@@ -138,9 +138,11 @@ pub(super) fn checksums(catalog: &Catalog, route: &ChecksumsRoute) -> Result<Rep
 fn listed_release<'c>(
     catalog: &'c Catalog,
     version: &Version,
-) -> Result<&'c ProviderRelease, Refusal> {
+) -> Result<&'c ProviderRelease, RequestError> {
     let entry = listed_entry(catalog, &EntryId::Provider(version.clone()))?;
-    let Contents::Provider(release) = &entry.contents else { return Err(Refusal::not_found()) };
+    let Contents::Provider(release) = &entry.contents else {
+        return Err(RequestError::not_found());
+    };
 
     Ok(release)
 }

@@ -30,7 +30,7 @@ struct Probe {
 }
 
 impl Readiness {
-    /// Logs each change, with the cause of a failure.
+    /// Whether the storage is readable. Logs each change of state, with the cause of a failure.
     pub(super) async fn is_ready(&self, mirror: &Mirror) -> bool {
         let arrived = Instant::now();
         let mut last = self.last.lock().await;

@@ -1,4 +1,4 @@
-//! [`Reloadable`]: settings that follow their files, such as the certificate and the tokens.
+//! [`Reloadable`]: settings that are reloaded when their files change, such as the certificate.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -14,7 +14,7 @@ use crate::fs::run_blocking;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
-/// The last valid value of some files. Clones share it.
+/// A value that is read from files. It stays unchanged while they are invalid. Clones share it.
 pub(crate) struct Reloadable<T>(Arc<Shared<T>>);
 
 struct Shared<T> {
@@ -23,17 +23,17 @@ struct Shared<T> {
     read: Box<dyn Fn() -> Result<T, Diagnostic> + Send + Sync>,
     value: RwLock<Arc<T>>,
     /// The state of the files that `value` is from; `None` after a reload has failed.
-    loaded: Mutex<Option<Vec<Option<Stamp>>>>,
+    loaded: Mutex<Option<Vec<Option<FileState>>>>,
 }
 
 impl<T: Send + Sync + 'static> Reloadable<T> {
-    /// Calls `read`, which reads `paths`, and fails if it does. `name` is a noun for the log.
+    /// Loads the first value with `read`, which reads `paths`. `name` names the value in the log.
     pub(crate) fn load(
         name: &'static str,
         paths: Vec<PathBuf>,
         read: impl Fn() -> Result<T, Diagnostic> + Send + Sync + 'static,
     ) -> Result<Self, Diagnostic> {
-        let loaded = Mutex::new(Some(stamps(&paths)));
+        let loaded = Mutex::new(Some(file_states(&paths)));
         let value = RwLock::new(Arc::new(read()?));
 
         Ok(Self(Arc::new(Shared { name, paths, read: Box::new(read), value, loaded })))
@@ -66,7 +66,7 @@ impl<T: Send + Sync + 'static> Reloadable<T> {
                 };
 
                 let shared = Arc::clone(&watched.0);
-                let current = run_blocking(move || stamps(&shared.paths)).await;
+                let current = run_blocking(move || file_states(&shared.paths)).await;
                 let has_changed = watched.0.loaded.lock().as_ref() != Some(&current);
                 // A file that is being written may be valid and still incomplete.
                 let is_stable = current == previous;
@@ -80,14 +80,14 @@ impl<T: Send + Sync + 'static> Reloadable<T> {
         });
     }
 
-    /// Returns whether the files were valid.
-    async fn reload(&self, stamps: Vec<Option<Stamp>>) -> bool {
+    /// Reads the files again. Returns whether they were valid.
+    async fn reload(&self, file_states: Vec<Option<FileState>>) -> bool {
         let shared = Arc::clone(&self.0);
 
         match run_blocking(move || (shared.read)()).await {
             Ok(value) => {
                 *self.0.value.write() = Arc::new(value);
-                *self.0.loaded.lock() = Some(stamps);
+                *self.0.loaded.lock() = Some(file_states);
                 true
             }
             Err(error) => {
@@ -113,15 +113,15 @@ impl<T> fmt::Debug for Reloadable<T> {
 
 /// The metadata that changes with a file's content.
 #[derive(Debug, Clone, PartialEq, Eq)]
-struct Stamp {
+struct FileState {
     len: u64,
     modified: SystemTime,
-    /// The inode and the time of its last change. Some tools give all files one `modified`.
+    /// The inode and its `ctime`. Some tools give all files the same modification time.
     #[cfg(unix)]
     inode: (u64, i64, i64),
 }
 
-impl Stamp {
+impl FileState {
     /// `None` unless `path` leads to a file. Follows symlinks, which certbot and Kubernetes swap.
     fn read(path: &Path) -> Option<Self> {
         #[cfg(unix)]
@@ -137,8 +137,8 @@ impl Stamp {
     }
 }
 
-fn stamps(paths: &[PathBuf]) -> Vec<Option<Stamp>> {
-    paths.iter().map(|path| Stamp::read(path)).collect()
+fn file_states(paths: &[PathBuf]) -> Vec<Option<FileState>> {
+    paths.iter().map(|path| FileState::read(path)).collect()
 }
 
 /// Yields for each SIGHUP after this call.

@@ -12,7 +12,7 @@ pub(super) const MODULE_LOCATION: &str = "x-terraform-get";
 
 const JSON: &str = "application/json";
 
-/// The kind of a response decides its headers.
+/// A successful response. Its variant determines the headers.
 pub(super) enum Reply {
     /// JSON that is equal for all clients: a version list or a catalog.
     List(Bytes),

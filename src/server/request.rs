@@ -8,7 +8,7 @@ use percent_encoding::percent_decode_str;
 use url::form_urlencoded;
 
 use crate::mirror::MirrorPath;
-use crate::server::refusal::Refusal;
+use crate::server::error::RequestError;
 use crate::server::settings::BaseUrl;
 
 /// Leaves room for a suffix in the 255 bytes that file systems allow for a name.
@@ -25,18 +25,23 @@ pub(super) struct Connection {
 }
 
 /// Decodes the path of a URL. A final `/` is ignored.
-pub(super) fn decode_path(path: &str) -> Result<MirrorPath, Refusal> {
-    let invalid = || Refusal::bad_request("the path is invalid");
+pub(super) fn decode_path(path: &str) -> Result<MirrorPath, RequestError> {
+    let invalid = || RequestError::bad_request("the path is invalid");
     let path = path.strip_prefix('/').ok_or_else(invalid)?;
     let path = path.strip_suffix('/').unwrap_or(path);
     let decoded = percent_decode_str(path).decode_utf8().map_err(|_| invalid())?;
-    if decoded.len() > MAX_PATH_LEN || decoded.split('/').any(|it| it.len() > MAX_SEGMENT_LEN) {
-        return Err(Refusal::new(StatusCode::URI_TOO_LONG, "the path is too long"));
+
+    if decoded.len() > MAX_PATH_LEN
+        || decoded.split('/').any(|segment| segment.len() > MAX_SEGMENT_LEN)
+    {
+        return Err(RequestError::new(StatusCode::URI_TOO_LONG, "the path is too long"));
     }
+
     let has_encoded_slash = decoded.matches('/').count() != path.matches('/').count();
     if has_encoded_slash || decoded.contains(char::is_control) {
         return Err(invalid());
     }
+
     MirrorPath::new(&decoded).ok_or_else(invalid)
 }
 
@@ -60,7 +65,7 @@ pub(super) fn query_parameter(request: &Parts, name: &str) -> Option<String> {
 }
 
 /// The address under which the client has reached the server: its public URL, if it has one.
-pub(super) fn base_url(request: &Parts) -> Result<BaseUrl, Refusal> {
+pub(super) fn base_url(request: &Parts) -> Result<BaseUrl, RequestError> {
     if let Some(url) = request.extensions.get::<BaseUrl>() {
         return Ok(url.clone());
     }
@@ -68,15 +73,16 @@ pub(super) fn base_url(request: &Parts) -> Result<BaseUrl, Refusal> {
 }
 
 /// The scheme and host that the request names.
-pub(super) fn requested_origin(request: &Parts) -> Result<BaseUrl, Refusal> {
-    let is_https = request.extensions.get::<Connection>().is_some_and(|it| it.is_encrypted)
-        || header_text(&request.headers, "x-forwarded-proto") == Some("https");
+pub(super) fn requested_origin(request: &Parts) -> Result<BaseUrl, RequestError> {
+    let is_https =
+        request.extensions.get::<Connection>().is_some_and(|connection| connection.is_encrypted)
+            || header_text(&request.headers, "x-forwarded-proto") == Some("https");
     let scheme = if is_https { "https" } else { "http" };
 
     let host = header_text(&request.headers, header::HOST)
         .filter(|host| host.len() <= MAX_HOST_LEN && !host.contains(['/', '\\']));
     let url = host.and_then(|host| format!("{scheme}://{host}/").parse().ok());
-    url.ok_or_else(|| Refusal::bad_request("the header `Host` is missing or invalid"))
+    url.ok_or_else(|| RequestError::bad_request("the header `Host` is missing or invalid"))
 }
 
 #[cfg(test)]

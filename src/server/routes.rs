@@ -1,7 +1,7 @@
 //! [`Route`]: every request that the server understands. No other code reads the path of a request.
 //!
-//! The paths of packages are those of a mirror in a directory. But a route has only parsed
-//! addresses and versions, so a request cannot name a stored file (promise 9).
+//! Packages have the same paths as in a directory mirror. But a route holds only parsed addresses
+//! and versions, so a request cannot name a stored file (promise 9).
 
 use axum::http::{Method, StatusCode, Uri};
 use url::form_urlencoded;
@@ -13,7 +13,7 @@ use crate::mirror::layout::{ChecksumsPart, MODULE_ARCHIVE};
 use crate::mirror::publish::ReleaseId;
 use crate::mirror::publish::wire::{HOST_PARAMETER, UPLOAD_SEGMENT};
 use crate::mirror::{CatalogId, MirrorPath};
-use crate::server::refusal::Refusal;
+use crate::server::error::RequestError;
 use crate::server::request::decode_path;
 use crate::server::settings::{BaseUrl, CLI_CONFIG_PATH, GIT_CONFIG_PATH};
 use crate::version::{ModuleVersion, Version};
@@ -25,7 +25,7 @@ pub(super) const PLATFORM_PARAMETER: &str = "platform";
 /// The query parameter for [`ChecksumsRoute::digest`].
 pub(super) const DIGEST_PARAMETER: &str = "digest";
 
-/// What a request asks for. Any other URL can only be that of a module archive at its origin.
+/// A parsed request. A URL without a route may still be the original URL of a module archive.
 #[derive(Debug)]
 pub(super) enum Route {
     Health,
@@ -109,7 +109,7 @@ pub(super) enum GitRoute {
     UploadPack,
 }
 
-/// `/`, and everything below `/-/`, which no host can be called.
+/// The pages: `/`, and everything below `/-/`. No hostname is `-`, so no package path collides.
 #[derive(Debug)]
 pub(super) enum PageRoute {
     Home,
@@ -124,13 +124,13 @@ pub(super) enum PageRoute {
 /// The steps of a login, below `/-/login/`.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum SignInRoute {
-    /// Where a tool begins.
+    /// Starts the login of a command-line tool.
     Authorize,
-    /// Where a browser begins.
+    /// Starts the login of a browser.
     Start,
-    /// Where the issuer sends the user back to.
+    /// Receives the redirect from the issuer.
     Callback,
-    /// Where a tool posts its code.
+    /// Exchanges a tool's authorization code for a token.
     Token,
 }
 
@@ -153,7 +153,7 @@ pub(super) enum Service {
 impl Route {
     /// Parses a request whose path has no prefix. Fails with 404 if the path is unknown, with 400 or
     /// 414 if it is invalid, and with 403 or 405 if the request would write.
-    pub(super) fn parse(method: &Method, uri: &Uri) -> Result<Self, Refusal> {
+    pub(super) fn parse(method: &Method, uri: &Uri) -> Result<Self, RequestError> {
         let query = uri.query().unwrap_or_default();
 
         // The names of repositories may have characters that other paths must not have.
@@ -170,8 +170,12 @@ impl Route {
         {
             return Ok(Self::Upload(release));
         }
+
         if method != Method::GET && method != Method::HEAD {
-            return Err(Refusal::new(StatusCode::METHOD_NOT_ALLOWED, "this mirror is read-only"));
+            return Err(RequestError::new(
+                StatusCode::METHOD_NOT_ALLOWED,
+                "this mirror is read-only",
+            ));
         }
         if uri.path() == "/" {
             return Ok(Self::Page(PageRoute::Home));
@@ -185,8 +189,8 @@ impl Route {
             GIT_CONFIG_PATH => Ok(Self::GitConfig),
             PULL_PATH => PullTarget::from_query(query)
                 .map(Self::Pull)
-                .ok_or_else(|| Refusal::bad_request("the query is invalid")),
-            path => Self::from_path(path, query).ok_or_else(Refusal::not_found),
+                .ok_or_else(|| RequestError::bad_request("the query is invalid")),
+            path => Self::from_path(path, query).ok_or_else(RequestError::not_found),
         }
     }
 
@@ -243,7 +247,7 @@ impl Route {
         })
     }
 
-    fn from_git_path(method: &Method, path: &str, query: &str) -> Result<Self, Refusal> {
+    fn from_git_path(method: &Method, path: &str, query: &str) -> Result<Self, RequestError> {
         if let Some(address) = path.strip_suffix("/info/refs")
             && (method == Method::GET || method == Method::HEAD)
             && query == "service=git-upload-pack"
@@ -255,7 +259,7 @@ impl Route {
         }
 
         let reason = "this mirror allows only fetching, by the smart protocol";
-        Err(Refusal::new(StatusCode::FORBIDDEN, reason))
+        Err(RequestError::new(StatusCode::FORBIDDEN, reason))
     }
 
     /// Whether the route needs no token. A 401 from discovery would end `terraform login`.
@@ -264,12 +268,12 @@ impl Route {
             || matches!(self, Self::Page(PageRoute::Style | PageRoute::Script | PageRoute::Icon))
     }
 
-    /// Whether a session cookie opens the route: a page, or a file that the pages link to.
+    /// Whether a session cookie grants access to the route: a page, or a file that pages link to.
     pub(super) fn is_for_browsers(&self) -> bool {
         matches!(self, Self::Page(_) | Self::CliConfig)
     }
 
-    /// The registry whose packages the route opens, if it opens nothing else.
+    /// The registry of a provider or module route; `None` for all other routes.
     pub(super) fn registry_host(&self) -> Option<&Hostname> {
         if let Self::Provider(addr, _) = self {
             return Some(addr.hostname());
@@ -314,9 +318,9 @@ impl ProviderRoute {
             }
         };
 
-        let parameter = |wanted: &str| {
+        let parameter = |key: &str| {
             let mut pairs = form_urlencoded::parse(query.as_bytes());
-            pairs.find(|(name, _)| name == wanted).map(|(_, value)| value)
+            pairs.find(|(name, _)| name == key).map(|(_, value)| value)
         };
         let platform = parameter(PLATFORM_PARAMETER).and_then(|value| value.parse().ok());
         let digest = parameter(DIGEST_PARAMETER).and_then(|value| value.parse().ok());

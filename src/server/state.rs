@@ -1,4 +1,4 @@
-//! [`ServerState`]: what all requests share.
+//! [`ServerState`]: the state that all requests share.
 
 use std::sync::Arc;
 
@@ -12,20 +12,20 @@ use crate::server::attention::Attention;
 use crate::server::capacity::Capacity;
 use crate::server::catalogs::CatalogCache;
 use crate::server::discovery::Namespaces;
+use crate::server::error::RequestError;
 use crate::server::git::Repositories;
 use crate::server::host_check::HostCheck;
-use crate::server::listener::ServerOptions;
 use crate::server::metrics::Metrics;
+use crate::server::options::ServerOptions;
 use crate::server::page::{Directory, DocumentationCache};
 use crate::server::policy::LivePolicy;
 use crate::server::pull_through::PullThrough;
 use crate::server::readiness::Readiness;
-use crate::server::refusal::Refusal;
 use crate::server::reload::Reloadable;
 use crate::server::settings::BaseUrl;
 use crate::server::upload::PublishingOptions;
 
-/// What all requests share.
+/// The mirror, settings and caches of a running server.
 #[derive(Debug)]
 pub(super) struct ServerState {
     pub(super) access: Reloadable<Access>,
@@ -83,7 +83,10 @@ impl ServerState {
     }
 
     /// The catalog with its current statuses, which is empty if the mirror lacks it.
-    pub(super) async fn catalog_or_empty(&self, id: &CatalogId) -> Result<Arc<Catalog>, Refusal> {
+    pub(super) async fn catalog_or_empty(
+        &self,
+        id: &CatalogId,
+    ) -> Result<Arc<Catalog>, RequestError> {
         Ok(Arc::clone(&self.catalogs.get_or_empty(id).await?.catalog))
     }
 }

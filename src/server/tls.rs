@@ -17,7 +17,7 @@ pub(crate) struct TlsFiles {
 }
 
 impl TlsFiles {
-    /// Fails if a file is invalid, or the key is not that of the certificate.
+    /// Loads the files. Fails if one is invalid, or if the key does not match the certificate.
     pub(crate) fn load(self) -> Result<Reloadable<ServerConfig>, Diagnostic> {
         let paths = vec![self.certificate.clone(), self.key.clone()];
         Reloadable::load("certificate", paths, move || self.read())

@@ -16,7 +16,7 @@ use crate::server::settings::BaseUrl;
 const ESCAPED: &AsciiSet =
     &NON_ALPHANUMERIC.remove(b'/').remove(b'.').remove(b'-').remove(b'_').remove(b'+').remove(b':');
 
-/// The URLs for one client. Those of downloads are signed if the client has sent a token.
+/// Builds the URLs for one client. Download URLs are signed if the client has sent a token.
 pub(super) struct Urls<'a> {
     base: BaseUrl,
     signer: Option<Signer<'a>>,
@@ -60,7 +60,7 @@ impl<'a> Urls<'a> {
         self.download(archive, None, Some("archive=zip"))
     }
 
-    /// URLs that lead to those checksums for `platform` that have this `digest`.
+    /// Builds URLs that select the checksums of `platform` by their `digest`.
     pub(super) fn for_checksums(
         &'a self,
         platform: &'a Platform,

@@ -53,6 +53,7 @@ impl AsyncWrite for WriteTimeout {
             self.timer = None;
             return written;
         }
+
         let timeout = self.timeout;
         ready!(self.timer.get_or_insert_with(|| Box::pin(sleep(timeout))).as_mut().poll(context));
         Poll::Ready(Err(io::ErrorKind::TimedOut.into()))

@@ -30,6 +30,7 @@ impl Checkout {
         let home = home.and_then(|home| crate::fs::canonicalize(home).ok());
         let dirs = dirs.iter().filter_map(|dir| crate::fs::canonicalize(dir).ok());
         let mut checkout = Self { home, is_home_a_repository: false, non_git_roots: Vec::new() };
+
         for dir in dirs {
             match find_repository_root(&dir, None) {
                 Some(root) => {
@@ -40,22 +41,25 @@ impl Checkout {
                 None => checkout.non_git_roots.extend(non_git_root(&dir, checkout.home.as_deref())),
             }
         }
+
         checkout
     }
 
     /// The innermost symlink among `path` and its ancestors that is inside a checkout.
     pub(crate) fn find_untrusted_symlink<'p>(&self, path: &'p Path) -> Option<&'p Path> {
-        path.ancestors()
-            .find(|it| it.is_symlink() && it.parent().is_some_and(|dir| self.contains(dir)))
+        path.ancestors().find(|ancestor| {
+            ancestor.is_symlink() && ancestor.parent().is_some_and(|dir| self.contains(dir))
+        })
     }
 
     /// Whether `path` is inside a checkout, or passes through a symlink in one.
     pub(crate) fn contains(&self, path: &Path) -> bool {
-        let home = self.home.as_deref().filter(|_| !self.is_home_a_repository);
+        let home = if self.is_home_a_repository { None } else { self.home.as_deref() };
         let is_inside = |real: &Path| {
             nearest_repository_root(real, home).is_some()
                 || self.non_git_roots.iter().any(|root| real.starts_with(root))
         };
+
         // With a final separator, a link would look like its target.
         for ancestor in path.components().collect::<PathBuf>().ancestors() {
             let real = match crate::fs::canonicalize(ancestor) {
@@ -64,6 +68,7 @@ impl Checkout {
                 Err(_) if ancestor.ends_with("..") => return true,
                 Err(_) => continue,
             };
+
             if is_inside(&real) {
                 return true;
             }
@@ -73,6 +78,7 @@ impl Checkout {
                 return false;
             }
         }
+
         false
     }
 }
@@ -109,16 +115,17 @@ fn is_submodule(root: &Path, superproject: &Path) -> bool {
     target.is_some_and(|target| target.starts_with(superproject.join(".git")))
 }
 
-/// The topmost directory that may have been unpacked together with `dir`: not one with the user's
-/// home, and not one of the system, such as `/usr`, unless the command works there.
+/// The topmost directory that may have been unpacked together with `dir`. The result never contains
+/// the user's home, and is a system directory such as `/usr` only if the command works there.
 fn non_git_root(dir: &Path, home: Option<&Path>) -> Option<PathBuf> {
     let has_home = |dir: &Path| home.is_some_and(|home| home.starts_with(dir));
-    let ancestors =
-        dir.ancestors().take_while(|it| !has_home(it) && (*it == dir || !is_system_dir(it)));
+    let ancestors = dir.ancestors().take_while(|ancestor| {
+        !has_home(ancestor) && (*ancestor == dir || !is_system_dir(ancestor))
+    });
     ancestors.last().map(Path::to_owned)
 }
 
-/// Whether a directory is the top of a file system, or one below it that unrelated programs share.
+/// Whether `dir` is the file system's root, or a top-level directory that many programs share.
 fn is_system_dir(dir: &Path) -> bool {
     const SYSTEM_DIRS: [&str; 16] = [
         "etc",
@@ -138,6 +145,7 @@ fn is_system_dir(dir: &Path) -> bool {
         "Volumes",
         "Program Files",
     ];
+
     let Some(parent) = dir.parent() else {
         return true;
     };
@@ -160,6 +168,7 @@ mod tests {
             std::fs::create_dir_all(root.join(dir)).unwrap();
         }
         std::os::unix::fs::symlink("../cache/inner", root.join("repository/link")).unwrap();
+
         for (path, is_inside) in [
             ("../cache", false),
             ("app/../../new/cache", false),
@@ -185,6 +194,7 @@ mod tests {
             fs::create_dir_all(root.join(dir)).unwrap();
         }
         fs::write(root.join("ci/infra/.git"), "gitdir: ../.git/modules/infra\n").unwrap();
+
         for (dir, home, path, expected) in [
             ("ci/infra", "home", "ci/.cache/x", true),
             ("home/net", "home", "ci/.cache/x", true),

@@ -13,208 +13,208 @@ use std::path::PathBuf;
 pub const TF_CLI_CONFIG_FILE: &str = "TF_CLI_CONFIG_FILE";
 
 /// The old name of [`TF_CLI_CONFIG_FILE`], used only if that is unset or empty.
-pub const TERRAFORM_CONFIG: &str = "TERRAFORM_CONFIG";
+pub(crate) const TERRAFORM_CONFIG: &str = "TERRAFORM_CONFIG";
 
 /// The user's home directory. Ignored if empty.
-pub const HOME: &str = "HOME";
+pub(crate) const HOME: &str = "HOME";
 
 /// The current directory according to the shell, with symlinks unresolved. Ignored if it is another
 /// directory.
-pub const PWD: &str = "PWD";
+pub(crate) const PWD: &str = "PWD";
 
 /// The base of configuration directories, used by `tofu`. Ignored if empty.
-pub const XDG_CONFIG_HOME: &str = "XDG_CONFIG_HOME";
+pub(crate) const XDG_CONFIG_HOME: &str = "XDG_CONFIG_HOME";
 
 /// The user's roaming data directory on Windows. Ignored if empty.
-pub const APPDATA: &str = "APPDATA";
+pub(crate) const APPDATA: &str = "APPDATA";
 
 /// The file with user names and passwords for downloads, instead of `~/.netrc`. Ignored if empty.
 pub const NETRC: &str = "NETRC";
 
 /// The tools' plugin cache directory, used as it is. Ignored if empty.
-pub const TF_PLUGIN_CACHE_DIR: &str = "TF_PLUGIN_CACHE_DIR";
+pub(crate) const TF_PLUGIN_CACHE_DIR: &str = "TF_PLUGIN_CACHE_DIR";
 
 /// Whether the plugin cache may be used when the lock file does not contain a hash for the package.
 /// Any value except an empty one and `0` means yes.
-pub const TF_PLUGIN_CACHE_MAY_BREAK_DEPENDENCY_LOCK_FILE: &str =
+pub(crate) const TF_PLUGIN_CACHE_MAY_BREAK_DEPENDENCY_LOCK_FILE: &str =
     "TF_PLUGIN_CACHE_MAY_BREAK_DEPENDENCY_LOCK_FILE";
 
 /// The prefix of variables that hold a token, e.g. `TF_TOKEN_example_com`. An empty value counts as
 /// set.
-pub const TF_TOKEN_PREFIX: &str = "TF_TOKEN_";
+pub(crate) const TF_TOKEN_PREFIX: &str = "TF_TOKEN_";
 
 /// The user's directory for files of this session on Linux, which may contain logins. Ignored if
 /// empty.
-pub const XDG_RUNTIME_DIR: &str = "XDG_RUNTIME_DIR";
+pub(crate) const XDG_RUNTIME_DIR: &str = "XDG_RUNTIME_DIR";
 
 /// The base of data directories on Unix, which may contain local mirrors. Ignored if empty.
-pub const XDG_DATA_HOME: &str = "XDG_DATA_HOME";
+pub(crate) const XDG_DATA_HOME: &str = "XDG_DATA_HOME";
 
 /// The system's data directories on Unix, separated by colons, which may contain local mirrors.
 /// Ignored if empty.
-pub const XDG_DATA_DIRS: &str = "XDG_DATA_DIRS";
+pub(crate) const XDG_DATA_DIRS: &str = "XDG_DATA_DIRS";
 
 /// The proxy settings that `git` reads.
-pub const PROXIES: [&str; 6] =
+pub(crate) const PROXIES: [&str; 6] =
     ["HTTPS_PROXY", "https_proxy", "HTTP_PROXY", "http_proxy", "ALL_PROXY", "all_proxy"];
 
 /// Hosts that are contacted without a proxy. The lower-case variable is used if this one is unset.
-pub const NO_PROXY: &str = "NO_PROXY";
+pub(crate) const NO_PROXY: &str = "NO_PROXY";
 
 /// The proxy for https requests. The lower-case variable is used if this one is unset or empty.
-pub const HTTPS_PROXY: &str = "HTTPS_PROXY";
+pub(crate) const HTTPS_PROXY: &str = "HTTPS_PROXY";
 
 /// Like [`HTTPS_PROXY`], for http requests.
-pub const HTTP_PROXY: &str = "HTTP_PROXY";
+pub(crate) const HTTP_PROXY: &str = "HTTP_PROXY";
 
 /// The bundle of CA certificates, instead of the system's. Ignored if empty.
-pub const SSL_CERT_FILE: &str = "SSL_CERT_FILE";
+pub(crate) const SSL_CERT_FILE: &str = "SSL_CERT_FILE";
 
 /// The directories with CA certificates, instead of the system's. Ignored if empty.
-pub const SSL_CERT_DIR: &str = "SSL_CERT_DIR";
+pub(crate) const SSL_CERT_DIR: &str = "SSL_CERT_DIR";
 
 /// The directory for temporary files on Unix. Ignored if empty or relative.
-pub const TMPDIR: &str = "TMPDIR";
+pub(crate) const TMPDIR: &str = "TMPDIR";
 
 /// The directory for temporary files on Windows. Ignored if empty or relative.
-pub const TEMP: &str = "TEMP";
+pub(crate) const TEMP: &str = "TEMP";
 
 /// Number of retries of registry requests. Only positive integers are accepted.
-pub const TF_REGISTRY_DISCOVERY_RETRY: &str = "TF_REGISTRY_DISCOVERY_RETRY";
+pub(crate) const TF_REGISTRY_DISCOVERY_RETRY: &str = "TF_REGISTRY_DISCOVERY_RETRY";
 
 /// Timeout of registry requests in seconds. Only positive integers are accepted.
-pub const TF_REGISTRY_CLIENT_TIMEOUT: &str = "TF_REGISTRY_CLIENT_TIMEOUT";
+pub(crate) const TF_REGISTRY_CLIENT_TIMEOUT: &str = "TF_REGISTRY_CLIENT_TIMEOUT";
 
 /// Number of retries of package downloads. Only positive integers are accepted.
-pub const TF_PROVIDER_DOWNLOAD_RETRY: &str = "TF_PROVIDER_DOWNLOAD_RETRY";
+pub(crate) const TF_PROVIDER_DOWNLOAD_RETRY: &str = "TF_PROVIDER_DOWNLOAD_RETRY";
 
 /// The time without any data after which a transfer is stopped, e.g. `30s`.
-pub const PROVENDER_STALL_TIMEOUT: &str = "PROVENDER_STALL_TIMEOUT";
+pub(crate) const PROVENDER_STALL_TIMEOUT: &str = "PROVENDER_STALL_TIMEOUT";
 
 /// The root module's data directory, instead of `.terraform`. Ignored if empty.
-pub const TF_DATA_DIR: &str = "TF_DATA_DIR";
+pub(crate) const TF_DATA_DIR: &str = "TF_DATA_DIR";
 
 /// The workspace whose local state is read, instead of the selected one. Ignored if empty.
-pub const TF_WORKSPACE: &str = "TF_WORKSPACE";
+pub(crate) const TF_WORKSPACE: &str = "TF_WORKSPACE";
 
 /// The program that Terragrunt runs. Ignored if empty.
-pub const TG_TF_PATH: &str = "TG_TF_PATH";
+pub(crate) const TG_TF_PATH: &str = "TG_TF_PATH";
 
 /// The former name of [`TG_TF_PATH`]. Ignored if empty.
-pub const TERRAGRUNT_TFPATH: &str = "TERRAGRUNT_TFPATH";
+pub(crate) const TERRAGRUNT_TFPATH: &str = "TERRAGRUNT_TFPATH";
 
 /// The program that Atmos runs. Ignored if empty.
-pub const ATMOS_COMPONENTS_TERRAFORM_COMMAND: &str = "ATMOS_COMPONENTS_TERRAFORM_COMMAND";
+pub(crate) const ATMOS_COMPONENTS_TERRAFORM_COMMAND: &str = "ATMOS_COMPONENTS_TERRAFORM_COMMAND";
 
 /// The registry of Terragrunt's `tfr:///` sources. Ignored if empty.
-pub const TG_TF_DEFAULT_REGISTRY_HOST: &str = "TG_TF_DEFAULT_REGISTRY_HOST";
+pub(crate) const TG_TF_DEFAULT_REGISTRY_HOST: &str = "TG_TF_DEFAULT_REGISTRY_HOST";
 
 /// Accepts pointers in place of the git-lfs files of a mirrored module.
-pub const GIT_LFS_SKIP_SMUDGE: &str = "GIT_LFS_SKIP_SMUDGE";
+pub(crate) const GIT_LFS_SKIP_SMUDGE: &str = "GIT_LFS_SKIP_SMUDGE";
 
 /// The ssh command that git uses. The key of a module source is added to it.
-pub const GIT_SSH_COMMAND: &str = "GIT_SSH_COMMAND";
+pub(crate) const GIT_SSH_COMMAND: &str = "GIT_SSH_COMMAND";
 
 /// The prefix of variables that set a root module's input variables, e.g. `TF_VAR_region`.
-pub const TF_VAR_PREFIX: &str = "TF_VAR_";
+pub(crate) const TF_VAR_PREFIX: &str = "TF_VAR_";
 
 /// Arguments that the tools add to every command.
-pub const TF_CLI_ARGS: &str = "TF_CLI_ARGS";
+pub(crate) const TF_CLI_ARGS: &str = "TF_CLI_ARGS";
 
 /// Like [`TF_CLI_ARGS`], but only for `init`.
-pub const TF_CLI_ARGS_INIT: &str = "TF_CLI_ARGS_init";
+pub(crate) const TF_CLI_ARGS_INIT: &str = "TF_CLI_ARGS_init";
 
 /// If `true`, OpenTofu also requires signatures from its own registry.
-pub const OPENTOFU_ENFORCE_GPG_VALIDATION: &str = "OPENTOFU_ENFORCE_GPG_VALIDATION";
+pub(crate) const OPENTOFU_ENFORCE_GPG_VALIDATION: &str = "OPENTOFU_ENFORCE_GPG_VALIDATION";
 
 /// If `true`, OpenTofu refuses signatures made by expired keys.
-pub const OPENTOFU_ENFORCE_GPG_EXPIRATION: &str = "OPENTOFU_ENFORCE_GPG_EXPIRATION";
+pub(crate) const OPENTOFU_ENFORCE_GPG_EXPIRATION: &str = "OPENTOFU_ENFORCE_GPG_EXPIRATION";
 
 /// If `0`, OpenTofu does not translate provider addresses of Terraform's registry in a state.
-pub const OPENTOFU_STATEFILE_PROVIDER_ADDRESS_TRANSLATION: &str =
+pub(crate) const OPENTOFU_STATEFILE_PROVIDER_ADDRESS_TRANSLATION: &str =
     "OPENTOFU_STATEFILE_PROVIDER_ADDRESS_TRANSLATION";
 
 /// The tool to work for, like `--tool`. Ignored if empty.
-pub const PROVENDER_TOOL: &str = "PROVENDER_TOOL";
+pub(crate) const PROVENDER_TOOL: &str = "PROVENDER_TOOL";
 
 /// The project file, like `--config`. Ignored if empty.
-pub const PROVENDER_CONFIG: &str = "PROVENDER_CONFIG";
+pub(crate) const PROVENDER_CONFIG: &str = "PROVENDER_CONFIG";
 
 /// The mirror to read from and write to, like `mirror` in the project file. Ignored if empty.
-pub const PROVENDER_MIRROR: &str = "PROVENDER_MIRROR";
+pub(crate) const PROVENDER_MIRROR: &str = "PROVENDER_MIRROR";
 
 /// If `1` or `true`, the mirror of [`PROVENDER_MIRROR`] or the project file is ignored.
-pub const PROVENDER_NO_MIRROR: &str = "PROVENDER_NO_MIRROR";
+pub(crate) const PROVENDER_NO_MIRROR: &str = "PROVENDER_NO_MIRROR";
 
 /// The prefix of variables that set options of `serve`, e.g. `PROVENDER_SERVE_LISTEN`.
-pub const PROVENDER_SERVE_PREFIX: &str = "PROVENDER_SERVE_";
+pub(crate) const PROVENDER_SERVE_PREFIX: &str = "PROVENDER_SERVE_";
 
 /// The content of `--signing-secret-file`. No option takes it, since all users can read arguments.
-pub const PROVENDER_SERVE_SIGNING_SECRET: &str = "PROVENDER_SERVE_SIGNING_SECRET";
+pub(crate) const PROVENDER_SERVE_SIGNING_SECRET: &str = "PROVENDER_SERVE_SIGNING_SECRET";
 
 /// The content of `--oidc-client-secret-file`.
-pub const PROVENDER_SERVE_OIDC_CLIENT_SECRET: &str = "PROVENDER_SERVE_OIDC_CLIENT_SECRET";
+pub(crate) const PROVENDER_SERVE_OIDC_CLIENT_SECRET: &str = "PROVENDER_SERVE_OIDC_CLIENT_SECRET";
 
 /// The options of `provender exec`, for its shims. Ignored if empty.
-pub const PROVENDER_EXEC: &str = "PROVENDER_EXEC";
+pub(crate) const PROVENDER_EXEC: &str = "PROVENDER_EXEC";
 
 /// Names of variables, separated by commas, in addition to those of `--allow-env`.
-pub const PROVENDER_ALLOW_ENV: &str = "PROVENDER_ALLOW_ENV";
+pub(crate) const PROVENDER_ALLOW_ENV: &str = "PROVENDER_ALLOW_ENV";
 
 /// The minimum age of releases, like `--min-age`. Ignored if empty.
-pub const PROVENDER_MIN_AGE: &str = "PROVENDER_MIN_AGE";
+pub(crate) const PROVENDER_MIN_AGE: &str = "PROVENDER_MIN_AGE";
 
 /// The directory of the package cache, like `--cache-dir`. Ignored if empty.
-pub const PROVENDER_CACHE_DIR: &str = "PROVENDER_CACHE_DIR";
+pub(crate) const PROVENDER_CACHE_DIR: &str = "PROVENDER_CACHE_DIR";
 
 /// How providers are installed from the cache, like `--link-mode`. Ignored if empty.
-pub const PROVENDER_LINK_MODE: &str = "PROVENDER_LINK_MODE";
+pub(crate) const PROVENDER_LINK_MODE: &str = "PROVENDER_LINK_MODE";
 
 /// Whether to accept archives whose names do not match their packages, like `--trust-filenames`.
 /// Any value except an empty one and `0` means yes.
-pub const PROVENDER_TRUST_FILENAMES: &str = "PROVENDER_TRUST_FILENAMES";
+pub(crate) const PROVENDER_TRUST_FILENAMES: &str = "PROVENDER_TRUST_FILENAMES";
 
 /// The credentials of Amazon and of compatible stores. Ignored if empty.
-pub const AWS_ACCESS_KEY_ID: &str = "AWS_ACCESS_KEY_ID";
+pub(crate) const AWS_ACCESS_KEY_ID: &str = "AWS_ACCESS_KEY_ID";
 
 /// The secret that belongs to [`AWS_ACCESS_KEY_ID`].
-pub const AWS_SECRET_ACCESS_KEY: &str = "AWS_SECRET_ACCESS_KEY";
+pub(crate) const AWS_SECRET_ACCESS_KEY: &str = "AWS_SECRET_ACCESS_KEY";
 
 /// Set for temporary credentials.
-pub const AWS_SESSION_TOKEN: &str = "AWS_SESSION_TOKEN";
+pub(crate) const AWS_SESSION_TOKEN: &str = "AWS_SESSION_TOKEN";
 
 /// A file with a token, for which machines in a cluster get credentials. Ignored if empty.
-pub const AWS_WEB_IDENTITY_TOKEN_FILE: &str = "AWS_WEB_IDENTITY_TOKEN_FILE";
+pub(crate) const AWS_WEB_IDENTITY_TOKEN_FILE: &str = "AWS_WEB_IDENTITY_TOKEN_FILE";
 
 /// The region of buckets. Ignored if empty.
-pub const AWS_REGION: &str = "AWS_REGION";
+pub(crate) const AWS_REGION: &str = "AWS_REGION";
 
 /// Another name of [`AWS_REGION`].
-pub const AWS_DEFAULT_REGION: &str = "AWS_DEFAULT_REGION";
+pub(crate) const AWS_DEFAULT_REGION: &str = "AWS_DEFAULT_REGION";
 
 /// The server of buckets, if it is not Amazon's. Ignored if empty.
-pub const AWS_ENDPOINT_URL: &str = "AWS_ENDPOINT_URL";
+pub(crate) const AWS_ENDPOINT_URL: &str = "AWS_ENDPOINT_URL";
 
 /// The profile whose settings are read from files, instead of `default`. Ignored if empty.
-pub const AWS_PROFILE: &str = "AWS_PROFILE";
+pub(crate) const AWS_PROFILE: &str = "AWS_PROFILE";
 
 /// The file with the credentials of profiles, instead of `~/.aws/credentials`. Ignored if empty.
-pub const AWS_SHARED_CREDENTIALS_FILE: &str = "AWS_SHARED_CREDENTIALS_FILE";
+pub(crate) const AWS_SHARED_CREDENTIALS_FILE: &str = "AWS_SHARED_CREDENTIALS_FILE";
 
 /// The file with other settings of profiles, instead of `~/.aws/config`. Ignored if empty.
-pub const AWS_CONFIG_FILE: &str = "AWS_CONFIG_FILE";
+pub(crate) const AWS_CONFIG_FILE: &str = "AWS_CONFIG_FILE";
 
 /// The base of cache directories on Linux and similar systems. Ignored if empty.
-pub const XDG_CACHE_HOME: &str = "XDG_CACHE_HOME";
+pub(crate) const XDG_CACHE_HOME: &str = "XDG_CACHE_HOME";
 
 /// The user's local data directory on Windows. Ignored if empty.
-pub const LOCALAPPDATA: &str = "LOCALAPPDATA";
+pub(crate) const LOCALAPPDATA: &str = "LOCALAPPDATA";
 
 /// A token for Google Cloud Storage. Ignored if empty.
-pub const GOOGLE_OAUTH_ACCESS_TOKEN: &str = "GOOGLE_OAUTH_ACCESS_TOKEN";
+pub(crate) const GOOGLE_OAUTH_ACCESS_TOKEN: &str = "GOOGLE_OAUTH_ACCESS_TOKEN";
 
 /// Other credentials for Google Cloud Storage, or the files with them.
-pub const GOOGLE_CREDENTIALS: [&str; 4] = [
+pub(crate) const GOOGLE_CREDENTIALS: [&str; 4] = [
     "GOOGLE_APPLICATION_CREDENTIALS",
     "GOOGLE_SERVICE_ACCOUNT",
     "GOOGLE_SERVICE_ACCOUNT_PATH",
@@ -222,40 +222,41 @@ pub const GOOGLE_CREDENTIALS: [&str; 4] = [
 ];
 
 /// Other servers than Amazon's. The first one has precedence. Ignored if empty.
-pub const AWS_ENDPOINTS: [&str; 3] = ["AWS_ENDPOINT_URL_S3", AWS_ENDPOINT_URL, "AWS_ENDPOINT"];
+pub(crate) const AWS_ENDPOINTS: [&str; 3] =
+    ["AWS_ENDPOINT_URL_S3", AWS_ENDPOINT_URL, "AWS_ENDPOINT"];
 
 /// Whether buckets may be used over plain http.
-pub const AWS_ALLOW_HTTP: &str = "AWS_ALLOW_HTTP";
+pub(crate) const AWS_ALLOW_HTTP: &str = "AWS_ALLOW_HTTP";
 
 /// Another server than Google's.
-pub const GOOGLE_BASE_URL: &str = "GOOGLE_BASE_URL";
+pub(crate) const GOOGLE_BASE_URL: &str = "GOOGLE_BASE_URL";
 
 /// The web browser to start, with its arguments, instead of the system's default. Ignored if empty.
-pub const BROWSER: &str = "BROWSER";
+pub(crate) const BROWSER: &str = "BROWSER";
 
 /// The X display. On Linux and similar systems, no browser is started without X or Wayland.
-pub const DISPLAY: &str = "DISPLAY";
+pub(crate) const DISPLAY: &str = "DISPLAY";
 
 /// The Wayland display; see [`DISPLAY`].
-pub const WAYLAND_DISPLAY: &str = "WAYLAND_DISPLAY";
+pub(crate) const WAYLAND_DISPLAY: &str = "WAYLAND_DISPLAY";
 
 /// Set in SSH sessions, where the user's browser is on another machine.
-pub const SSH_CONNECTION: &str = "SSH_CONNECTION";
+pub(crate) const SSH_CONNECTION: &str = "SSH_CONNECTION";
 
 /// The directories that are searched for programs.
-pub const PATH: &str = "PATH";
+pub(crate) const PATH: &str = "PATH";
 
 /// The terminal type. `dumb` turns off colours and progress bars.
-pub const TERM: &str = "TERM";
+pub(crate) const TERM: &str = "TERM";
 
 /// Set by CI systems. Turns off progress bars unless empty.
-pub const CI: &str = "CI";
+pub(crate) const CI: &str = "CI";
 
 /// Turns off colours unless empty.
-pub const NO_COLOR: &str = "NO_COLOR";
+pub(crate) const NO_COLOR: &str = "NO_COLOR";
 
 /// Turns on colours unless empty or `0`.
-pub const CLICOLOR_FORCE: &str = "CLICOLOR_FORCE";
+pub(crate) const CLICOLOR_FORCE: &str = "CLICOLOR_FORCE";
 
 /// Whether a variable decides what the tools load, or where requests go. Ignoring one would make a
 /// check look elsewhere, or bypass a proxy.
@@ -306,12 +307,14 @@ impl Environment {
     pub fn from_process() -> Self {
         let mut non_unicode_variable = None;
         let text = |(name, value): (OsString, OsString)| {
-            let (name, value) = (name.into_string().ok()?, value.into_string().ok());
+            let name = name.into_string().ok()?;
+            let value = value.into_string().ok();
             if value.is_none() && is_significant(&name) {
                 non_unicode_variable = Some(name.clone());
             }
             Some((name, value?))
         };
+
         let environment: Self = std::env::vars_os().filter_map(text).collect();
         Self { non_unicode_variable, ..environment }
     }
@@ -326,22 +329,22 @@ impl Environment {
     }
 
     /// A variable that must not be ignored, but whose value is not Unicode.
-    pub fn non_unicode_variable(&self) -> Option<&str> {
+    pub(crate) fn non_unicode_variable(&self) -> Option<&str> {
         self.non_unicode_variable.as_deref()
     }
 
     /// The value of `name`, even if it is empty.
-    pub fn get(&self, name: &str) -> Option<&str> {
+    pub(crate) fn get(&self, name: &str) -> Option<&str> {
         self.variables.get(&*self.case.key(name)).map(String::as_str)
     }
 
     /// The value of `name`, unless it is empty.
-    pub fn non_empty(&self, name: &str) -> Option<&str> {
+    pub(crate) fn non_empty(&self, name: &str) -> Option<&str> {
         self.get(name).filter(|value| !value.is_empty())
     }
 
     /// The program `name` in the first directory of [`PATH`] that has it.
-    pub fn find_program(&self, name: &str) -> Option<PathBuf> {
+    pub(crate) fn find_program(&self, name: &str) -> Option<PathBuf> {
         let name = format!("{name}{}", std::env::consts::EXE_SUFFIX);
         let mut files = std::env::split_paths(self.get(PATH)?).map(|dir| dir.join(&name));
         files.find(|file| file.is_file())
@@ -358,9 +361,9 @@ impl Environment {
 
 impl FromIterator<(String, String)> for Environment {
     fn from_iter<I: IntoIterator<Item = (String, String)>>(pairs: I) -> Self {
-        let add =
-            |environment: Self, (name, value): (String, String)| environment.with(&name, &value);
-        pairs.into_iter().fold(Self::default(), add)
+        pairs
+            .into_iter()
+            .fold(Self::default(), |environment, (name, value)| environment.with(&name, &value))
     }
 }
 

@@ -25,6 +25,7 @@ fn candidates(tool: Tool, environment: &Environment, cwd: &Path) -> Vec<PathBuf>
         let data_home = environment.non_empty(environment::XDG_DATA_HOME);
         dirs.extend(data_home.map(|dir| Path::new(dir).join("opentofu/plugins")));
     }
+
     dirs.extend(implied_mirror_dir(environment));
     if cfg!(target_os = "macos") {
         let shared = "/Library/Application Support/io.terraform/plugins";
@@ -32,6 +33,7 @@ fn candidates(tool: Tool, environment: &Environment, cwd: &Path) -> Vec<PathBuf>
     } else if cfg!(unix) {
         dirs.extend(system_dirs(environment));
     }
+
     dirs
 }
 
@@ -76,6 +78,7 @@ mod tests {
         ];
         assert_eq!(candidate_paths(Tool::Terraform, &[home]), defaults);
         assert_eq!(candidate_paths(Tool::Tofu, &[home]), defaults);
+
         let xdg = [home, ("XDG_DATA_HOME", "/d"), ("XDG_DATA_DIRS", "relative:/one:/two")];
         let mut expected = vec![
             "/w/terraform.d/plugins",
@@ -85,6 +88,7 @@ mod tests {
             "/two/terraform/plugins",
         ];
         assert_eq!(candidate_paths(Tool::Terraform, &xdg), expected);
+
         expected.insert(2, "/d/opentofu/plugins");
         assert_eq!(candidate_paths(Tool::Tofu, &xdg), expected);
     }
@@ -97,10 +101,12 @@ mod tests {
         let home = root.path().join("h/.terraform.d");
         std::fs::create_dir_all(&home).unwrap();
         std::fs::write(home.join("plugins"), "a file").unwrap();
+
         let home = root.path().join("h").display().to_string();
         let environment =
             [("HOME".to_owned(), home), ("XDG_DATA_DIRS".to_owned(), "/none".to_owned())];
         let environment = environment.into_iter().collect();
+
         let dirs = implied_mirror_dirs(Tool::Terraform, &environment, root.path());
         assert_eq!(dirs, [vendor]);
     }

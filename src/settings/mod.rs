@@ -27,8 +27,7 @@ pub use cli_config::{
 };
 pub(crate) use cli_config::{
     HelperInstallDir, HelperSetting, HostServices, OciAuthMethod, OciSettings, TofuSetting,
-    UnsupportedSetting, helper_install_dir, is_safe_helper_name, tofu_only_config_file,
-    tofu_xdg_config_dir,
+    helper_install_dir, is_safe_helper_name, tofu_only_config_file, tofu_xdg_config_dir,
 };
 pub(crate) use duration::parse_duration;
 pub use environment::Environment;

@@ -13,21 +13,24 @@ use crate::settings::environment;
 use crate::settings::environment::Environment;
 use crate::settings::user_dirs::home_dir;
 
-/// Far more than any real file has.
+/// The maximum size of a `.netrc` file, far more than any real file has.
 const MAX_FILE_BYTES: u64 = 1 << 20;
 
 /// A `machine` or `default` entry.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NetrcEntry {
     /// `HOST` or `HOST:PORT`, or `None` for the `default` entry.
-    pub machine: Option<String>,
+    pub(crate) machine: Option<String>,
     /// May be empty.
-    pub login: String,
+    pub(crate) login: String,
     /// May be empty.
-    pub password: Secret,
+    pub(crate) password: Secret,
 }
 
 /// Reads the file in `NETRC`, or `~/.netrc` (`_netrc` on Windows). A missing file has no entries.
+///
+/// # Errors
+///
 /// An unreadable file or an unknown keyword is an error.
 pub fn read_netrc(environment: &Environment) -> Result<Vec<NetrcEntry>, Diagnostic> {
     let explicit = environment.non_empty(environment::NETRC);
@@ -60,9 +63,12 @@ fn read(path: Option<PathBuf>) -> Result<Vec<NetrcEntry>, Diagnostic> {
 }
 
 fn read_text(path: Option<&Path>) -> Result<String, DiskError> {
-    let bytes =
-        path.filter(|path| path.is_file()).map(|path| fs::read_capped(path, MAX_FILE_BYTES));
-    Ok(String::from_utf8_lossy(&bytes.transpose()?.unwrap_or_default()).into_owned())
+    let Some(path) = path.filter(|path| path.is_file()) else {
+        return Ok(String::new());
+    };
+
+    let bytes = fs::read_capped(path, MAX_FILE_BYTES)?;
+    Ok(String::from_utf8_lossy(&bytes).into_owned())
 }
 
 /// Parses the entries and skips macros. The error is the number of the first line with an
@@ -81,28 +87,33 @@ fn parse(text: &str) -> Result<Vec<NetrcEntry>, usize> {
             _ => return Err(line),
         }
     }
+
     Ok(entries)
 }
 
 /// The words outside of macros and comments, with their line numbers.
 fn words(text: &str) -> Vec<(usize, &str)> {
-    let (mut in_macro, mut is_value) = (false, false);
+    let mut in_macro = false;
+    let mut is_value = false;
     let mut words = Vec::new();
     for (number, line) in (1..).zip(text.lines()) {
         if in_macro {
             in_macro = !line.trim().is_empty();
             continue;
         }
+
         for word in line.split_whitespace() {
             // A password may start with `#`.
             if !is_value && (word.starts_with('#') || word == "macdef") {
                 in_macro = word == "macdef";
                 break;
             }
+
             words.push((number, word));
             is_value = !is_value && word != "default";
         }
     }
+
     words
 }
 
@@ -126,6 +137,7 @@ mod tests {
             .into_iter()
             .map(|entry| (entry.machine, entry.login, entry.password.expose().to_owned()))
             .collect();
+
         let row = |machine: Option<&str>, login: &str, password: &str| {
             (machine.map(str::to_owned), login.to_owned(), password.to_owned())
         };
@@ -135,8 +147,10 @@ mod tests {
             row(None, "anonymous", "me@"),
         ];
         assert_eq!(entries, expected);
+
         let commented = parse("machine a password #p # of the CI\ndefault macdef m\nx").unwrap();
         assert_eq!((commented.len(), commented[0].password.expose()), (2, "#p"));
+
         assert_eq!(parse("\nlogin x password y"), Err(2));
         assert_eq!(parse("machine a login\n  garbage foo"), Err(2));
         assert!(!format!("{:?}", parse(text)).contains("hunter2"));
@@ -150,6 +164,7 @@ mod tests {
             [("NETRC".to_owned(), path.display().to_string())].into_iter().collect::<Environment>()
         };
         assert_eq!(read_netrc(&environment(&path)).unwrap(), []);
+
         std::fs::write(&path, "machine a login b").unwrap();
         assert_eq!(read_netrc(&environment(&path)).unwrap().len(), 1);
     }

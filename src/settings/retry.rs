@@ -10,22 +10,23 @@ use crate::settings::environment::Environment;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct RetrySettings {
     /// Retries of service discovery.
-    pub discovery_retries: u32,
+    pub(crate) discovery_retries: u32,
     /// Retries of a registry request.
-    pub registry_retries: u32,
+    pub(crate) registry_retries: u32,
     /// Retries of a package download.
-    pub package_retries: u32,
+    pub(crate) package_retries: u32,
     /// The total time that a registry request may take.
-    pub registry_timeout: Duration,
+    pub(crate) registry_timeout: Duration,
     /// The time without any data after which a transfer is stopped.
-    pub stall_timeout: Duration,
+    pub(crate) stall_timeout: Duration,
 }
 
 impl RetrySettings {
-    /// Reads the variables. Those of the tools accept only positive integers, as they do there.
+    /// Reads the variables. As in the tools, the `TF_*` variables accept only positive integers.
     pub(crate) fn from_environment(environment: &Environment) -> Self {
         let positive = |name, default| positive_integer(environment, name).unwrap_or(default);
         let seconds = |name, default| Duration::from_secs(positive(name, default).into());
+
         Self {
             // As in Terraform since 1.15.0, which accepts no other numbers (facts/providers 1.19).
             discovery_retries: positive(environment::TF_REGISTRY_DISCOVERY_RETRY, 3),
@@ -64,15 +65,19 @@ mod tests {
             let pairs = pairs.iter().map(|&(name, value)| (name.to_owned(), value.to_owned()));
             RetrySettings::from_environment(&pairs.collect())
         };
+
         let default = settings(&[]);
         assert_eq!((default.discovery_retries, default.registry_retries), (3, 2));
         for text in ["0", "-1", "x", ""] {
             assert_eq!(settings(&[("TF_REGISTRY_DISCOVERY_RETRY", text)]), default, "{text}");
         }
+
         let configured = settings(&[("TF_REGISTRY_DISCOVERY_RETRY", "5")]);
         assert_eq!((configured.discovery_retries, configured.registry_retries), (5, 5));
+
         let slow = settings(&[("TF_REGISTRY_CLIENT_TIMEOUT", "30")]);
         assert_eq!(slow.registry_timeout, Duration::from_secs(30));
+
         assert_eq!(default.stall_timeout, Duration::from_secs(30));
         let short = settings(&[("PROVENDER_STALL_TIMEOUT", "1s")]);
         assert_eq!(short.stall_timeout, Duration::from_secs(1));

@@ -41,10 +41,12 @@ impl UserDir {
             let (variable, fallback, subdir) = self.windows;
             return Some(from_env(variable).or_else(fallback)?.join(subdir));
         }
+
         let home = home_dir(environment)?;
         if cfg!(target_os = "macos") {
             return Some(home.join(self.macos));
         }
+
         let (variable, default, subdir) = self.xdg;
         // The XDG specification requires relative values to be ignored.
         let base = from_env(variable).filter(|dir| dir.is_absolute());

@@ -30,6 +30,7 @@ use crate::signature::work_limit::WorkLimit;
 
 /// Why a listed key cannot have made a signature although its id matches.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum InvalidKeyReason {
     /// Has no user id (version 4) or direct signature (version 6) made by the key itself.
     #[error("has no valid self-signature")]
@@ -118,9 +119,10 @@ impl Certificate {
         limit: &WorkLimit,
     ) -> Result<SelfSignature<'_>, InvalidKeyReason> {
         let mut revocations = self.revocations.iter();
-        if revocations.any(|it| !limit.verify(|| it.verify_key(&self.primary))) {
+        if revocations.any(|revocation| !limit.verify(|| revocation.verify_key(&self.primary))) {
             return Err(InvalidKeyReason::ForeignRevocation);
         }
+
         self.find_self_signature(limit).ok_or(InvalidKeyReason::NoSelfSignature)
     }
 
@@ -135,11 +137,13 @@ impl Certificate {
             ComponentKey::Primary => None,
             ComponentKey::Subkey(subkey) => Some(self.validate_binding(subkey, limit)?),
         };
+
         let flags_signature =
             binding.as_ref().map_or(self_signature.signature, |binding| binding.signature);
         if forbids_signing(flags_signature) {
             return Err(InvalidKeyReason::NotForSigning);
         }
+
         Ok(ValidSigningKey { self_signature: self_signature.clone(), binding })
     }
 
@@ -155,6 +159,7 @@ impl Certificate {
             return newest(direct)
                 .map(|signature| SelfSignature { signature, revocations: Vec::new() });
         }
+
         self.identities
             .iter()
             .filter_map(|identity| {
@@ -171,6 +176,7 @@ impl Certificate {
                     })
                     .filter(is_self_signed)
                     .partition(|signature| signature.typ() == Some(SignatureType::CertRevocation));
+
                 let signature = newest(
                     certifications.into_iter().filter(|signature| is_acceptable_binding(signature)),
                 )?;
@@ -186,11 +192,12 @@ impl Certificate {
     ) -> Result<SubkeyBinding<'a>, InvalidKeyReason> {
         let mut revocations =
             subkey.signatures.iter().filter(|signature| is_subkey_revocation(signature));
-        if revocations
-            .any(|it| !limit.verify(|| it.verify_subkey_binding(&self.primary, &subkey.key)))
-        {
+        if revocations.any(|revocation| {
+            !limit.verify(|| revocation.verify_subkey_binding(&self.primary, &subkey.key))
+        }) {
             return Err(InvalidKeyReason::ForeignRevocation);
         }
+
         let bindings = subkey.signatures.iter().filter(|signature| {
             signature.typ() == Some(SignatureType::SubkeyBinding)
                 && is_acceptable_binding(signature)
@@ -200,6 +207,7 @@ impl Certificate {
         if forbids_signing(signature) {
             return Err(InvalidKeyReason::NotForSigning);
         }
+
         let back_signature = signature
             .embedded_signature()
             .filter(|back_signature| {
@@ -209,6 +217,7 @@ impl Certificate {
                     })
             })
             .ok_or(InvalidKeyReason::NoBackSignature)?;
+
         Ok(SubkeyBinding { signature, back_signature, subkey })
     }
 }
@@ -232,8 +241,8 @@ impl ValidSigningKey<'_> {
             .any(|revocation| is_in_force(revocation, now))
     }
 
-    /// The validity of the signing key: that of the primary key and, if a subkey signs, also of the
-    /// subkey.
+    /// The validity of the signing key. If a subkey signs, both the primary key and the subkey must
+    /// be valid.
     pub(crate) fn key_validity(&self, certificate: &Certificate, now: SystemTime) -> Validity {
         let primary = key_validity(&certificate.primary, self.self_signature.signature, now);
         match &self.binding {
@@ -249,13 +258,14 @@ impl ValidSigningKey<'_> {
     pub(crate) fn expires_at(&self, certificate: &Certificate) -> Option<SystemTime> {
         let primary = key_expiry(&certificate.primary, self.self_signature.signature);
         let binding = self.binding.as_ref();
-        let subkey = binding.and_then(|it| key_expiry(&it.subkey.key, it.signature));
+        let subkey = binding.and_then(|binding| key_expiry(&binding.subkey.key, binding.signature));
         primary.into_iter().chain(subkey).min()
     }
 }
 
 fn is_issued_by(signature: &Signature, key: &impl KeyDetails) -> bool {
-    let (id, fingerprint) = (key.legacy_key_id(), key.fingerprint());
+    let id = key.legacy_key_id();
+    let fingerprint = key.fingerprint();
     signature.issuer_key_id().contains(&&id)
         || signature.issuer_fingerprint().contains(&&fingerprint)
 }
@@ -267,13 +277,18 @@ fn unsupported_algorithm(key: &impl KeyDetails) -> Option<String> {
     {
         return Some(format!("the curve `{}`", curve.name()));
     }
+
     // The `k256` crate refuses signatures with a high `s`, which are half of those that GnuPG
     // makes.
     if let PublicParams::ECDSA(EcdsaPublicParams::Secp256k1 { .. }) = params {
         return Some("the curve `secp256k1`".to_owned());
     }
-    let is_unknown = matches!(params, PublicParams::Unknown { .. });
-    is_unknown.then(|| format!("the algorithm with number {}", u8::from(key.algorithm())))
+
+    if matches!(params, PublicParams::Unknown { .. }) {
+        return Some(format!("the algorithm with number {}", u8::from(key.algorithm())));
+    }
+
+    None
 }
 
 fn is_subkey_revocation(signature: &Signature) -> bool {
@@ -286,7 +301,7 @@ fn newest<'a>(signatures: impl Iterator<Item = &'a Signature>) -> Option<&'a Sig
 }
 
 /// Which user id's self-signature applies: the one with fewer revocations, then the one marked
-/// primary, then the newer one (facts 3.7).
+/// primary, then the newer one (facts/providers 3.7).
 fn is_preferred(next: &SelfSignature<'_>, best: &SelfSignature<'_>) -> bool {
     let rank = |candidate: &SelfSignature<'_>| {
         (

@@ -5,12 +5,12 @@ use std::fmt::Write as _;
 use std::time::SystemTime;
 
 use crate::diagnostic::{Classification, Classify, ExitCode};
-
 use crate::signature::certificate::InvalidKeyReason;
 use crate::signature::parse_keys::KeyParseError;
 
 /// Why the signature of a SHA256SUMS document is refused. Key ids have 16 upper-case hex digits.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum SignatureError {
     #[error("the signature is empty")]
     Empty,
@@ -125,10 +125,12 @@ fn unknown_issuer_message(
         [one] => format!("the registry lists only `{one}`"),
         several => format!("the registry lists {}", format_key_ids(several)),
     };
+
     let reasons: BTreeMap<_, _> = invalid_keys.iter().cloned().collect();
     if !issuers.iter().all(|id| listed.contains(id) && reasons.contains_key(id)) {
         _ = write!(text, ", and {rest}");
     }
+
     for (id, reason) in reasons.iter().take(MAX_KEYS_SHOWN) {
         _ = write!(text, "; `{id}` {reason}");
     }
@@ -139,6 +141,7 @@ fn format_key_ids(ids: &[String]) -> String {
     let quoted: Vec<String> = ids.iter().take(MAX_KEYS_SHOWN).map(|id| format!("`{id}`")).collect();
     let more = ids.len() - quoted.len();
     let more = if more > 0 { format!(" and {more} more") } else { String::new() };
+
     let noun = if let [_] = ids { "key" } else { "keys" };
     format!("{noun} {}{more}", quoted.join(", "))
 }

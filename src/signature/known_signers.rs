@@ -29,16 +29,16 @@ type FirstSeenByFingerprint = BTreeMap<String, String>;
 
 /// The keys that have signed packages of each provider, and the revoked keys.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct KnownSigners {
+pub(crate) struct KnownSigners {
     providers: BTreeMap<ProviderAddr, FirstSeenByFingerprint>,
     revoked: FirstSeenByFingerprint,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("line {line} is not `ADDRESS FINGERPRINT... since DATE`")]
-pub struct KnownSignersError {
+pub(crate) struct KnownSignersError {
     /// Counted from 1.
-    pub line: usize,
+    pub(crate) line: usize,
 }
 
 impl Classify for KnownSignersError {
@@ -49,7 +49,7 @@ impl Classify for KnownSignersError {
 
 impl KnownSigners {
     /// Parses the list. Fails at the first malformed line.
-    pub fn parse(text: &str) -> Result<Self, KnownSignersError> {
+    pub(crate) fn parse(text: &str) -> Result<Self, KnownSignersError> {
         let mut known = Self::default();
         for (index, line) in text.lines().enumerate() {
             if line.trim().is_empty() || line.starts_with('#') {
@@ -58,6 +58,7 @@ impl KnownSigners {
             let parsed = known.parse_line(line);
             parsed.ok_or(KnownSignersError { line: index + 1 })?;
         }
+
         Ok(known)
     }
 
@@ -69,12 +70,14 @@ impl KnownSigners {
         if keys.is_empty() || !keys.iter().all(|key| is_fingerprint(key)) {
             return None;
         }
+
         let known = if subject == REVOKED {
             &mut self.revoked
         } else {
             let addr = ProviderAddr::parse_canonical(subject).ok()?;
             self.providers.entry(addr).or_default()
         };
+
         for key in keys {
             let key = key.to_ascii_uppercase();
             known.entry(key).or_insert_with(|| since.clone());
@@ -83,19 +86,19 @@ impl KnownSigners {
     }
 
     /// The upper-case fingerprints of the keys that have signed a provider, even if revoked since.
-    pub fn fingerprints(&self, addr: &ProviderAddr) -> BTreeSet<String> {
+    pub(crate) fn fingerprints(&self, addr: &ProviderAddr) -> BTreeSet<String> {
         let keys = self.providers.get(addr);
         keys.into_iter().flat_map(FirstSeenByFingerprint::keys).cloned().collect()
     }
 
     /// The fingerprints of the revoked keys.
-    pub fn revoked(&self) -> impl Iterator<Item = &String> {
+    pub(crate) fn revoked(&self) -> impl Iterator<Item = &String> {
         self.revoked.keys()
     }
 
     /// The entries for one provider, and all revoked keys.
     #[must_use]
-    pub fn for_provider(&self, addr: &ProviderAddr) -> Self {
+    pub(crate) fn for_provider(&self, addr: &ProviderAddr) -> Self {
         let keys = self.providers.get(addr).cloned();
         let providers = keys.into_iter().map(|keys| (addr.clone(), keys)).collect();
         Self { providers, revoked: self.revoked.clone() }
@@ -103,7 +106,7 @@ impl KnownSigners {
 
     /// Adds keys that have signed packages of a provider. Keys without a full fingerprint are
     /// skipped.
-    pub fn add(
+    pub(crate) fn add(
         &mut self,
         addr: &ProviderAddr,
         keys: impl IntoIterator<Item = String>,
@@ -115,25 +118,25 @@ impl KnownSigners {
         }
     }
 
-    pub fn remove(&mut self, addr: &ProviderAddr) {
+    pub(crate) fn remove(&mut self, addr: &ProviderAddr) {
         self.providers.remove(addr);
     }
 
     /// Removes the providers that are also in another list.
-    pub fn remove_providers_in(&mut self, other: &Self) {
+    pub(crate) fn remove_providers_in(&mut self, other: &Self) {
         self.providers.retain(|addr, _| !other.providers.contains_key(addr));
     }
 
     /// Marks fingerprints as revoked on the day `since`. A key that is already revoked keeps its
     /// day.
-    pub fn revoke(&mut self, keys: impl IntoIterator<Item = String>, since: &str) {
+    pub(crate) fn revoke(&mut self, keys: impl IntoIterator<Item = String>, since: &str) {
         for key in keys {
             self.revoked.entry(key).or_insert_with(|| since.to_owned());
         }
     }
 
     /// The lines of the file, without its header comment.
-    pub fn lines(&self) -> Vec<String> {
+    pub(crate) fn lines(&self) -> Vec<String> {
         let providers = self.providers.iter();
         let mut lines: Vec<String> =
             providers.flat_map(|(addr, keys)| format_lines(&addr.to_string(), keys)).collect();
@@ -142,7 +145,7 @@ impl KnownSigners {
     }
 
     /// Adds everything from another list. Keys in both lists keep the day from this one.
-    pub fn merge(&mut self, other: &Self) {
+    pub(crate) fn merge(&mut self, other: &Self) {
         for (addr, keys) in &other.providers {
             let known = self.providers.entry(addr.clone()).or_default();
             add_missing(known, keys);
@@ -163,6 +166,7 @@ fn format_lines(subject: &str, keys: &FirstSeenByFingerprint) -> Vec<String> {
     for (key, since) in keys {
         by_day.entry(since).or_default().push(key);
     }
+
     let line = |(since, keys): (&str, Vec<&str>)| {
         let line = format!("{subject} {}", keys.join(" "));
         if since.is_empty() { line } else { format!("{line} {SINCE} {since}") }
@@ -195,8 +199,10 @@ mod tests {
         known.add(&addr, [ONE.to_owned()], "17 Dec 2026");
         known.add(&addr, [ONE.to_owned(), TWO.to_owned()], "18 Dec 2026");
         known.revoke([TWO.to_owned()], "19 Dec 2026");
+
         let text = known.to_string();
         let lines: Vec<String> = text.lines().skip(1).map(str::to_owned).collect();
+
         assert_eq!(
             lines,
             [

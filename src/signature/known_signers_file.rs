@@ -15,11 +15,11 @@ const LOCK_FILE_NAME: &str = "signing-keys.lock";
 
 /// The files that list the signers of providers.
 #[derive(Debug, Clone, Default)]
-pub struct SignerFiles {
+pub(crate) struct SignerFiles {
     /// This machine's list.
-    pub remembered: Option<KnownSignersFile>,
+    pub(crate) remembered: Option<KnownSignersFile>,
     /// The user's list (`--keys`).
-    pub named: Option<KnownSignersFile>,
+    pub(crate) named: Option<KnownSignersFile>,
 }
 
 impl SignerFiles {
@@ -36,18 +36,18 @@ impl SignerFiles {
 
 /// The path of a list of known signing keys. The file need not exist.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct KnownSignersFile {
+pub(crate) struct KnownSignersFile {
     path: PathBuf,
 }
 
 impl KnownSignersFile {
     /// A file specified by the user.
-    pub fn new(path: impl Into<PathBuf>) -> Self {
+    pub(crate) fn new(path: impl Into<PathBuf>) -> Self {
         Self { path: path.into() }
     }
 
     /// The list of this machine, in the program's data directory.
-    pub fn in_dir(dir: &Path) -> Self {
+    pub(crate) fn in_dir(dir: &Path) -> Self {
         Self::new(dir.join("signing-keys.txt"))
     }
 
@@ -56,7 +56,7 @@ impl KnownSignersFile {
     }
 
     /// Reads the list, which must exist. Blocks.
-    pub fn read_existing(&self) -> Result<KnownSigners, Diagnostic> {
+    pub(crate) fn read_existing(&self) -> Result<KnownSigners, Diagnostic> {
         let bytes = fs::read_capped(&self.path, MAX_FILE_BYTES)?;
         let known = KnownSigners::parse(&String::from_utf8_lossy(&bytes));
         known.map_err(|error| {
@@ -72,7 +72,7 @@ impl KnownSignersFile {
     /// Reads the list; empty if the file does not exist. Blocks.
     ///
     /// An unreadable file is an error, since otherwise any key would be trusted.
-    pub fn read(&self) -> Result<KnownSigners, Diagnostic> {
+    pub(crate) fn read(&self) -> Result<KnownSigners, Diagnostic> {
         if !self.path.exists() {
             return Ok(KnownSigners::default());
         }
@@ -80,22 +80,25 @@ impl KnownSignersFile {
     }
 
     /// Adds missing keys to the list; `None` if another process holds the lock. Blocks.
-    pub fn try_add(&self, new: &KnownSigners) -> Result<Option<()>, Diagnostic> {
+    pub(crate) fn try_add(&self, new: &KnownSigners) -> Result<Option<()>, Diagnostic> {
         let path = RootedPath::from_file(&self.path);
         let dir = path.unchecked().parent().filter(|dir| !dir.as_os_str().is_empty());
         if let Some(dir) = dir.filter(|dir| dir.is_dir()) {
             // A killed run may have left its temporary file.
             fs::remove_stale_temps(&RootedPath::new(dir))?;
         }
+
         if self.merged_with(new)?.is_none() {
             return Ok(Some(()));
         }
+
         if let Some(dir) = dir {
             fs::create_private_dir_all(dir)?;
         }
         let Some(_lock) = FileLock::try_exclusive(&path.with_file_name(LOCK_FILE_NAME))? else {
             return Ok(None);
         };
+
         if let Some(merged) = self.merged_with(new)? {
             fs::write_atomically(&path, merged.to_string().as_bytes())?;
         }
@@ -121,11 +124,13 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let file = KnownSignersFile::in_dir(&root.path().join("data"));
         let addr = ProviderAddr::parse_canonical("example.com/acme/net").unwrap();
+
         for (key, day) in [("A", "1"), ("B", "2"), ("A", "3")] {
             let mut new = KnownSigners::default();
             new.add(&addr, [key.repeat(40)], day);
             file.try_add(&new).unwrap().unwrap();
         }
+
         let known = file.read().unwrap();
         assert_eq!(known.fingerprints(&addr).len(), 2);
         assert!(known.to_string().contains(&format!("{} since 1", "A".repeat(40))));

@@ -4,7 +4,7 @@
 //! - `openpgp`: [`verify_detached`] finds the key that made a signature. `parse_keys` reads keys,
 //!   and `certificate` decides whether they may sign.
 //! - `shasums`: [`Shasums`], the parsed document.
-//! - `known_signers`: [`KnownSigners`], the keys that each provider has used before.
+//! - `known_signers`: `KnownSigners`, the keys that each provider has used before.
 //!
 //! A download may be signed by any key that its registry lists. Only mirrors also require a known
 //! key; `TrustPolicy` in `mirror` decides that.
@@ -27,9 +27,8 @@ mod work_limit;
 pub use certificate::InvalidKeyReason;
 pub use error::SignatureError;
 pub use expired_key_policy::ExpiredKeyPolicy;
-pub use known_signers::KnownSigners;
-pub(crate) use known_signers_file::KnownSignersFile;
-pub use known_signers_file::SignerFiles;
+pub(crate) use known_signers::KnownSigners;
+pub(crate) use known_signers_file::{KnownSignersFile, SignerFiles};
 pub(crate) use openpgp::revoked_keys;
 pub use openpgp::{KeyExpiry, Signer, verify_detached};
 pub use parse_keys::KeyParseError;

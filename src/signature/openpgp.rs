@@ -1,7 +1,8 @@
 //! Detached OpenPGP signatures of SHA256SUMS documents (facts/providers 3.4 to 3.8).
 //!
 //! The `pgp` crate does the cryptography. It accepts MD5, future-dated signatures and revoked keys,
-//! so this module decides everything beyond the cryptographic check, in the order of facts 3.7.
+//! so this module decides everything beyond the cryptographic check, in the order of
+//! facts/providers 3.7.
 //!
 //! Expiry: an expired *key* is accepted and reported; an expired or future *signature* is refused.
 //! `terraform` does the same, except that it accepts an expired signature if the key has expired,
@@ -39,7 +40,7 @@ use crate::signature::work_limit::{MAX_STEPS, WorkLimit};
 
 const MAX_SIGNATURE_SIZE: usize = 1 << 20;
 const MAX_SIGNATURES: usize = 64;
-/// A signature has one issuer. Each one that it names is compared with every key.
+/// A real signature has one issuer. Each issuer that a signature names is compared with every key.
 const MAX_ISSUERS: usize = 8;
 
 /// The key that made a valid signature.
@@ -49,13 +50,13 @@ pub struct Signer {
     pub key_id: String,
     /// The fingerprint of the primary key in upper-case hex digits. Records identify keys by it,
     /// since ids can be forged.
-    pub fingerprint: String,
+    pub(crate) fingerprint: String,
     /// Set if the key is outside its validity period, which is accepted and reported.
     pub expired: Option<KeyExpiry>,
     /// When the document was signed, according to the signature. The signer can write any date.
-    pub signed_at: SystemTime,
+    pub(crate) signed_at: SystemTime,
     /// When the key expires, if ever. Used later to check a cached verification.
-    pub expires_at: Option<SystemTime>,
+    pub(crate) expires_at: Option<SystemTime>,
 }
 
 /// How a signing key is outside its validity period.
@@ -72,6 +73,11 @@ pub enum KeyExpiry {
 /// Keys are tried in order. Unsupported keys and keys that made none of the signatures are skipped.
 /// A damaged key is an error once it is reached. A signer with an expired key is returned only if
 /// no later key verifies the signature without being expired.
+///
+/// # Errors
+///
+/// Fails if the signature is malformed or not valid at `now`, no usable key verifies it, a damaged
+/// key is reached, or the work limit is exceeded.
 pub fn verify_detached(
     document: &[u8],
     signature: &[u8],
@@ -81,6 +87,7 @@ pub fn verify_detached(
     let signatures = Signatures::parse(signature)?;
     let mut search = SignerSearch::default();
     let mut expired_signer = None;
+
     for (index, key) in keys.iter().enumerate() {
         let outcome = parse_certificates(&key.ascii_armor, &search.work_limit)
             .map_err(|source| SignatureError::UnreadableKey {
@@ -92,6 +99,7 @@ pub fn verify_detached(
         if search.work_limit.is_exhausted() {
             return Err(SignatureError::WorkLimitExceeded { limit: MAX_STEPS });
         }
+
         match outcome {
             Ok(Some(signer)) if signer.expired.is_none() => return Ok(signer),
             Ok(Some(signer)) => expired_signer = expired_signer.or(Some(signer)),
@@ -104,6 +112,7 @@ pub fn verify_detached(
             Err(error) => return expired_signer.ok_or(error),
         }
     }
+
     expired_signer.ok_or_else(|| search.into_error(&signatures))
 }
 
@@ -144,11 +153,13 @@ impl Signatures {
         if bytes.trim_ascii_start().starts_with(b"-----BEGIN") {
             return Err(SignatureError::Armored);
         }
+
         let too_large =
             SignatureError::TooLarge { limit: MAX_SIGNATURE_SIZE, packets: MAX_SIGNATURES };
         if bytes.len() > MAX_SIGNATURE_SIZE {
             return Err(too_large);
         }
+
         let mut packets = Vec::new();
         let mut parser = PacketParser::new(bytes);
         while let Some(body) = parser.next_ref() {
@@ -169,6 +180,7 @@ impl Signatures {
                 }
             }
         }
+
         Ok(Self { packets, has_trailing_data: false })
     }
 }
@@ -193,6 +205,7 @@ impl SignerSearch {
         now: SystemTime,
     ) -> Result<Option<Signer>, SignatureError> {
         self.listed.extend(certificates.iter().map(Certificate::key_id));
+
         for signature in &signatures.packets {
             if !matches!(signature.version(), SignatureVersion::V4 | SignatureVersion::V6) {
                 continue;
@@ -200,6 +213,7 @@ impl SignerSearch {
             if issuer_ids(signature).is_empty() {
                 return Err(SignatureError::NoIssuer);
             }
+
             let candidates = self.candidates(signature, certificates);
             if !candidates.is_empty() {
                 return verify_with_candidates(
@@ -212,11 +226,12 @@ impl SignerSearch {
                 .map(Some);
             }
         }
+
         Ok(None)
     }
 
-    /// The keys of a ring that may have made a signature. Records the reasons for those that cannot
-    /// have.
+    /// The keys of a key ring that may have made a signature. Records why other keys with a
+    /// matching id were rejected.
     fn candidates<'a>(
         &mut self,
         signature: &Signature,
@@ -232,6 +247,7 @@ impl SignerSearch {
                 self.unsupported.get_or_insert(error);
                 continue;
             }
+
             let self_signature = certificate.validate_primary_key(&self.work_limit);
             for component in components {
                 if let Some(algorithm) = certificate.unsupported_algorithm(component) {
@@ -240,6 +256,7 @@ impl SignerSearch {
                         Some(SignatureError::UnsupportedAlgorithm { key_id, algorithm });
                     continue;
                 }
+
                 let signing_key = self_signature.as_ref().map_err(|reason| *reason);
                 match signing_key.and_then(|self_signature| {
                     certificate.validate_signing_key(component, self_signature, &self.work_limit)
@@ -251,6 +268,7 @@ impl SignerSearch {
                 }
             }
         }
+
         candidates
     }
 
@@ -261,6 +279,7 @@ impl SignerSearch {
         if signatures.has_trailing_data {
             return SignatureError::Malformed;
         }
+
         let mut issuers: Vec<String> = signatures.packets.iter().flat_map(issuer_ids).collect();
         issuers.sort();
         issuers.dedup();
@@ -292,7 +311,7 @@ impl Candidate<'_> {
         })
     }
 
-    /// The checks after the cryptographic one, in the order of facts 3.7.
+    /// The checks after the cryptographic one, in the order of facts/providers 3.7.
     fn validate(&self, signature: &Signature, now: SystemTime) -> Result<Signer, SignatureError> {
         let key_id = self.certificate.key_id();
         if let Some(rule) = std::iter::once(signature)
@@ -304,11 +323,13 @@ impl Candidate<'_> {
         if self.signing_key.is_revoked(self.certificate, now) {
             return Err(SignatureError::Revoked { key_id });
         }
+
         match signature_validity(signature, now) {
             Validity::Current => {}
             Validity::Expired(at) => return Err(SignatureError::Expired { key_id, at }),
             Validity::NotYetValid(at) => return Err(SignatureError::NotYetValid { key_id, at }),
         }
+
         let expired = match self.signing_key.key_validity(self.certificate, now) {
             Validity::Current => None,
             Validity::Expired(at) => Some(KeyExpiry::Expired(at)),
@@ -320,6 +341,7 @@ impl Candidate<'_> {
         {
             return Err(SignatureError::BindingNotValid { key_id });
         }
+
         Ok(Signer {
             key_id,
             signed_at: created_at(signature),
@@ -345,6 +367,7 @@ fn verify_with_candidates(
     if signature.created().is_none() {
         return Err(SignatureError::Malformed);
     }
+
     match candidates
         .iter()
         .find(|candidate| candidate.verify_signature(signature, document, work_limit))

@@ -50,8 +50,9 @@ impl KeyBlock {
         let body = base64::engine::general_purpose::STANDARD.encode(&self.0);
         let lines: Vec<&str> =
             body.as_bytes().chunks(64).map(|line| std::str::from_utf8(line).unwrap()).collect();
-        let (begin, end) =
-            ("-----BEGIN PGP PUBLIC KEY BLOCK-----", "-----END PGP PUBLIC KEY BLOCK-----");
+
+        let begin = "-----BEGIN PGP PUBLIC KEY BLOCK-----";
+        let end = "-----END PGP PUBLIC KEY BLOCK-----";
         SigningKey { ascii_armor: format!("{begin}\n\n{}\n{end}\n", lines.join("\n")) }
     }
 }
@@ -96,6 +97,7 @@ fn config(
         SubpacketData::SignatureCreationTime(Timestamp::from_secs(created)),
         SubpacketData::IssuerFingerprint(issuer.fingerprint()),
     ];
+
     config.hashed_subpackets =
         first.into_iter().chain(subpackets).map(|data| Subpacket::regular(data).unwrap()).collect();
     config.unhashed_subpackets =
@@ -128,6 +130,7 @@ impl TestKey {
             .subkey(subkey)
             .build()
             .unwrap();
+
         let mut key = params.generate(StdRng::seed_from_u64(seed)).unwrap();
         Self { primary: key.primary_key, subkey: key.secret_subkeys.remove(0).key }
     }
@@ -229,8 +232,8 @@ fn verify(signature: &[u8], blocks: &[KeyBlock]) -> Result<Signer, SignatureErro
 
 fn invalid_key_reasons(result: Result<Signer, SignatureError>) -> Vec<InvalidKeyReason> {
     match result {
-        Err(SignatureError::UnknownIssuer { invalid_keys: unfit, .. }) => {
-            unfit.into_iter().map(|(_, reason)| reason).collect()
+        Err(SignatureError::UnknownIssuer { invalid_keys, .. }) => {
+            invalid_keys.into_iter().map(|(_, reason)| reason).collect()
         }
         other => panic!("not an unknown issuer: {other:?}"),
     }
@@ -261,6 +264,7 @@ fn accepts_signature_by_primary_key_and_by_bound_subkey() {
 fn refuses_altered_document() {
     let acme = TestKey::new(1);
     let keys = [acme.block(vec![]).armored()];
+
     let altered =
         verify_detached(b"01  other.zip\n", &acme.signature(SIGNED_AT, vec![]), &keys, now());
     assert_eq!(altered, Err(SignatureError::Mismatch { key_id: acme.id() }));
@@ -268,10 +272,12 @@ fn refuses_altered_document() {
 
 #[test]
 fn refuses_signature_that_names_a_listed_key_but_was_made_by_another() {
-    let (acme, mallory) = (TestKey::new(1), TestKey::new(2));
+    let acme = TestKey::new(1);
+    let mallory = TestKey::new(2);
     let forged = config(SignatureType::Binary, &acme.primary, SIGNED_AT, vec![])
         .sign(&mallory.primary, &Password::empty(), DOCUMENT)
         .unwrap();
+
     assert_eq!(
         verify(&bytes(&forged), &[acme.block(vec![])]),
         Err(SignatureError::Mismatch { key_id: acme.id() })
@@ -282,6 +288,7 @@ fn refuses_signature_that_names_a_listed_key_but_was_made_by_another() {
 fn rejects_input_that_is_not_a_binary_signature() {
     let acme = TestKey::new(1);
     let user_packet = KeyBlock(Vec::new()).with(&user_id()).0;
+
     for (signature, expected) in [
         (&b""[..], SignatureError::Empty),
         (b"-----BEGIN PGP SIGNATURE-----\n", SignatureError::Armored),
@@ -298,6 +305,7 @@ fn ignores_trailing_data_after_the_signature() {
     let acme = TestKey::new(1);
     let mut signature = acme.signature(SIGNED_AT, vec![]);
     signature.push(b'\n');
+
     assert_eq!(verify(&signature, &[acme.block(vec![])]), Ok(acme.signer()));
 }
 
@@ -305,6 +313,7 @@ fn ignores_trailing_data_after_the_signature() {
 fn rejects_oversized_signatures() {
     let acme = TestKey::new(1);
     let many = acme.signature(SIGNED_AT, vec![]).repeat(65);
+
     for flood in [many, vec![0x88; (1 << 20) + 1]] {
         assert!(matches!(
             verify(&flood, &[acme.block(vec![])]),
@@ -318,6 +327,7 @@ fn rejects_oversized_keys() {
     let acme = TestKey::new(1);
     let packets = (0..20_001).fold(acme.bare(), |block, _| block.with(&user_id()));
     let large = SigningKey { ascii_armor: "x".repeat((4 << 20) + 1) };
+
     for key in [packets.armored(), large] {
         let result = verify_detached(DOCUMENT, &acme.signature(SIGNED_AT, vec![]), &[key], now());
         let source = KeyParseError::TooLarge;
@@ -326,7 +336,7 @@ fn rejects_oversized_keys() {
 }
 
 #[test]
-fn thousands_of_copies_of_a_signature_and_a_subkey_count_once() {
+fn duplicate_signatures_and_subkeys_count_once() {
     let acme = TestKey::new(1);
     let subpackets = vec![signing_flags(), acme.back_signature(&acme)];
     let binding = acme.binding(&acme.subkey, SignatureType::SubkeyBinding, subpackets);
@@ -334,6 +344,7 @@ fn thousands_of_copies_of_a_signature_and_a_subkey_count_once() {
     let block = (0..3000).fold(acme.bare().with(&user_id()), |block, _| block.with(&certification));
     let block = (0..3000).fold(block, |block, _| block.with(acme.subkey.public_key()));
     let block = block.with(&binding);
+
     assert_eq!(verify(&acme.subkey_signature(), &[block]), Ok(acme.signer()));
 }
 
@@ -342,7 +353,8 @@ fn rejects_keys_with_too_many_signatures() {
     let acme = TestKey::new(1);
     let many = (0..600)
         .map(|age| acme.certification(SignatureType::CertPositive, KEY_CREATED + age, vec![]));
-    let block = many.fold(acme.bare().with(&user_id()), |block, one| block.with(&one));
+    let block = many.fold(acme.bare().with(&user_id()), |block, signature| block.with(&signature));
+
     let result = verify(&acme.signature(SIGNED_AT, vec![]), &[block]);
     assert!(matches!(result, Err(SignatureError::WorkLimitExceeded { .. })), "{result:?}");
 }
@@ -353,7 +365,9 @@ fn huge_user_id_is_skipped_with_its_signatures() {
     let huge = UserId::from_str(pgp::types::PacketHeaderVersion::New, "x".repeat(20_000)).unwrap();
     let many = (0..600)
         .map(|age| acme.certification(SignatureType::CertPositive, KEY_CREATED + age, vec![]));
-    let block = many.fold(acme.block(vec![]).with(&huge), |block, one| block.with(&one));
+    let block =
+        many.fold(acme.block(vec![]).with(&huge), |block, signature| block.with(&signature));
+
     assert_eq!(verify(&acme.signature(SIGNED_AT, vec![]), &[block]), Ok(acme.signer()));
 }
 
@@ -361,6 +375,7 @@ fn huge_user_id_is_skipped_with_its_signatures() {
 fn refuses_signatures_with_many_issuers() {
     let acme = TestKey::new(1);
     let issuers = vec![SubpacketData::IssuerFingerprint(acme.primary.fingerprint()); 9];
+
     let result = verify(&acme.signature(SIGNED_AT, issuers), &[acme.block(vec![])]);
     assert!(matches!(result, Err(SignatureError::TooLarge { .. })), "{result:?}");
 }
@@ -371,6 +386,7 @@ fn rejects_oversized_dsa_keys() {
         let bits = bytes.len() * 8 - bytes[0].leading_zeros() as usize;
         [&u16::try_from(bits).unwrap().to_be_bytes()[..], bytes].concat()
     };
+
     let prime = [0xff; 2048];
     let mut almost = prime;
     almost[2047] = 0xfe;
@@ -378,6 +394,7 @@ fn rejects_oversized_dsa_keys() {
         [&[4, 0, 0, 0, 0, 17][..], &number(&prime), &number(&[2]), &number(&[2]), &number(&almost)];
     let key = key.concat();
     let length = u32::try_from(key.len()).unwrap().to_be_bytes();
+
     let acme = TestKey::new(1);
     // A public key and a secret key.
     for (tag, source) in [(0xc6, KeyParseError::Unsupported), (0xc5, KeyParseError::NoKey)] {
@@ -399,16 +416,19 @@ fn raw_key(body: &[u8]) -> KeyBlock {
 fn unsupported_curve_is_reported_and_does_not_hide_another_key() {
     let brainpool = [9, 0x2b, 0x24, 3, 3, 2, 8, 1, 1, 7];
     let key = || raw_key(&[&[4, 0, 0, 0, 1, 19][..], &brainpool, &[2, 3], &[4; 65]].concat());
-    let effort = crate::signature::work_limit::WorkLimit::default();
+    let work_limit = crate::signature::work_limit::WorkLimit::default();
     let ring =
-        crate::signature::parse_keys::parse_certificates(&key().armored().ascii_armor, &effort)
+        crate::signature::parse_keys::parse_certificates(&key().armored().ascii_armor, &work_limit)
             .unwrap();
+
     let acme = TestKey::new(1);
     let mut config = config(SignatureType::Binary, &ring[0].primary, SIGNED_AT, vec![]);
     config.pub_alg = acme.primary.algorithm();
     let signature = bytes(&config.sign(&acme.primary, &Password::empty(), DOCUMENT).unwrap());
+
     let message = verify(&signature, &[key()]).unwrap_err().to_string();
     assert!(message.ends_with("the curve `brainpoolP256r1`, which is not supported"), "{message}");
+
     let both = [signature, acme.signature(SIGNED_AT, vec![])].concat();
     assert_eq!(verify(&both, &[key(), acme.block(vec![])]), Ok(acme.signer()));
 }
@@ -418,6 +438,7 @@ fn unsupported_version_or_size_is_reported_and_does_not_hide_another_key() {
     let acme = TestKey::new(1);
     let signature = acme.signature(SIGNED_AT, vec![]);
     let rsa_16384 = [&[4, 0, 0, 0, 1, 1, 0x40, 0][..], &[0xff; 2048], &[0, 2, 3]].concat();
+
     for body in [&[5, 0, 0, 0, 1, 22, 0, 0, 0, 0][..], &rsa_16384] {
         let source = KeyParseError::Unsupported;
         let expected = SignatureError::UnreadableKey { position: 1, count: 1, source };
@@ -428,12 +449,14 @@ fn unsupported_version_or_size_is_reported_and_does_not_hide_another_key() {
 
 #[test]
 fn first_signature_with_a_listed_issuer_decides() {
-    let (acme, other) = (TestKey::new(1), TestKey::new(2));
+    let acme = TestKey::new(1);
+    let other = TestKey::new(2);
     let mut bad = config(SignatureType::Binary, &acme.primary, SIGNED_AT, vec![])
         .sign(&acme.primary, &Password::empty(), &b"another document"[..])
         .map(|signature| bytes(&signature))
         .unwrap();
     bad.extend(acme.signature(SIGNED_AT, vec![]));
+
     assert_eq!(
         verify(&bad, &[acme.block(vec![])]),
         Err(SignatureError::Mismatch { key_id: acme.id() })
@@ -453,6 +476,7 @@ fn refuses_signature_made_for_another_purpose() {
         let mut packet = acme.signature(SIGNED_AT, vec![]);
         let version = packet.iter().position(|byte| *byte == 4).unwrap();
         packet[version + 1] = typ.into();
+
         assert_eq!(
             verify(&packet, &[acme.block(vec![])]),
             Err(SignatureError::WrongSignatureType { key_id: acme.id() }),
@@ -470,6 +494,7 @@ fn refuses_broken_digests() {
         let mut packet = acme.signature(SIGNED_AT, vec![]);
         let version = packet.iter().position(|byte| *byte == 4).unwrap();
         packet[version + 3] = digest.into();
+
         let result = verify(&packet, &[acme.block(vec![])]);
         assert_eq!(
             result,
@@ -485,11 +510,14 @@ fn refuses_broken_digests() {
 fn refuses_expired_and_future_signature() {
     let acme = TestKey::new(1);
     let lifetime = SubpacketData::SignatureExpirationTime(pgp::types::Duration::from_secs(DAY));
-    let (key_id, keys) = (acme.id(), [acme.block(vec![])]);
+    let key_id = acme.id();
+    let keys = [acme.block(vec![])];
+
     assert_eq!(
         verify(&acme.signature(SIGNED_AT, vec![lifetime]), &keys),
         Err(SignatureError::Expired { key_id: key_id.clone(), at: at(SIGNED_AT + DAY) })
     );
+
     let future = KEY_CREATED + 31 * DAY;
     assert_eq!(
         verify(&acme.signature(future, vec![]), &keys),
@@ -501,6 +529,7 @@ fn refuses_expired_and_future_signature() {
 fn refuses_expired_signature_even_of_an_expired_key() {
     let acme = TestKey::new(1);
     let lifetime = SubpacketData::SignatureExpirationTime(pgp::types::Duration::from_secs(DAY));
+
     let result =
         verify(&acme.signature(SIGNED_AT, vec![lifetime]), &[acme.block(vec![key_lifetime(DAY)])]);
     assert!(matches!(result, Err(SignatureError::Expired { .. })));
@@ -508,9 +537,11 @@ fn refuses_expired_signature_even_of_an_expired_key() {
 
 #[test]
 fn reports_an_expired_key_and_prefers_a_valid_one() {
-    let (acme, other) = (TestKey::new(1), TestKey::new(2));
+    let acme = TestKey::new(1);
+    let other = TestKey::new(2);
     let mut both = acme.signature(SIGNED_AT, vec![]);
     both.extend(other.signature(SIGNED_AT, vec![]));
+
     let expired = Signer {
         key_id: acme.id(),
         fingerprint: acme.fingerprint(),
@@ -529,6 +560,7 @@ fn reports_an_expired_key_and_prefers_a_valid_one() {
 fn refuses_key_whose_bindings_are_from_the_future() {
     let acme = TestKey::new(1);
     let late = acme.certification(SignatureType::CertPositive, KEY_CREATED + 40 * DAY, vec![]);
+
     let result =
         verify(&acme.signature(SIGNED_AT, vec![]), &[acme.bare().with(&user_id()).with(&late)]);
     assert_eq!(result, Err(SignatureError::BindingNotValid { key_id: acme.id() }));
@@ -541,6 +573,7 @@ fn rejects_revoked_key_wherever_the_revocation_appears() {
     let certification = acme.certification(SignatureType::CertPositive, KEY_CREATED, vec![]);
     let in_order = acme.bare().with(&revocation).with(&user_id()).with(&certification);
     let hidden = acme.block(vec![]).with(&revocation);
+
     for block in [in_order, hidden] {
         let result = verify(&acme.signature(SIGNED_AT, vec![]), &[block]);
         assert_eq!(result, Err(SignatureError::Revoked { key_id: acme.id() }));
@@ -553,6 +586,7 @@ fn compromise_revokes_even_before_its_date() {
     let future = KEY_CREATED + 40 * DAY;
     let with = |code| acme.block(vec![]).with(&acme.revocation(&acme, code, future));
     let signature = acme.signature(SIGNED_AT, vec![]);
+
     let compromised = verify(&signature, &[with(RevocationCode::KeyCompromised)]);
     assert_eq!(compromised, Err(SignatureError::Revoked { key_id: acme.id() }));
     assert_eq!(verify(&signature, &[with(RevocationCode::KeyRetired)]), Ok(acme.signer()));
@@ -580,9 +614,11 @@ fn refuses_revoked_identity_and_revoked_subkey() {
 
 #[test]
 fn ignores_key_with_a_revocation_by_another_key() {
-    let (acme, mallory) = (TestKey::new(1), TestKey::new(2));
+    let acme = TestKey::new(1);
+    let mallory = TestKey::new(2);
     let block =
         acme.block(vec![]).with(&acme.revocation(&mallory, RevocationCode::NoReason, SIGNED_AT));
+
     assert_eq!(
         invalid_key_reasons(verify(&acme.signature(SIGNED_AT, vec![]), &[block])),
         [InvalidKeyReason::ForeignRevocation]
@@ -613,8 +649,10 @@ fn refuses_unknown_critical_notation_and_ignores_an_uncritical_one() {
 fn ignores_subkey_without_a_back_signature() {
     // Mallory lists her own key with the victim's subkey attached. She can bind the subkey, but it
     // never signed back.
-    let (acme, mallory) = (TestKey::new(1), TestKey::new(2));
+    let acme = TestKey::new(1);
+    let mallory = TestKey::new(2);
     let replayed = acme.back_signature(&acme);
+
     for subpackets in [vec![signing_flags()], vec![], vec![signing_flags(), replayed]] {
         let binding = mallory.binding(&acme.subkey, SignatureType::SubkeyBinding, subpackets);
         let block = mallory.block(vec![]).with(acme.subkey.public_key()).with(&binding);
@@ -627,10 +665,12 @@ fn ignores_subkey_without_a_back_signature() {
 
 #[test]
 fn ignores_subkey_that_the_primary_key_did_not_bind() {
-    let (acme, mallory) = (TestKey::new(1), TestKey::new(2));
+    let acme = TestKey::new(1);
+    let mallory = TestKey::new(2);
     let subpackets = vec![signing_flags(), mallory.back_signature(&acme)];
     let binding = mallory.binding(&mallory.subkey, SignatureType::SubkeyBinding, subpackets);
     let block = acme.block(vec![]).with(mallory.subkey.public_key()).with(&binding);
+
     assert_eq!(
         invalid_key_reasons(verify(&mallory.subkey_signature(), &[block])),
         [InvalidKeyReason::NotBound]
@@ -655,8 +695,10 @@ fn ignores_keys_that_are_not_for_signing() {
 
 #[test]
 fn ignores_key_without_a_self_signature() {
-    let (acme, mallory) = (TestKey::new(1), TestKey::new(2));
+    let acme = TestKey::new(1);
+    let mallory = TestKey::new(2);
     let foreign = mallory.certification(SignatureType::CertPositive, KEY_CREATED, vec![]);
+
     for block in
         [acme.bare(), acme.bare().with(&user_id()), acme.bare().with(&user_id()).with(&foreign)]
     {
@@ -669,13 +711,16 @@ fn ignores_key_without_a_self_signature() {
 
 #[test]
 fn names_the_issuer_and_the_listed_keys() {
-    let (acme, other) = (TestKey::new(1), TestKey::new(2));
+    let acme = TestKey::new(1);
+    let other = TestKey::new(2);
     let signature = acme.signature(SIGNED_AT, vec![]);
+
     let none = verify(&signature, &[]).unwrap_err().to_string();
     assert_eq!(
         none,
         format!("the signature is by key `{}`, and the registry lists no key for it", acme.id())
     );
+
     let one = verify(&signature, &[other.block(vec![])]).unwrap_err().to_string();
     let expected = format!(
         "the signature is by key `{}`, and the registry lists only `{}`",
@@ -686,11 +731,12 @@ fn names_the_issuer_and_the_listed_keys() {
 }
 
 #[test]
-fn unreadable_key_is_an_error_only_when_reached_and_shows_no_bytes_of_it() {
+fn unreadable_key_fails_only_when_reached_and_is_not_quoted() {
     let acme = TestKey::new(1);
     let good = acme.block(vec![]).armored();
     let begin = "-----BEGIN PGP PUBLIC KEY BLOCK-----";
     let signature = acme.signature(SIGNED_AT, vec![]);
+
     for (text, source) in [
         (String::new(), KeyParseError::NoArmor),
         ("SECRET-BYTES".to_owned(), KeyParseError::NoArmor),
@@ -705,8 +751,10 @@ fn unreadable_key_is_an_error_only_when_reached_and_shows_no_bytes_of_it() {
             Err(SignatureError::UnreadableKey { position: 1, count: 2, source }),
             "{text}"
         );
+
         let debug_text = format!("{:?}", first.unwrap_err());
         assert!(!debug_text.contains("SECRET"), "{debug_text}");
+
         let second = verify_detached(DOCUMENT, &signature, &[good.clone(), bad], now());
         assert_eq!(second, Ok(acme.signer()), "{text}");
     }
@@ -717,6 +765,7 @@ fn reads_armor_with_leading_text_crlf_and_whitespace() {
     let acme = TestKey::new(1);
     let armor = acme.block(vec![]).armored().ascii_armor;
     let signature = acme.signature(SIGNED_AT, vec![]);
+
     for text in [
         armor.replace('\n', "\r\n"),
         format!("----- text\n\n-----before it\n{armor}"),
@@ -738,6 +787,7 @@ fn drops_certificate_with_an_unreadable_signature() {
     let acme = TestKey::new(1);
     // A truncated version 4 signature packet, which could have been a revocation.
     let block = KeyBlock([acme.block(vec![]).0, vec![0x88, 0x02, 0x04, 0x20]].concat());
+
     let result = verify(&acme.signature(SIGNED_AT, vec![]), &[block]);
     let source = KeyParseError::NoKey;
     assert_eq!(result, Err(SignatureError::UnreadableKey { position: 1, count: 1, source }));
@@ -749,5 +799,6 @@ fn rejects_too_many_armor_headers() {
     let headers = "\nComment: x".repeat(101) + "\n\n";
     let ascii_armor = acme.block(vec![]).armored().ascii_armor.replacen("\n\n", &headers, 1);
     let signature = acme.signature(SIGNED_AT, vec![]);
+
     assert!(verify_detached(DOCUMENT, &signature, &[SigningKey { ascii_armor }], now()).is_err());
 }

@@ -34,6 +34,7 @@ pub(crate) fn find_unknown_critical(signature: &Signature) -> Option<String> {
         if let SubpacketData::Notation(notation) = &subpacket.data {
             return Some(sanitize(&notation.name));
         }
+
         // The parser knows all other kinds.
         let unknown =
             matches!(subpacket.data, SubpacketData::Experimental(..) | SubpacketData::Other(..));
@@ -59,6 +60,7 @@ pub(crate) fn is_accepted_digest(digest: HashAlgorithm) -> bool {
 pub(crate) fn issuer_ids(signature: &Signature) -> Vec<String> {
     let by_id = signature.issuer_key_id().into_iter().map(|id| format_key_id(*id));
     let by_fingerprint = signature.issuer_fingerprint().into_iter().filter_map(fingerprint_key_id);
+
     let mut ids: Vec<String> = by_id.chain(by_fingerprint).collect();
     ids.sort();
     ids.dedup();
@@ -112,8 +114,11 @@ pub(crate) fn expiry_time(start: SystemTime, lifetime: Option<Duration>) -> Opti
 }
 
 pub(crate) fn validity(start: SystemTime, lifetime: Option<Duration>, now: SystemTime) -> Validity {
+    if start > now {
+        return Validity::NotYetValid(start);
+    }
+
     match expiry_time(start, lifetime) {
-        _ if start > now => Validity::NotYetValid(start),
         Some(end) if now > end => Validity::Expired(end),
         Some(_) | None => Validity::Current,
     }

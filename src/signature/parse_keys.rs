@@ -30,7 +30,8 @@ use crate::signature::work_limit::WorkLimit;
 
 /// The maximum length of a key text. The largest real ones are below 100 KiB.
 const MAX_ARMOR_SIZE: usize = 4 << 20;
-/// The decoder searches the whole text for each line such as `Comment: …`.
+/// The maximum number of armor headers such as `Comment: …`. The decoder searches the whole text
+/// for each of them.
 const MAX_HEADERS: usize = 100;
 /// The maximum number of packets in one block. A key with many certifications has a few thousand.
 const MAX_PACKETS: usize = 20_000;
@@ -40,8 +41,10 @@ const MAX_SIGNED_PACKET_SIZE: usize = 16 << 10;
 /// The maximum size of a DSA key, which allows 3072-bit numbers. The time to compute with larger
 /// ones grows without bound. Other algorithms have limits of their own.
 const MAX_DSA_KEY_SIZE: usize = 1300;
-/// The offset of the algorithm's number in a key, and the number of DSA.
-const DSA_ALGORITHM: (usize, u8) = (5, 17);
+/// The offset of the algorithm's number in a key packet.
+const ALGORITHM_OFFSET: usize = 5;
+/// The number of the DSA algorithm.
+const DSA_ALGORITHM: u8 = 17;
 
 /// The packets that are parsed. Others, such as secret keys, would take time for nothing.
 const PARSED_TAGS: [Tag; 7] = [
@@ -56,6 +59,7 @@ const PARSED_TAGS: [Tag; 7] = [
 
 /// Why a listed key cannot be read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum KeyParseError {
     #[error("it has no armored block")]
     NoArmor,
@@ -107,16 +111,19 @@ pub(crate) fn parse_certificates(
     if text.len() > MAX_ARMOR_SIZE {
         return Err(KeyParseError::TooLarge);
     }
+
     let packets = dearmor(text)?;
     let mut builder = CertificateBuilder::default();
     let mut parser = PacketParser::new(packets.as_slice());
     let mut count = 0;
     let mut reason = KeyParseError::NoKey;
+
     while let Some(body) = parser.next_ref() {
         count += 1;
         if count > MAX_PACKETS {
             return Err(KeyParseError::TooLarge);
         }
+
         let Ok(mut body) = body else {
             return Err(KeyParseError::DamagedArmor);
         };
@@ -125,6 +132,7 @@ pub(crate) fn parse_certificates(
         if body.read_to_end(&mut bytes).is_err() {
             return Err(KeyParseError::DamagedArmor);
         }
+
         if builder.select_duplicate(header.tag(), &bytes) {
             continue;
         }
@@ -132,8 +140,9 @@ pub(crate) fn parse_certificates(
         if is_key && !work_limit.try_step() {
             return Err(KeyParseError::TooLarge);
         }
-        // Even parsing a DSA key computes with it.
-        let is_dsa = is_key && bytes.get(DSA_ALGORITHM.0) == Some(&DSA_ALGORITHM.1);
+
+        // Check the size first, because even parsing a DSA key computes with its numbers.
+        let is_dsa = is_key && bytes.get(ALGORITHM_OFFSET) == Some(&DSA_ALGORITHM);
         let limit = if is_dsa { MAX_DSA_KEY_SIZE } else { MAX_SIGNED_PACKET_SIZE };
         let is_large = (is_key || header.tag() == Tag::UserId) && bytes.len() > limit;
         if header.tag() == Tag::PublicKey && (is_large || is_unsupported(&bytes)) {
@@ -143,11 +152,13 @@ pub(crate) fn parse_certificates(
             builder.skip_unreadable(header.tag());
             continue;
         }
+
         match Packet::from_reader(header, bytes.as_slice()) {
             Ok(packet) => builder.push(packet, bytes),
             Err(_) => builder.skip_unreadable(header.tag()),
         }
     }
+
     if builder.certificates.is_empty() { Err(reason) } else { Ok(builder.certificates) }
 }
 
@@ -155,6 +166,7 @@ pub(crate) fn parse_certificates(
 fn is_unsupported(key: &[u8]) -> bool {
     const RSA: u8 = 1;
     const MAX_RSA_BITS: u16 = 8192;
+
     match *key {
         [4, _, _, _, _, RSA, high, low, ..] => u16::from_be_bytes([high, low]) > MAX_RSA_BITS,
         [] | [4 | 6, ..] => false,
@@ -168,11 +180,13 @@ fn dearmor(text: &str) -> Result<Vec<u8>, KeyParseError> {
     if block.lines().filter(|line| line.contains(':')).count() > MAX_HEADERS {
         return Err(KeyParseError::TooLarge);
     }
+
     let mut dearmor = Dearmor::new(block.as_bytes());
     dearmor.read_header().map_err(|_| KeyParseError::DamagedArmor)?;
     if dearmor.typ != Some(BlockType::PublicKey) {
         return Err(KeyParseError::NotPublicKey);
     }
+
     let mut packets = Vec::new();
     dearmor.read_to_end(&mut packets).map_err(|_| KeyParseError::DamagedArmor)?;
     Ok(packets)
@@ -187,6 +201,7 @@ fn normalize_armor(text: &str) -> Option<String> {
     let mut lines =
         text.lines().map(str::trim).skip_while(|line| !line.starts_with("-----BEGIN ")).peekable();
     lines.peek()?;
+
     Some(lines.fold(String::with_capacity(text.len()), |mut block, line| {
         block.push_str(line);
         block.push('\n');
@@ -231,7 +246,10 @@ impl CertificateBuilder {
         } else {
             None
         };
-        if let Some(target) = existing.filter(|_| self.target != SignatureTarget::Nothing) {
+
+        if self.target != SignatureTarget::Nothing
+            && let Some(target) = existing
+        {
             self.target = target;
             return true;
         }
@@ -246,11 +264,14 @@ impl CertificateBuilder {
         if let Packet::PublicKey(primary) = packet {
             return self.start_certificate(primary);
         }
-        let Some(certificate) =
-            self.certificates.last_mut().filter(|_| self.target != SignatureTarget::Nothing)
-        else {
+
+        if self.target == SignatureTarget::Nothing {
+            return;
+        }
+        let Some(certificate) = self.certificates.last_mut() else {
             return;
         };
+
         match packet {
             Packet::UserId(id) => {
                 let index = certificate.identities.len();
@@ -278,10 +299,12 @@ impl CertificateBuilder {
         self.identities.clear();
         self.subkeys.clear();
         self.signatures.clear();
+
         if primary.version() < KeyVersion::V4 {
             self.target = SignatureTarget::Nothing;
             return;
         }
+
         self.target = SignatureTarget::Primary;
         self.certificates.push(Certificate {
             primary,
@@ -312,6 +335,7 @@ fn attach_signature(certificate: &mut Certificate, target: SignatureTarget, sign
         certificate.revocations.push(signature);
         return;
     }
+
     match target {
         SignatureTarget::Primary => certificate.direct_signatures.push(signature),
         SignatureTarget::UserIdentity(index) => {

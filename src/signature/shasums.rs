@@ -39,6 +39,7 @@ pub struct Shasums {
 /// The line of one file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Line {
+    /// The position among the lines that are not blank, from 0.
     number: usize,
     /// The first field as a digest, or as text if it is not one.
     digest: Result<Sha256Digest, Box<str>>,
@@ -58,7 +59,7 @@ pub enum FilenamePolicy {
 impl FilenamePolicy {
     /// Fails unless a source may call the package `filename`. `has_matching_name` says whether its
     /// document has a name that matches the package.
-    pub fn check(
+    pub(crate) fn check(
         self,
         id: &PackageId,
         filename: &str,
@@ -70,6 +71,7 @@ impl FilenamePolicy {
         if id.matches_filename(filename) || is_allowed() {
             return Ok(());
         }
+
         Err(ShasumsError::FilenameMismatch {
             filename: filename.to_owned(),
             expected: id.archive_name(),
@@ -80,7 +82,7 @@ impl FilenamePolicy {
 impl Shasums {
     /// The maximum size of a document or its signature in bytes. A version has at most a few dozen
     /// packages, and a line takes about 130 bytes.
-    pub const MAX_BYTES: u64 = 256 << 10;
+    pub(crate) const MAX_BYTES: u64 = 256 << 10;
 
     /// Reads a document. This never fails: an invalid line is only reported when it is needed.
     ///
@@ -98,6 +100,7 @@ impl Shasums {
             }
             sums.add_line(number, line);
         }
+
         sums
     }
 
@@ -106,11 +109,14 @@ impl Shasums {
         let first = fields.next().unwrap_or_default();
         let digest = str::from_utf8(first).ok().and_then(|text| text.parse().ok());
         let name = fields.next();
+
+        // One malformed line discards the list of digests, but files can still be looked up.
         let is_well_formed = name.is_some() && line.len() <= MAX_LINE_LEN;
         match (&mut self.digests, digest) {
             (Some(digests), Some(digest)) if is_well_formed => digests.push(digest),
             (digests, _) => *digests = None,
         }
+
         if let Some(name) = name.filter(|name| !self.files.contains_key(*name)) {
             let digest = digest.ok_or_else(|| shorten(&String::from_utf8_lossy(first)).into());
             self.files.insert(name.into(), Line { number, digest });
@@ -119,7 +125,7 @@ impl Shasums {
 
     /// The digest of the package that its source calls `filename`. Fails if `policy` refuses the
     /// name, or if the document has no valid digest for it.
-    pub fn digest_for(
+    pub(crate) fn digest_for(
         &self,
         id: &PackageId,
         filename: &str,
@@ -131,15 +137,20 @@ impl Shasums {
 
     /// The digest of the file with the canonical name, or else of the first whose name matches the
     /// package.
-    pub fn find_package_digest(&self, id: &PackageId) -> Option<Sha256Digest> {
+    pub(crate) fn find_package_digest(&self, id: &PackageId) -> Option<Sha256Digest> {
         let is_match =
             |name: &[u8]| str::from_utf8(name).is_ok_and(|name| id.matches_filename(name));
         let lines = self.files.iter().filter(|(name, _)| is_match(name)).map(|(_, line)| line);
+
         let canonical = self.files.get(id.archive_name().as_bytes());
         canonical.or_else(|| lines.min_by_key(|line| line.number))?.digest.as_ref().ok().copied()
     }
 
     /// The digest of `filename`, from the first line with exactly this name.
+    ///
+    /// # Errors
+    ///
+    /// Fails if no line has this name, or its digest is not 64 hex digits.
     pub fn file_digest(&self, filename: &str) -> Result<Sha256Digest, ShasumsError> {
         match self.files.get(filename.as_bytes()).map(|line| &line.digest) {
             Some(Ok(digest)) => Ok(*digest),
@@ -152,13 +163,13 @@ impl Shasums {
     }
 
     /// The digests of all files by name, as returned by [`Self::file_digest`].
-    pub fn digests(&self) -> BTreeMap<&[u8], Sha256Digest> {
+    pub(crate) fn digests(&self) -> BTreeMap<&[u8], Sha256Digest> {
         let files = self.files.iter();
         files.filter_map(|(name, line)| Some((&**name, *line.digest.as_ref().ok()?))).collect()
     }
 
     /// The `zh:` hashes of all lines in order, whatever their file names. `None` if any line is
-    /// malformed, because then the list as a whole is not trusted (facts 3.3).
+    /// malformed, because then the list as a whole is not trusted (facts/providers 3.3).
     pub fn package_hashes(&self) -> Option<Vec<PackageHash>> {
         Some(self.digests.as_ref()?.iter().copied().map(PackageHash::zh).collect())
     }
@@ -234,6 +245,7 @@ mod tests {
     fn names_that_only_look_alike_do_not_count() {
         let document =
             shasums(&format!("{ONE} *a.zip\n{ONE}  ./a.zip\n{ONE}  A.zip\n{ONE}  a.zip.sig\n"));
+
         let error = document.file_digest("a.zip").unwrap_err();
         let message = "the SHA256SUMS document does not list `a.zip`";
         assert_eq!(error.to_string(), message);
@@ -248,9 +260,12 @@ mod tests {
         };
         let name = package("1.0.0").archive_name();
         let document = shasums(&format!("{ONE}  {name}\n{TWO}  renamed.zip\n"));
-        let (old, new) = (package("1.0.0"), package("2.0.0"));
+        let old = package("1.0.0");
+        let new = package("2.0.0");
         let digest = |id, name, policy| document.digest_for(id, name, policy).ok();
-        let (one, two) = (ONE.parse().ok(), TWO.parse().ok());
+        let one = ONE.parse().ok();
+        let two = TWO.parse().ok();
+
         assert_eq!(digest(&old, &name, FilenamePolicy::MustMatch), one);
         assert_eq!(digest(&new, &name, FilenamePolicy::MustMatch), None);
         assert_eq!(digest(&new, "renamed.zip", FilenamePolicy::MustMatch), None);
@@ -263,6 +278,7 @@ mod tests {
     fn one_malformed_line_invalidates_all_hashes() {
         let good = format!("{ONE}  a.zip\n");
         assert_eq!(shasums(&good).package_hashes().map(|hashes| hashes.len()), Some(1));
+
         for bad in ["# comment", "abcd b.zip", ONE, &format!("{TWO}0 b.zip")] {
             let document = shasums(&format!("{good}{bad}\n"));
             assert_eq!(document.package_hashes(), None, "{bad}");
@@ -275,6 +291,7 @@ mod tests {
         let document = shasums(&format!("\n{ONE}  a.zip\r\n \t\r\n\n{TWO}\tb.zip"));
         let hashes = document.package_hashes().unwrap();
         let texts: Vec<&str> = hashes.iter().map(PackageHash::as_str).collect();
+
         assert_eq!(texts, [format!("zh:{ONE}"), format!("zh:{TWO}")]);
         assert_eq!(shasums("").package_hashes(), Some(Vec::new()));
     }
@@ -284,6 +301,7 @@ mod tests {
         let mut lines = vec![format!("{ONE}  a.zip")];
         lines.extend((0..2 * MAX_LINES).map(|number| format!("a {number}")));
         let document = shasums(&lines.join("\n"));
+
         assert_eq!(document.files.len(), MAX_LINES);
         assert_eq!(document.package_hashes(), None);
         assert!(document.file_digest("a.zip").is_ok());
@@ -300,6 +318,7 @@ mod tests {
     fn binary_garbage_gives_a_short_error() {
         let mut document = vec![0xff; 10_000];
         document.extend_from_slice(b"  a.zip\n");
+
         let error = Shasums::parse(&document).file_digest("a.zip").unwrap_err();
         assert!(error.to_string().len() < 500, "{error}");
     }

@@ -19,6 +19,7 @@ pub enum Verdict {
         key_id: String,
         /// Whether the key or the signature had expired at the time of the check.
         #[serde(default)]
+        /// Whether the signing key had expired at the time of the check.
         expired: bool,
     },
     /// Only a checksum from the source matched.

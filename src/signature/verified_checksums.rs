@@ -7,7 +7,6 @@ use std::time::SystemTime;
 use parking_lot::{Mutex, MutexGuard};
 
 use crate::address::{Hostname, Tool};
-
 use crate::signature::error::SignatureError;
 use crate::signature::openpgp::{Signer, verify_detached};
 use crate::signature::verdict::{SigningKey, Verdict};
@@ -34,7 +33,7 @@ pub enum GpgEnforcement {
 impl GpgEnforcement {
     /// Whether this setting changes anything for providers of this host. Others need a signature
     /// anyway.
-    pub fn applies_to(self, host: &Hostname) -> bool {
+    pub(crate) fn applies_to(self, host: &Hostname) -> bool {
         self == Self::Strict && host.for_comparison() == Tool::Tofu.default_host()
     }
 }
@@ -42,7 +41,7 @@ impl GpgEnforcement {
 impl SigningPolicy {
     /// The policy of a tool for a provider's host. OpenTofu makes an exception for its own registry
     /// (facts/providers 3.9).
-    pub fn for_host(tool: Tool, host: &Hostname, enforcement: GpgEnforcement) -> Self {
+    pub(crate) fn for_host(tool: Tool, host: &Hostname, enforcement: GpgEnforcement) -> Self {
         match (tool, enforcement) {
             (Tool::Tofu, GpgEnforcement::Lenient)
                 if host.for_comparison() == Tool::Tofu.default_host() =>
@@ -62,16 +61,19 @@ impl SigningPolicy {
 pub struct RevokedKeys(Arc<Mutex<BTreeSet<String>>>);
 
 impl RevokedKeys {
-    pub fn extend(&self, fingerprints: impl IntoIterator<Item = String>) {
+    pub(crate) fn extend(&self, fingerprints: impl IntoIterator<Item = String>) {
         self.lock().extend(fingerprints);
     }
 
-    pub fn fingerprints(&self) -> BTreeSet<String> {
+    pub(crate) fn fingerprints(&self) -> BTreeSet<String> {
         self.lock().clone()
     }
 
     /// Refuses a document signed by a revoked key.
-    pub fn check(&self, checksums: VerifiedChecksums) -> Result<VerifiedChecksums, SignatureError> {
+    pub(crate) fn check(
+        &self,
+        checksums: VerifiedChecksums,
+    ) -> Result<VerifiedChecksums, SignatureError> {
         match checksums.signer() {
             Some(signer) if self.lock().contains(&signer.fingerprint) => {
                 Err(SignatureError::Revoked { key_id: signer.key_id.clone() })
@@ -88,7 +90,7 @@ impl RevokedKeys {
 /// A SHA256SUMS document whose signature was checked.
 ///
 /// Only [`VerifiedChecksums::verify`] creates one. The signer, if there is one, has therefore
-/// signed every digest in [`VerifiedChecksums::document`].
+/// signed every digest in `VerifiedChecksums::document`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct VerifiedChecksums {
     document: Vec<u8>,
@@ -97,6 +99,10 @@ pub struct VerifiedChecksums {
 
 impl VerifiedChecksums {
     /// Verifies the signature of a document with the keys that the registry lists.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`verify_detached`], unless there are no keys and `policy` allows that.
     pub fn verify(
         document: Vec<u8>,
         signature: &[u8],
@@ -114,12 +120,12 @@ impl VerifiedChecksums {
     }
 
     /// The document as received.
-    pub fn document(&self) -> &[u8] {
+    pub(crate) fn document(&self) -> &[u8] {
         &self.document
     }
 
     /// The signer; `None` if the registry lists no keys and the policy allows that.
-    pub fn signer(&self) -> Option<&Signer> {
+    pub(crate) fn signer(&self) -> Option<&Signer> {
         self.signer.as_ref()
     }
 
@@ -142,6 +148,7 @@ mod tests {
     fn only_opentofu_allows_its_own_registry_to_omit_keys() {
         let opentofu: Hostname = "registry.opentofu.org".parse().unwrap();
         let other: Hostname = "registry.example.com".parse().unwrap();
+
         for (tool, host, enforcement, expected) in [
             (Tool::Tofu, &opentofu, GpgEnforcement::Lenient, SigningPolicy::OptionalWithoutKeys),
             (Tool::Tofu, &opentofu, GpgEnforcement::Strict, SigningPolicy::Required),
@@ -161,9 +168,11 @@ mod tests {
         let verify = |keys: &[SigningKey], policy| {
             VerifiedChecksums::verify(b"x".to_vec(), b"", keys, policy, SystemTime::UNIX_EPOCH)
         };
+
         let unsigned = verify(&[], SigningPolicy::OptionalWithoutKeys).unwrap();
         assert_eq!((unsigned.signer(), unsigned.verdict()), (None, Verdict::Checksum));
         assert_eq!(verify(&[], SigningPolicy::Required), Err(SignatureError::Empty));
+
         let key = SigningKey { ascii_armor: "garbage".to_owned() };
         assert_eq!(verify(&[key], SigningPolicy::OptionalWithoutKeys), Err(SignatureError::Empty));
     }

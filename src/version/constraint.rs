@@ -13,7 +13,9 @@ use crate::version::provider_version::{Version, write_suffix};
 /// `Display` prints the canonical text used in lock files.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Constraint {
+    /// How a version is compared with the numbers.
     pub op: ConstraintOp,
+    /// The first number, which is the only required one.
     pub major: u64,
     /// `None` if not written; zero if it was left out before a prerelease or build part.
     pub minor: Option<u64>,
@@ -30,10 +32,15 @@ pub struct Constraint {
 pub enum ConstraintOp {
     /// `=`, or no operator.
     Equal,
+    /// `!=`
     NotEqual,
+    /// `>`
     Greater,
+    /// `>=`
     GreaterOrEqual,
+    /// `<`
     Less,
+    /// `<=`
     LessOrEqual,
     /// `~>` with one or two numbers.
     PessimisticMinor,
@@ -44,7 +51,7 @@ pub enum ConstraintOp {
 /// Whether a range can match a prerelease.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Prereleases {
-    /// Prereleases only match an exact `=` term, as in the tools (facts 11.6).
+    /// Prereleases only match an exact `=` term, as in the tools (facts/providers 11.6).
     #[default]
     ExactOnly,
     /// Ranges match prereleases by precedence: `--include-prereleases`.
@@ -52,14 +59,14 @@ pub enum Prereleases {
 }
 
 impl Constraint {
-    /// The version in the term. Missing numbers are zero (facts 11.4).
-    pub fn boundary(&self) -> Version {
+    /// The version in the term. Missing numbers are zero (facts/providers 11.4).
+    pub(crate) fn boundary(&self) -> Version {
         let numbers = [self.major, self.minor.unwrap_or(0), self.patch.unwrap_or(0)];
         Version::from_parts(numbers, self.pre.clone(), self.meta.clone())
     }
 
     /// Whether `version` satisfies this term by precedence alone. Only `=` and `!=` compare build
-    /// metadata (facts 11.7).
+    /// metadata (facts/providers 11.7).
     ///
     /// When prereleases are included, `~>` still excludes those of its upper bound: `~> 1.0` never
     /// matches `2.0.0-beta1`. An explicit `< 2.0.0` does match it, because its precedence is lower.
@@ -79,12 +86,13 @@ impl Constraint {
         }
     }
 
-    /// Whether `version` is below the upper bound of `~>` (facts 11.5). If the bound exceeds 64
-    /// bits, there is no limit.
+    /// Whether `version` is below the upper bound of `~>` (facts/providers 11.5). If the bound
+    /// exceeds 64 bits, there is no limit.
     fn is_below_upper_bound(&self, version: &Version, prereleases: Prereleases) -> bool {
         let Some(upper) = self.upper_bound() else {
             return true;
         };
+
         match prereleases {
             Prereleases::ExactOnly => version.cmp_precedence(&upper) == Ordering::Less,
             Prereleases::Included => version.numbers() < upper.numbers(),
@@ -99,9 +107,11 @@ impl Constraint {
         Some(Version::new(self.major.checked_add(1)?, 0, 0))
     }
 
-    /// The order of terms in lock files: by boundary, metadata, then operator (facts 11.8).
+    /// The order of terms in lock files: by boundary, metadata, then operator
+    /// (facts/providers 11.8).
     pub(super) fn cmp_canonical(&self, other: &Self) -> Ordering {
-        let (left, right) = (self.boundary(), other.boundary());
+        let left = self.boundary();
+        let right = other.boundary();
         left.cmp(&right).then_with(|| self.op.rank().cmp(&other.op.rank()))
     }
 

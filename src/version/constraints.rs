@@ -9,7 +9,7 @@ use crate::version::constraints_error::{ConstraintsError, TermErrorKind};
 use crate::version::provider_version::Version;
 use crate::version::scan::{VersionParts, scan};
 
-/// Longer operators come before those that they begin with.
+/// The first match wins, so `>=` comes before `>`.
 const OPERATORS: [(&str, ConstraintOp); 7] = [
     (">=", ConstraintOp::GreaterOrEqual),
     ("<=", ConstraintOp::LessOrEqual),
@@ -26,6 +26,20 @@ const MAX_TERMS: usize = 1000;
 /// Terms that must all be satisfied. Without terms, any version is allowed.
 ///
 /// `Display` prints the canonical text used in lock files, which parses back to equivalent terms.
+///
+/// # Examples
+///
+/// ```
+/// use provender::version::{Version, VersionConstraints};
+///
+/// let constraints: VersionConstraints = "~> 5.1, != 5.3.0".parse()?;
+/// let available: [Version; 4] =
+///     ["5.2.0".parse()?, "5.3.0".parse()?, "5.9.0-beta1".parse()?, "6.0.0".parse()?];
+///
+/// // The newer ones are excluded, a prerelease, and out of range.
+/// assert_eq!(constraints.select(&available), Some(&available[0]));
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Default)]
 pub struct VersionConstraints {
     terms: Vec<Constraint>,
@@ -33,7 +47,7 @@ pub struct VersionConstraints {
 
 impl VersionConstraints {
     /// The constraint that only `version` satisfies, including its build metadata.
-    pub fn exactly(version: &Version) -> Self {
+    pub(crate) fn exactly(version: &Version) -> Self {
         let [major, minor, patch] = version.numbers();
         let term = Constraint {
             op: ConstraintOp::Equal,
@@ -46,7 +60,7 @@ impl VersionConstraints {
         Self { terms: vec![term] }
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.terms.is_empty()
     }
 
@@ -57,23 +71,23 @@ impl VersionConstraints {
 
     /// Adds the terms of another constraint, so that a version must satisfy all of them (facts
     /// 11.9).
-    pub fn add(&mut self, other: &Self) {
+    pub(crate) fn add(&mut self, other: &Self) {
         self.terms.extend_from_slice(&other.terms);
     }
 
-    /// Whether `version` is allowed. 0.0.0 never is (facts 11.9).
-    pub fn allows(&self, version: &Version, prereleases: Prereleases) -> bool {
+    /// Whether `version` is allowed. 0.0.0 never is (facts/providers 11.9).
+    pub(crate) fn allows(&self, version: &Version, prereleases: Prereleases) -> bool {
         self.matching([version], prereleases).next().is_some()
     }
 
     /// Whether `version` is 0.0.0, and only that keeps it from being allowed.
-    pub fn rejects_only_as_zero(&self, version: &Version) -> bool {
+    pub(crate) fn rejects_only_as_zero(&self, version: &Version) -> bool {
         let matches = |term: &Constraint| term.matches(version, Prereleases::ExactOnly);
         version.is_unspecified() && self.terms.iter().all(matches)
     }
 
     /// The allowed versions of `available`, in the same order.
-    pub fn matching<'v>(
+    pub(crate) fn matching<'v>(
         &self,
         available: impl IntoIterator<Item = &'v Version>,
         prereleases: Prereleases,
@@ -86,6 +100,7 @@ impl VersionConstraints {
                 || !version.is_prerelease()
                 || exact.as_ref() == Some(version)
         };
+
         available.into_iter().filter(move |version| {
             !version.is_unspecified()
                 && may_match(version)
@@ -94,7 +109,8 @@ impl VersionConstraints {
     }
 
     /// The allowed versions of `available` in ascending order. Versions that differ only in build
-    /// metadata are ordered by it, whereas their order in the tools is random (facts 11.7).
+    /// metadata are ordered by it, whereas their order in the tools is random
+    /// (facts/providers 11.7).
     pub fn allowed<'v>(
         &self,
         available: impl IntoIterator<Item = &'v Version>,
@@ -123,15 +139,18 @@ impl FromStr for VersionConstraints {
             term: term.to_owned(),
             problem,
         };
+
         let trimmed = text.trim();
         if trimmed.is_empty() {
             return Ok(Self::default());
         }
-        // A trailing comma is allowed, but a leading or double comma is not (facts 11.3).
+
+        // A trailing comma is allowed, but a leading or double comma is not (facts/providers 11.3).
         let term_list = trimmed.strip_suffix(',').unwrap_or(trimmed);
         if term_list.split(',').nth(MAX_TERMS).is_some() {
             return Err(error("", TermErrorKind::TooMany));
         }
+
         let terms = term_list
             .split(',')
             .map(|term| parse_term(term.trim()).map_err(|problem| error(term.trim(), problem)))
@@ -145,6 +164,7 @@ fn parse_term(term: &str) -> Result<Constraint, TermErrorKind> {
     if term.is_empty() {
         return Err(TermErrorKind::Empty);
     }
+
     let (op, number) = OPERATORS
         .into_iter()
         .find_map(|(symbol, op)| Some((op, term.strip_prefix(symbol)?)))
@@ -156,13 +176,16 @@ fn parse_term(term: &str) -> Result<Constraint, TermErrorKind> {
     Ok(build_term(op, &scanned))
 }
 
-/// Builds the term. The meaning of `~>` depends on how many numbers were written (facts 11.5).
+/// Builds the term. The meaning of `~>` depends on how many numbers were written
+/// (facts/providers 11.5).
 fn build_term(op: ConstraintOp, scanned: &VersionParts) -> Constraint {
     let is_patch = op == ConstraintOp::PessimisticMinor && scanned.numbers.len() == 3;
     let op = if is_patch { ConstraintOp::PessimisticPatch } else { op };
+
     // Before a prerelease or build part, missing numbers are zero.
     let has_suffix = !scanned.pre.is_empty() || !scanned.meta.is_empty();
     let default_number = has_suffix.then_some(0);
+
     Constraint {
         op,
         major: scanned.number(0).unwrap_or(0),
@@ -178,6 +201,7 @@ impl fmt::Display for VersionConstraints {
         let mut terms: Vec<&Constraint> = self.terms.iter().collect();
         terms.sort_by(|one, other| one.cmp_canonical(other));
         terms.dedup_by(|one, other| one.is_equivalent(other));
+
         for (index, term) in terms.into_iter().enumerate() {
             if index > 0 {
                 f.write_str(", ")?;
@@ -210,6 +234,7 @@ mod tests {
             ("~> 1-beta", "~> 1.0-beta"),
             ("!=2, >1, >1.0", "> 1.0.0, != 2.0.0"),
         ];
+
         for (text, canonical) in cases {
             assert_eq!(constraints(text).to_string(), canonical);
             assert_eq!(constraints(canonical).to_string(), canonical);
@@ -223,6 +248,7 @@ mod tests {
             assert_eq!(exact.to_string(), text);
             assert!(exact.allows(&version(text), Prereleases::ExactOnly));
         }
+
         let zero = VersionConstraints::exactly(&version("0.0.0"));
         assert!(!zero.allows(&version("0.0.0"), Prereleases::Included));
     }
@@ -242,6 +268,7 @@ mod tests {
             ("!= 1.0.0", "1.0.0-beta1", true),
             ("", "1.0.0-beta1", true),
         ];
+
         for (text, candidate, expected) in cases {
             let candidate = version(candidate);
             let allowed = constraints(text).allows(&candidate, Prereleases::Included);
@@ -254,6 +281,7 @@ mod tests {
         let mut both = constraints(">= 1.0");
         both.add(&constraints("< 2.0"));
         let available = ["0.9.0", "1.5.0", "2.0.0"].map(version);
+
         assert_eq!(both.select(&available), Some(&available[1]));
     }
 

@@ -7,14 +7,14 @@ use crate::version::scan::ScanError;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("`{text}` is not a version constraint: {}", problem.describe(term))]
 pub struct ConstraintsError {
-    pub text: String,
+    pub(crate) text: String,
     /// The term, without surrounding whitespace.
-    pub term: String,
-    pub problem: TermErrorKind,
+    pub(crate) term: String,
+    pub(crate) problem: TermErrorKind,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum TermErrorKind {
+pub(crate) enum TermErrorKind {
     /// Nothing before the first comma or between two commas.
     Empty,
     /// More terms than any real constraint has.
@@ -44,12 +44,14 @@ impl TermErrorKind {
             ("≥", Some(">=")),
             ("≤", Some("<=")),
         ];
+
         let unsupported = UNSUPPORTED_OPERATORS.iter().find(|(symbol, _)| term.starts_with(symbol));
         if let Some((_, replacement)) = unsupported
             && !term.starts_with("~>")
         {
             return Self::UnsupportedOperator(*replacement);
         }
+
         if number.starts_with(char::is_whitespace) {
             return Self::ExtraWhitespace;
         }
@@ -59,10 +61,12 @@ impl TermErrorKind {
         if problem == ScanError::VPrefix {
             return Self::VPrefix;
         }
+
         let is_wildcard = |part: &str| matches!(part, "*" | "x" | "X");
         if number.split('.').any(is_wildcard) {
             return Self::Wildcard;
         }
+
         Self::InvalidNumber(problem.description())
     }
 
@@ -127,10 +131,12 @@ mod tests {
             (", 1.0", TermErrorKind::Empty),
             ("1.0.0.0", TermErrorKind::InvalidNumber("has more than three numbers")),
         ];
+
         for (text, problem) in cases {
             let error = text.parse::<VersionConstraints>().unwrap_err();
             assert_eq!(error.problem, problem, "{text}");
         }
+
         let too_many = "!= 1.0,".repeat(20_000);
         let error = too_many.parse::<VersionConstraints>().unwrap_err();
         assert_eq!(error.problem, TermErrorKind::TooMany);
@@ -139,6 +145,7 @@ mod tests {
     #[test]
     fn message_names_the_term() {
         let error = ">= 1.0, ^2".parse::<VersionConstraints>().unwrap_err();
+
         let message =
             "`>= 1.0, ^2` is not a version constraint: `^2` has an operator that Terraform lacks";
         assert_eq!(error.to_string(), message);

@@ -8,60 +8,60 @@ use crate::version::provider_version::Version;
 
 /// Selects the newest `count` versions of each group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct LatestVersions {
-    pub count: NonZeroUsize,
-    pub per: VersionGrouping,
+pub(crate) struct LatestVersions {
+    pub(crate) count: NonZeroUsize,
+    pub(crate) per: VersionGrouping,
 }
 
 /// Which versions are counted together.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub enum VersionGrouping {
+pub(crate) enum VersionGrouping {
     #[default]
     All,
-    /// Those with the same major version.
+    /// Versions with the same major number.
     Major,
-    /// Those with the same major and minor version.
+    /// Versions with the same major and minor numbers.
     Minor,
 }
 
 /// Counts the versions that have been taken.
 #[derive(Debug)]
-pub struct VersionQuota {
+pub(crate) struct VersionQuota {
     latest: LatestVersions,
     taken: BTreeMap<[u64; 2], usize>,
 }
 
 impl LatestVersions {
-    pub const ALL: Self = Self { count: NonZeroUsize::MAX, per: VersionGrouping::All };
-    pub const ONE: Self = Self { count: NonZeroUsize::MIN, per: VersionGrouping::All };
+    pub(crate) const ALL: Self = Self { count: NonZeroUsize::MAX, per: VersionGrouping::All };
+    pub(crate) const ONE: Self = Self { count: NonZeroUsize::MIN, per: VersionGrouping::All };
 
     /// The newest `count` versions of all.
-    pub fn new(count: NonZeroUsize) -> Self {
+    pub(crate) fn new(count: NonZeroUsize) -> Self {
         Self { count, per: VersionGrouping::All }
     }
 
-    /// An empty counter. Offer it the versions from the newest to the oldest.
-    pub fn quota(self) -> VersionQuota {
+    /// An empty counter. Pass versions to [`VersionQuota::try_take`] from the newest to the oldest.
+    pub(crate) fn quota(self) -> VersionQuota {
         VersionQuota { latest: self, taken: BTreeMap::new() }
     }
 }
 
 impl VersionQuota {
-    /// Whether a version may be taken in addition to the newer ones that were.
-    pub fn has_room_for(&self, version: impl Into<MajorMinor>) -> bool {
+    /// Whether the group of `version` is still below its limit.
+    pub(crate) fn has_room_for(&self, version: impl Into<MajorMinor>) -> bool {
         let taken = self.taken.get(&self.group_key(version.into()));
         taken.is_none_or(|taken| *taken < self.latest.count.get())
     }
 
     /// Whether all versions are chosen, so that older ones need no check.
-    pub fn is_full(&self) -> bool {
+    pub(crate) fn is_full(&self) -> bool {
         let taken = self.taken.get(&[0, 0]);
         self.latest.per == VersionGrouping::All
-            && taken.is_some_and(|it| *it >= self.latest.count.get())
+            && taken.is_some_and(|taken| *taken >= self.latest.count.get())
     }
 
-    /// Takes a version, if it may be taken.
-    pub fn try_take(&mut self, version: impl Into<MajorMinor>) -> bool {
+    /// Counts `version` if its group is below the limit. Returns whether it was counted.
+    pub(crate) fn try_take(&mut self, version: impl Into<MajorMinor>) -> bool {
         let version = version.into();
         let has_room = self.has_room_for(version);
         if has_room {
@@ -81,7 +81,7 @@ impl VersionQuota {
 
 /// The first two numbers of a version.
 #[derive(Debug, Clone, Copy)]
-pub struct MajorMinor([u64; 2]);
+pub(crate) struct MajorMinor([u64; 2]);
 
 impl From<&Version> for MajorMinor {
     fn from(version: &Version) -> Self {
@@ -91,7 +91,7 @@ impl From<&Version> for MajorMinor {
 
 impl From<&ModuleVersion> for MajorMinor {
     fn from(version: &ModuleVersion) -> Self {
-        // There are at least three.
+        // A module version always has at least three numbers.
         Self([version.numbers()[0], version.numbers()[1]])
     }
 }
@@ -111,6 +111,7 @@ mod tests {
             let mut quota = LatestVersions { count: NonZeroUsize::new(2).unwrap(), per }.quota();
             let mut taken = newest_first.to_vec();
             taken.retain(|text| quota.try_take(&text.parse::<ModuleVersion>().unwrap()));
+
             assert_eq!(taken, expected, "{per:?}");
         }
     }

@@ -60,14 +60,14 @@ pub struct ModuleConstraints {
 
 impl ModuleConstraints {
     /// Whether `version` satisfies every term. This decides whether an installed module is reused
-    /// (facts 3.3).
+    /// (facts/modules 3.3).
     pub fn allows(&self, version: &ModuleVersion) -> bool {
         self.terms.iter().all(|term| term.matches(version))
     }
 
     /// Whether any release with three numbers could satisfy `all`.
     pub(crate) fn have_common_version(all: &[Self]) -> bool {
-        // The lowest such release is 0.0.0, the version in a term, or the one after it.
+        // The lowest such release is 0.0.0, the version in a term, or the next patch version.
         let mut candidates = BTreeSet::from([[0; 3]]);
         for term in all.iter().flat_map(|constraints| &constraints.terms) {
             let numbers = term.version.numbers();
@@ -78,13 +78,9 @@ impl ModuleConstraints {
         candidates.any(|version| all.iter().all(|constraints| constraints.allows(&version)))
     }
 
-    pub fn is_empty(&self) -> bool {
-        self.terms.is_empty()
-    }
-
     /// The versions of `available` that satisfy the terms, in the same order. Prereleases only
     /// match with [`Prereleases::Included`], or if the constraint is exactly that version.
-    pub fn matching<'v>(
+    pub(crate) fn matching<'v>(
         &self,
         available: impl IntoIterator<Item = &'v ModuleVersion>,
         prereleases: Prereleases,
@@ -104,7 +100,9 @@ impl ModuleConstraints {
         syntax: PrereleaseSyntax,
     ) -> Option<&'v ModuleVersion> {
         let matching = self.matching(available, Prereleases::ExactOnly, syntax);
-        matching.reduce(|best, it| if it.total_cmp(best) == Ordering::Greater { it } else { best })
+        matching.reduce(
+            |best, next| if next.total_cmp(best) == Ordering::Greater { next } else { best },
+        )
     }
 
     /// Whether `version` is a release, or the prerelease that the constraint selects.
@@ -120,6 +118,7 @@ impl ModuleConstraints {
             PrereleaseSyntax::Bare => text,
             PrereleaseSyntax::WithV => text.strip_prefix('v').unwrap_or(text),
         };
+
         text.starts_with(|c: char| c.is_ascii_digit())
             && text == version.to_string()
             && text.parse().is_ok_and(|parsed: ModuleVersion| {
@@ -132,6 +131,7 @@ impl Term {
     fn matches(&self, version: &ModuleVersion) -> bool {
         let order = version.cmp_precedence(&self.version);
         let is_comparable = self.is_comparable(version);
+
         match self.operator {
             Operator::Equal => order == Ordering::Equal,
             Operator::NotEqual => order != Ordering::Equal,
@@ -154,9 +154,11 @@ impl Term {
     /// All written numbers except the last are fixed, so a single number fixes none. If the term is
     /// a prerelease, no release matches.
     fn is_within_pessimistic(&self, version: &ModuleVersion) -> bool {
-        let (bound, numbers) = (self.version.numbers(), version.numbers());
+        let bound = self.version.numbers();
+        let numbers = version.numbers();
         let fixed = self.version.segment_count() - 1;
         let last = bound.len() - 1;
+
         (self.version.is_prerelease() == version.is_prerelease() || !self.version.is_prerelease())
             && bound.len() <= numbers.len()
             && bound[..fixed] == numbers[..fixed]
@@ -172,9 +174,11 @@ impl FromStr for ModuleConstraints {
             text: text.to_owned(),
             term: term.trim().to_owned(),
         };
+
         if let Some(excess) = text.split(',').nth(MAX_TERMS) {
             return Err(error(excess));
         }
+
         let terms = text
             .split(',')
             .map(|term| parse_term(term).ok_or_else(|| error(term)))
@@ -189,6 +193,7 @@ fn parse_term(text: &str) -> Option<Term> {
         .iter()
         .find_map(|(symbol, operator)| Some((*operator, text.strip_prefix(symbol)?)))
         .unwrap_or((Operator::Equal, text));
+
     let version = number.trim_start().parse().ok()?;
     Some(Term { operator, version })
 }
@@ -199,12 +204,13 @@ impl fmt::Display for ModuleConstraints {
     }
 }
 
+/// The `version` of a module call has a term that cannot be parsed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("`{text}` is not a module version constraint: invalid term `{term}`")]
 pub struct ModuleConstraintsError {
-    pub text: String,
+    pub(crate) text: String,
     /// The invalid term, without surrounding whitespace.
-    pub term: String,
+    pub(crate) term: String,
 }
 
 impl Classify for ModuleConstraintsError {
@@ -223,8 +229,9 @@ mod tests {
 
     fn select(constraints: &str, available: &[&str], syntax: PrereleaseSyntax) -> Option<String> {
         let available: Vec<ModuleVersion> =
-            available.iter().map(|it| it.parse().unwrap()).collect();
+            available.iter().map(|text| text.parse().unwrap()).collect();
         let constraints: ModuleConstraints = constraints.parse().unwrap();
+
         constraints.select(&available, syntax).map(ToString::to_string)
     }
 
@@ -236,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn prereleases_need_the_whole_text_to_name_them() {
+    fn prerelease_matches_only_an_exact_constraint() {
         let available = ["1.2.0-beta1"];
         for (text, for_terraform, for_tofu) in [
             ("1.2.0-beta1", true, true),

@@ -19,10 +19,10 @@ const MAX_SEGMENTS: usize = 64;
 /// A module version. `Display` prints the normal form, which is used in requests to registries.
 ///
 /// Equality compares the text, while precedence ignores build metadata. The derived order is only
-/// for keys of maps; see [`Self::cmp_precedence`].
+/// for keys of maps; see `Self::cmp_precedence`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ModuleVersion {
-    /// At least three.
+    /// The numbers, padded with zeros to at least three.
     numbers: Vec<u64>,
     /// How many of the numbers were written.
     segment_count: usize,
@@ -42,12 +42,7 @@ impl ModuleVersion {
         self.numbers[..fixed] == other.numbers[..fixed]
     }
 
-    /// The prerelease without its hyphen, or empty.
-    pub fn pre(&self) -> &str {
-        &self.pre
-    }
-
-    pub fn is_prerelease(&self) -> bool {
+    pub(crate) fn is_prerelease(&self) -> bool {
         !self.pre.is_empty()
     }
 
@@ -63,17 +58,18 @@ impl ModuleVersion {
 
     /// The version as parsed from its normal form, as in the names and lists of a mirror.
     #[must_use]
-    pub fn normalized(&self) -> Self {
+    pub(crate) fn normalized(&self) -> Self {
         Self { segment_count: self.numbers.len(), ..self.clone() }
     }
 
     /// Compares by precedence, which ignores build metadata. As in the tools, versions with
     /// different counts of numbers that differ only in trailing zeros are equal, whatever their
     /// prereleases.
-    pub fn cmp_precedence(&self, other: &Self) -> Ordering {
+    pub(crate) fn cmp_precedence(&self, other: &Self) -> Ordering {
         if self.numbers == other.numbers {
             return compare_prereleases(&self.pre, &other.pre);
         }
+
         let max_len = self.numbers.len().max(other.numbers.len());
         let number = |version: &Self, index| version.numbers.get(index).copied().unwrap_or(0);
         (0..max_len)
@@ -82,14 +78,9 @@ impl ModuleVersion {
             .unwrap_or(Ordering::Equal)
     }
 
-    /// Whether the two have different names in a mirror, but are the same for the tools.
-    pub fn is_alias_of(&self, other: &Self) -> bool {
-        self.normalized() != other.normalized() && self.cmp_precedence(other).is_eq()
-    }
-
     /// A total order for sorting, which follows precedence. The tools' own comparison cannot sort,
     /// because three prereleases or versions with different counts of numbers can form a cycle.
-    pub fn total_cmp(&self, other: &Self) -> Ordering {
+    pub(crate) fn total_cmp(&self, other: &Self) -> Ordering {
         let releases_are_higher = other.is_prerelease().cmp(&self.is_prerelease());
         let numbers = trim_trailing_zeros(&self.numbers).cmp(trim_trailing_zeros(&other.numbers));
         numbers
@@ -126,6 +117,7 @@ fn parse_version(text: &str) -> Option<ModuleVersion> {
         Some(_) => return None,
         None => (text, ""),
     };
+
     let end = rest.find(|c: char| !(c.is_ascii_digit() || c == '.')).unwrap_or(rest.len());
     let (numbers, pre) = rest.split_at(end);
     let mut numbers: Vec<u64> = numbers
@@ -136,6 +128,7 @@ fn parse_version(text: &str) -> Option<ModuleVersion> {
     if segment_count > MAX_SEGMENTS || !is_valid_prerelease(pre) {
         return None;
     }
+
     numbers.resize(segment_count.max(MIN_SEGMENTS), 0);
     Some(ModuleVersion {
         numbers,
@@ -170,8 +163,9 @@ fn compare_prereleases(one: &str, other: &str) -> Ordering {
         (false, true) => return Ordering::Less,
         (false, false) => {}
     }
-    let (left_parts, right_parts): (Vec<&str>, Vec<&str>) =
-        (one.split('.').collect(), other.split('.').collect());
+
+    let left_parts: Vec<&str> = one.split('.').collect();
+    let right_parts: Vec<&str> = other.split('.').collect();
     let part = |parts: &[&str], index: usize| parts.get(index).copied().unwrap_or("").to_owned();
     (0..left_parts.len().max(right_parts.len()))
         .map(|index| compare_parts(&part(&left_parts, index), &part(&right_parts, index)))
@@ -181,9 +175,11 @@ fn compare_prereleases(one: &str, other: &str) -> Ordering {
 
 /// Numbers are lower than words. A missing part is lower than a number and higher than a word.
 fn compare_parts(one: &str, other: &str) -> Ordering {
-    let number = |part: &str| part.parse::<i64>().ok();
-    match (number(one), number(other)) {
-        _ if one == other => Ordering::Equal,
+    if one == other {
+        return Ordering::Equal;
+    }
+
+    match (one.parse::<i64>().ok(), other.parse::<i64>().ok()) {
         (_, Some(_)) if one.is_empty() => Ordering::Less,
         (_, None) if one.is_empty() => Ordering::Greater,
         (Some(_), _) if other.is_empty() => Ordering::Greater,
@@ -257,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn precedence_is_that_of_the_tools() {
+    fn precedence_matches_the_tools() {
         let ascending = [
             "0.9",
             "1.0.0-1",
@@ -270,6 +266,7 @@ mod tests {
             "1.9",
             "1.10",
         ];
+
         for pair in ascending.windows(2) {
             assert_eq!(
                 version(pair[0]).cmp_precedence(&version(pair[1])),
@@ -278,6 +275,7 @@ mod tests {
             );
         }
         assert_eq!(version("1.0.0+a").cmp_precedence(&version("1")), Ordering::Equal);
+
         let mut sorted = ascending.map(version);
         sorted.reverse();
         sorted.sort_by(ModuleVersion::total_cmp);
@@ -291,6 +289,7 @@ mod tests {
             let texts = ["-a", "-a.1", "-a.b", "", ".0", ".0-b"];
             versions.extend(texts.map(|text| version(&format!("1.{}.0{text}", minor % 7))));
         }
+
         versions.sort_by(ModuleVersion::total_cmp);
         assert!(versions.is_sorted_by(|a, b| a.total_cmp(b) != Ordering::Greater));
     }

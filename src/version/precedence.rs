@@ -51,13 +51,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn prereleases_ascend_as_for_the_tools() {
+    fn prerelease_order_matches_the_tools() {
         let ascending = [
             "1", "2", "01", "10", "Beta1", "a", "alpha", "beta1", "beta10", "beta2", "z", "1.0",
             "a.a", "a.1.1", "",
         ];
+
         for pair in ascending.windows(2) {
-            let (lower, higher) = (pair[0], pair[1]);
+            let lower = pair[0];
+            let higher = pair[1];
             assert_eq!(compare_prereleases(lower, higher), Ordering::Less, "{lower} {higher}");
             assert_eq!(compare_prereleases(higher, lower), Ordering::Greater, "{higher} {lower}");
         }

@@ -15,6 +15,18 @@ use crate::version::scan::ScanError;
 ///
 /// Equality includes build metadata, precedence does not. The order is total: by precedence, then
 /// by the metadata as text. `Display` prints the canonical text, which always has three numbers.
+///
+/// # Examples
+///
+/// ```
+/// use provender::version::Version;
+///
+/// let release: Version = "1.10".parse()?;
+/// assert_eq!(release.to_string(), "1.10.0");
+/// assert!(release > "1.9.0".parse::<Version>()?);
+/// assert!(release > "1.10.0-rc1".parse::<Version>()?);
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Version(semver::Version);
 
@@ -30,14 +42,17 @@ impl Version {
         Self(semver::Version { major, minor, patch, pre, build })
     }
 
+    /// `1` in `1.2.3`.
     pub fn major(&self) -> u64 {
         self.0.major
     }
 
+    /// `2` in `1.2.3`; 0 if the text omitted it.
     pub fn minor(&self) -> u64 {
         self.0.minor
     }
 
+    /// `3` in `1.2.3`; 0 if the text omitted it.
     pub fn patch(&self) -> u64 {
         self.0.patch
     }
@@ -52,17 +67,17 @@ impl Version {
         &self.0.build
     }
 
-    pub fn is_prerelease(&self) -> bool {
+    pub(crate) fn is_prerelease(&self) -> bool {
         !self.0.pre.is_empty()
     }
 
     /// Whether this is exactly 0.0.0, which the tools treat as "no version" and never select (facts
     /// 11.9).
-    pub fn is_unspecified(&self) -> bool {
+    pub(crate) fn is_unspecified(&self) -> bool {
         *self == Self::new(0, 0, 0)
     }
 
-    /// Compares by precedence, which ignores build metadata (facts 11.2).
+    /// Compares by precedence, which ignores build metadata (facts/providers 11.2).
     pub fn cmp_precedence(&self, other: &Self) -> Ordering {
         self.numbers()
             .cmp(&other.numbers())
@@ -92,8 +107,8 @@ impl FromStr for Version {
     fn from_str(text: &str) -> Result<Self, VersionError> {
         let scanned =
             scan::scan(text).map_err(|problem| VersionError { text: text.to_owned(), problem })?;
-        let number = |index| scanned.number(index).unwrap_or(0);
-        Ok(Self::from_parts([number(0), number(1), number(2)], scanned.pre, scanned.meta))
+        let numbers = [0, 1, 2].map(|index| scanned.number(index).unwrap_or(0));
+        Ok(Self::from_parts(numbers, scanned.pre, scanned.meta))
     }
 }
 
@@ -114,17 +129,12 @@ pub(super) fn write_suffix(f: &mut fmt::Formatter<'_>, pre: &str, meta: &str) ->
     Ok(())
 }
 
+/// A text that is not a provider version, with the reason.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("`{text}` is not a version: it {}", problem.description())]
 pub struct VersionError {
     text: String,
     problem: ScanError,
-}
-
-impl VersionError {
-    pub fn text(&self) -> &str {
-        &self.text
-    }
 }
 
 impl Classify for VersionError {
@@ -163,6 +173,7 @@ mod tests {
             ("1.0.0-", "1.0.0"),
             ("1-beta.1+b", "1.0.0-beta.1+b"),
         ];
+
         for (text, canonical) in cases {
             assert_eq!(version(text).to_string(), canonical);
             assert_eq!(version(canonical), version(text));
@@ -170,8 +181,10 @@ mod tests {
     }
 
     #[test]
-    fn order_agrees_with_equality_where_precedence_does_not() {
-        let (plain, with_metadata) = (version("1.0.0"), version("1.0.0+a"));
+    fn build_metadata_affects_order_but_not_precedence() {
+        let plain = version("1.0.0");
+        let with_metadata = version("1.0.0+a");
+
         assert_eq!(plain.cmp_precedence(&with_metadata), Ordering::Equal);
         assert!(plain < with_metadata && plain != with_metadata);
     }

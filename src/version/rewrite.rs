@@ -16,6 +16,7 @@ pub(crate) fn rewrite_constraint(text: &str, target: &ModuleVersion, upper: Uppe
         let (operator, number, written) = split_term(term)?;
         Some(term.replacen(number, &new_number(operator, &written, target, upper)?, 1))
     };
+
     let terms = text.split(',').map(|term| rewrite(term).unwrap_or_else(|| term.to_owned()));
     terms.collect::<Vec<_>>().join(",")
 }
@@ -34,15 +35,18 @@ fn split_term(term: &str) -> Option<(&str, &str, ModuleVersion)> {
     Some((operator.trim_end_matches('v').trim(), number, number.parse().ok()?))
 }
 
+/// The number that replaces `written` after `operator`, or `None` if the term stays as it is.
 fn new_number(
     operator: &str,
     written: &ModuleVersion,
     target: &ModuleVersion,
     upper: UpperBounds,
 ) -> Option<String> {
-    let (order, count) = (target.total_cmp(written), written.segment_count());
+    let order = target.total_cmp(written);
+    let count = written.segment_count();
     let mut numbers = target.numbers().to_vec();
     let may_raise = upper == UpperBounds::Raise;
+
     let is_exact = match operator {
         "" | "=" if order.is_ne() => true,
         "<=" if may_raise && order.is_gt() => true,
@@ -56,11 +60,13 @@ fn new_number(
         }
         _ => return None,
     };
+
     numbers.resize(count, 0);
     let text = numbers.iter().map(u64::to_string).collect::<Vec<_>>().join(".");
-    let needs_more =
+
+    let needs_full_version =
         is_exact && text.parse::<ModuleVersion>().ok()?.normalized() != target.normalized();
-    Some(if needs_more { target.to_string() } else { text })
+    Some(if needs_full_version { target.to_string() } else { text })
 }
 
 #[cfg(test)]
@@ -70,6 +76,7 @@ mod tests {
     #[test]
     fn constraint_keeps_its_style() {
         use UpperBounds::{Keep, Raise};
+
         for (text, target, upper, expected) in [
             ("5.1.0", "5.10.2", Keep, "5.10.2"),
             (" =  5.1.0 ,", "5.10.2", Keep, " =  5.10.2 ,"),

@@ -62,12 +62,14 @@ pub(super) fn scan(text: &str) -> Result<VersionParts, ScanError> {
     if text.is_empty() {
         return Err(ScanError::Empty);
     }
+
     let digits_end = text.find(|c: char| !(c.is_ascii_digit() || c == '.')).unwrap_or(text.len());
     let (numbers, suffix) = text.split_at(digits_end);
     let prefixed = text.strip_prefix(['v', 'V']);
     if prefixed.is_some_and(|number| number.starts_with(|c: char| c.is_ascii_digit())) {
         return Err(ScanError::VPrefix);
     }
+
     let numbers = scan_numbers(numbers, suffix.is_empty())?;
     let (pre, meta) = scan_suffix(suffix)?;
     Ok(VersionParts { numbers, pre, meta })
@@ -95,6 +97,7 @@ fn scan_suffix(text: &str) -> Result<(Prerelease, BuildMetadata), ScanError> {
     if !text.is_empty() && !text.starts_with(['-', '+']) {
         return Err(ScanError::NotANumber);
     }
+
     let (before, meta) = text.split_once('+').unwrap_or((text, ""));
     let has_meta = text.contains('+');
     let pre = before.strip_prefix('-').unwrap_or("");
@@ -104,6 +107,7 @@ fn scan_suffix(text: &str) -> Result<(Prerelease, BuildMetadata), ScanError> {
     if !pre.chars().chain(meta.chars()).all(is_suffix_char) {
         return Err(ScanError::InvalidSuffix);
     }
+
     let invalid = |_| ScanError::InvalidIdentifier;
     Ok((pre.parse().map_err(invalid)?, meta.parse().map_err(invalid)?))
 }
@@ -121,6 +125,7 @@ mod tests {
         use ScanError::{
             Empty, InvalidIdentifier, InvalidSuffix, NotANumber, TooLarge, TooManyNumbers, VPrefix,
         };
+
         let cases = [
             ("", Empty),
             ("v1.0", VPrefix),
@@ -140,6 +145,7 @@ mod tests {
             ("1.0.0-a..b", InvalidIdentifier),
             ("1.0.0+.", InvalidIdentifier),
         ];
+
         for (text, problem) in cases {
             assert_eq!(scan(text), Err(problem), "{text:?}");
         }

@@ -15,7 +15,7 @@ pub(crate) struct VersionSortKey {
 
 impl VersionSortKey {
     pub(crate) fn new(text: &str) -> Self {
-        // The first number of a version is followed by a dot, unlike that in `s3-v1.0.0`.
+        // The first number of a version is followed by a dot, unlike the `3` in `s3-v1.0.0`.
         let head = text.split('.').next().unwrap_or(text);
         let prefix = head.trim_end_matches(|c: char| c.is_ascii_digit());
 
@@ -33,6 +33,7 @@ impl Ord for VersionSortKey {
             (Some(own), Some(other)) => own.total_cmp(other),
             (own, other) => own.is_some().cmp(&other.is_some()),
         };
+
         self.prefix.cmp(&other.prefix).then(versions).then_with(|| self.text.cmp(&other.text))
     }
 }

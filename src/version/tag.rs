@@ -27,9 +27,9 @@ impl VersionTag {
         tags.max_by_key(Self::likelihood)
     }
 
-    /// Ranks the numbers in a tag whose name has some, too, as in `postgres-9.4/v1.0.0`. The version
-    /// is in the last path segment, has three numbers, follows a `v`, or starts its segment. Of
-    /// equal ones, it is the last.
+    /// Ranks this candidate for the version of a tag with several numbers, such as
+    /// `postgres-9.4/v1.0.0`. In order of importance, the version is in the last path segment, has
+    /// three numbers, follows a `v`, and starts its segment. In a tie, the last candidate wins.
     fn likelihood(&self) -> (usize, usize, bool, bool) {
         let prefix = self.prefix();
         let name = prefix.strip_suffix(['v', 'V']).unwrap_or(prefix);
@@ -56,11 +56,13 @@ impl VersionTag {
         if name.ends_with(|c: char| c.is_alphanumeric() || c == '.') {
             return None;
         }
+
         let suffix = rest.trim_start_matches(|c: char| c.is_ascii_digit() || c == '.');
         let word = suffix.trim_start_matches('-').split(|c: char| !c.is_alphabetic()).next()?;
-        let is_prerelease = PRERELEASE_WORDS.iter().any(|it| it.eq_ignore_ascii_case(word));
+        let is_prerelease = PRERELEASE_WORDS.iter().any(|known| known.eq_ignore_ascii_case(word));
         let span = start..if is_prerelease { text.len() } else { text.len() - suffix.len() };
         let version: ModuleVersion = text[span.clone()].parse().ok()?;
+
         // A number alone may be a date or the start of a commit id.
         let is_version = version.segment_count() > 1 || name != prefix;
         is_version.then(|| Self { text: text.to_owned(), span, version })
@@ -75,16 +77,18 @@ impl VersionTag {
         &self.text[self.span.clone()]
     }
 
-    /// The tags of this pattern among a repository's tags `names`, newest first. There are none if
-    /// this is not one of them, since it may be a branch.
+    /// The tags of this pattern among a repository's tags `names`, newest first. The result is
+    /// empty if `names` lacks this tag, since it may then be a branch.
     pub(crate) fn matching(&self, names: &[String]) -> Vec<Self> {
         let tags = ["", "tags/", "refs/tags/"].into_iter().find_map(|qualifier| {
             let name = self.text.strip_prefix(qualifier)?;
-            let tags = names.iter().filter_map(move |it| Self::parse(&format!("{qualifier}{it}")));
-            names.iter().any(|it| it == name).then_some(tags)
+            let tags =
+                names.iter().filter_map(move |tag| Self::parse(&format!("{qualifier}{tag}")));
+            names.iter().any(|tag| tag == name).then_some(tags)
         });
+
         let tags = tags.into_iter().flatten();
-        let mut tags: Vec<Self> = tags.filter(|it| it.pattern() == self.pattern()).collect();
+        let mut tags: Vec<Self> = tags.filter(|tag| tag.pattern() == self.pattern()).collect();
         tags.sort_by(|a, b| b.version.total_cmp(&a.version));
         tags
     }
@@ -136,6 +140,7 @@ mod tests {
         let names =
             "v1 v2 v1.9.0 v1.10.0 v2.0.0-rc1 v3.0 4.0.0 a/v1.0.0 b/v5.0.0 v1.0.0-a v6.0.0-b";
         let names: Vec<String> = names.split(' ').map(str::to_owned).collect();
+
         for (current, expected) in [
             ("v1.9.0", "v2.0.0-rc1 v1.10.0 v1.9.0"),
             ("v2.0.0-rc1", "v2.0.0-rc1 v1.10.0 v1.9.0"),

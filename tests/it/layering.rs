@@ -37,11 +37,13 @@ fn violations(path: &str, text: &str) -> Vec<String> {
     let module = first_token(path);
     let depth = path.trim_end_matches("/mod.rs").split('/').count();
     let to_root = "super::".repeat(depth);
+
     let mut found = Vec::new();
     for (number, line) in (1..).zip(text.lines()) {
         if line.trim_start().starts_with("//") {
             continue;
         }
+
         let absolute = line.split("crate::").skip(1).map(first_token);
         // In an inline module, the same chain ends below the root.
         let relative = line.split(&to_root).skip(1).map(|rest| rest.trim_start_matches("super::"));
@@ -50,6 +52,7 @@ fn violations(path: &str, text: &str) -> Vec<String> {
             found.push(format!("src/{path}:{number}: `{module}` must not use `crate::{other}`"));
         }
     }
+
     found
 }
 
@@ -66,6 +69,7 @@ fn modules_use_only_lower_layers() {
             found.extend(violations(&path, &fs::read_to_string(entry.path()).unwrap()));
         }
     }
+
     assert!(found.is_empty(), "{}", found.join("\n"));
 }
 

@@ -5,7 +5,7 @@ use std::io::{BufRead, BufReader};
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 
-use provender::http::{Client, ClientOptions, GetRequest};
+use provender::http::{Client, ClientOptions, DocumentRequest};
 use tempfile::TempDir;
 
 use crate::support::programs;
@@ -63,7 +63,7 @@ impl Fixture {
 
         let ca_files = vec![self.dir.path().join("ca.pem")];
         let client = Client::new(ClientOptions { ca_files, ..ClientOptions::default() }).unwrap();
-        let request = GetRequest::new(url, 10);
+        let request = DocumentRequest::new(url, 10);
         let response = client.get(&request).await.map_err(|error| format!("{error:?}"))?;
 
         assert_eq!(response.body, b"ok");
@@ -88,7 +88,7 @@ impl Fixture {
     }
 }
 
-/// A running `s_server`, which ends with this value.
+/// A running `s_server`; killed when dropped.
 struct Server(Child);
 
 impl Server {

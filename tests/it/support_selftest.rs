@@ -1,4 +1,4 @@
-//! The fake registry is honest where it should be, and misbehaves exactly as told.
+//! Tests of the support code: the test registry follows the protocol, and injects the planned faults.
 
 use std::time::Duration;
 
@@ -17,8 +17,9 @@ const LINUX: &str = "linux_amd64";
 
 /// A client that trusts only what `SSL_CERT_FILE` would make it trust.
 fn client(server: &TestServer) -> Client {
-    // An error says that another test of this process was first.
+    // This fails only if another test of this process has installed it already.
     let _installed = rustls::crypto::ring::default_provider().install_default();
+
     let pem = std::fs::read(server.ca_file()).expect("the CA file is there");
     Client::builder()
         .no_proxy()
@@ -47,6 +48,7 @@ fn with_file() -> (TestServer, Vec<u8>) {
     let body: Vec<u8> = (0_u32..1000)
         .map(|number| u8::try_from(number % 251).expect("it is less than 251"))
         .collect();
+
     let server = TestServer::empty();
     server.route("/file", Reply::file("application/zip", body.clone()));
     (server, body)
@@ -75,7 +77,7 @@ async fn registry_follows_the_protocol() {
 }
 
 #[tokio::test]
-async fn signatures_are_what_their_names_say() {
+async fn only_the_publishers_signature_verifies() {
     for (signing, good) in [
         (Signing::Publisher, true),
         (Signing::OtherDocument, false),
@@ -85,12 +87,14 @@ async fn signatures_are_what_their_names_say() {
     ] {
         let registry =
             TestRegistry::new([ProviderSpec::new(NET).signing(signing).version("1.0.0")]);
+
         let metadata = get_json(&registry, &paths::download(NET, "1.0.0", LINUX)).await;
         let armor = metadata["signing_keys"]["gpg_public_keys"][0]["ascii_armor"].as_str().unwrap();
         let (key, _headers) = SignedPublicKey::from_string(armor).unwrap();
         let sums = get(&registry, &paths::sums(NET, "1.0.0")).await.bytes().await.unwrap();
         let signature =
             get(&registry, &paths::signature(NET, "1.0.0")).await.bytes().await.unwrap();
+
         let verified =
             DetachedSignature::from_bytes(&*signature).and_then(|sig| sig.verify(&key, &sums));
         assert_eq!(verified.is_ok(), good, "{signing:?}");
@@ -98,7 +102,7 @@ async fn signatures_are_what_their_names_say() {
 }
 
 #[tokio::test]
-async fn odd_releases_are_odd_in_one_respect_only() {
+async fn defective_releases_have_only_the_specified_defect() {
     let registry = TestRegistry::builder()
         .provider(
             ProviderSpec::new(NET)
@@ -118,6 +122,7 @@ async fn odd_releases_are_odd_in_one_respect_only() {
         .dialect(Dialect::OpenTofu)
         .urls(UrlStyle::Absolute)
         .start();
+
     let versions = get_json(&registry, &paths::versions(NET)).await;
     assert_eq!(versions["warnings"][0], "moved");
     assert_eq!(versions["versions"].as_array().unwrap().len(), 6);
@@ -133,10 +138,13 @@ async fn odd_releases_are_odd_in_one_respect_only() {
 
     let metadata = get_json(&registry, &paths::download(NET, "1.1.0", LINUX)).await;
     assert_eq!(metadata["shasum"], "0".repeat(64));
+
     let missing = get(&registry, &paths::download(NET, "1.2.0", "darwin_arm64")).await;
     assert_eq!(missing.status(), StatusCode::NOT_FOUND);
+
     let hostile = get(&registry, &paths::archive(NET, "1.3.0", LINUX)).await.bytes().await.unwrap();
     assert_eq!(hostile, &b"no zip"[..]);
+
     let unsigned = get_json(&registry, &paths::download(NET, "1.4.0", LINUX)).await;
     assert_eq!(unsigned["signing_keys"]["gpg_public_keys"].as_array().unwrap().len(), 0);
 }
@@ -149,6 +157,7 @@ async fn token_guards_the_api_but_not_the_files() {
         .separate_download_host()
         .start();
     assert_eq!(get(&registry, &paths::versions(NET)).await.status(), StatusCode::UNAUTHORIZED);
+
     let request = client(&registry)
         .get(registry.url(&paths::download(NET, "1.0.0", LINUX)))
         .bearer_auth("secret");
@@ -156,6 +165,7 @@ async fn token_guards_the_api_but_not_the_files() {
         serde_json::from_slice(&request.send().await.unwrap().bytes().await.unwrap()).unwrap();
     let url = metadata["download_url"].as_str().unwrap();
     assert!(url.starts_with(&registry.downloads().numeric_url()));
+
     let archive = client(&registry).get(url).send().await.unwrap().bytes().await.unwrap();
     assert_eq!(archive, registry.archive_bytes(NET, "1.0.0", LINUX));
 }
@@ -169,6 +179,7 @@ async fn ranges_are_served_only_for_the_same_file() {
     assert_eq!(part.status(), StatusCode::PARTIAL_CONTENT);
     assert_eq!(part.headers()["content-range"], "bytes 400-999/1000");
     assert_eq!(part.bytes().await.unwrap(), body[400..]);
+
     assert_eq!(
         get_range(&server, "/file", "bytes=-10", &etag).await.bytes().await.unwrap(),
         body[990..]
@@ -186,9 +197,11 @@ async fn ranges_are_served_only_for_the_same_file() {
     server.fault_when("/file", When::Nth(2), Fault::WrongRange);
     server.fault_when("/file", When::From(3), Fault::Changed(vec![7; 1000].into()));
     assert_eq!(get_range(&server, "/file", "bytes=400-", &etag).await.status(), StatusCode::OK);
+
     let wrong = get_range(&server, "/file", "bytes=400-", &etag).await;
     assert_eq!(wrong.headers()["content-range"], "bytes 399-999/1000");
     assert_eq!(wrong.bytes().await.unwrap(), body[399..]);
+
     let changed = get_range(&server, "/file", "bytes=400-", &etag).await;
     assert_eq!((changed.status(), changed.bytes().await.unwrap().len()), (StatusCode::OK, 1000));
 }
@@ -199,31 +212,36 @@ async fn broken_bodies_are_noticed_by_the_client() {
         let (server, body) = with_file();
         server.fault_when("/file", When::Nth(1), Fault::Reset { after });
         server.fault_when("/file", When::Nth(2), Fault::Truncate { after: after.min(999) });
+
         let reset = client(&server).get(server.url("/file")).send().await;
         if let Ok(response) = reset {
             assert_eq!(response.content_length(), Some(1000));
             assert!(after == 1000 || response.bytes().await.is_err(), "{after}");
         }
+
         let cut = get(&server, "/file").await;
         assert_eq!(cut.content_length(), Some(1000));
         assert!(cut.bytes().await.is_err(), "{after}");
         assert_eq!(get(&server, "/file").await.bytes().await.unwrap(), body);
     }
+
     let (server, _) = with_file();
     server.fault("/file", Fault::HangUp);
     assert!(client(&server).get(server.url("/file")).send().await.is_err());
 }
 
 #[tokio::test]
-async fn stalled_bodies_go_on_when_released() {
+async fn stalled_bodies_can_be_resumed() {
     let (server, body) = with_file();
     server.fault("/file", Fault::Stall { after: 300 });
+
     let mut stalled = get(&server, "/file").await;
     let mut got = Vec::new();
     while got.len() < 300 {
         got.extend_from_slice(&stalled.chunk().await.unwrap().unwrap());
     }
     assert!(tokio::time::timeout(Duration::from_millis(50), stalled.chunk()).await.is_err());
+
     server.resume_stalled();
     while let Some(more) = stalled.chunk().await.unwrap() {
         got.extend_from_slice(&more);
@@ -235,15 +253,18 @@ async fn stalled_bodies_go_on_when_released() {
 fn dropping_the_server_ends_stalled_responses() {
     let (server, _) = with_file();
     server.fault("/file", Fault::StallBeforeHead);
-    let (client, url) = (client(&server), server.url("/file"));
-    let asking = std::thread::spawn(move || {
+
+    let client = client(&server);
+    let url = server.url("/file");
+    let request = std::thread::spawn(move || {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         runtime.block_on(async { client.get(url).send().await.is_err() })
     });
     server.wait_for("/file", 1);
     assert_eq!(server.peak_requests(), 1);
+
     drop(server);
-    assert!(asking.join().unwrap());
+    assert!(request.join().unwrap());
 }
 
 #[tokio::test]
@@ -259,11 +280,13 @@ async fn statuses_and_corrupt_bodies_are_sent_as_planned() {
     );
     server.fault_when("/file", When::Nth(5), Fault::ContentType(None));
     server.fault_when("/file", When::Nth(6), Fault::Overrun { extra: 5 });
+
     let limited = get(&server, "/file").await;
     assert_eq!(
         (limited.status().as_u16(), limited.headers()["retry-after"].to_str().unwrap()),
         (429, "0")
     );
+
     assert_eq!(get(&server, "/file").await.bytes().await.unwrap().len(), 1005);
     let wrong = get(&server, "/file").await.bytes().await.unwrap();
     assert_eq!(wrong.iter().zip(&body).filter(|(got, expected)| got != expected).count(), 1);
@@ -279,9 +302,11 @@ async fn bombs_and_endless_responses_are_as_large_as_they_claim() {
     let (server, _) = with_file();
     server.fault_when("/file", When::Nth(1), Fault::GzipBomb { inflated: 50_000_000 });
     server.fault_when("/file", When::From(2), Fault::endless_json());
+
     let bomb = get(&server, "/file").await;
     assert_eq!(bomb.headers()["content-encoding"], "gzip");
     assert!(bomb.bytes().await.unwrap().len() < 100_000);
+
     let mut endless = get(&server, "/file").await;
     let mut got = 0;
     while got < 2_000_000 {
@@ -290,13 +315,14 @@ async fn bombs_and_endless_responses_are_as_large_as_they_claim() {
 }
 
 #[tokio::test]
-async fn redirects_lead_anywhere() {
+async fn redirects_can_cross_servers_and_loop() {
     let (server, body) = with_file();
     let plain = TestServer::builder().transport(Transport::Plain).start();
     plain.route("/far", Reply::redirect(&server.url("/file")));
     server.route("/near", Reply::redirect("/next"));
     server.route("/next", Reply::redirect(&plain.url("/far")));
     server.route("/loop", Reply::redirect("/loop"));
+
     assert_eq!(get(&server, "/near").await.bytes().await.unwrap(), body);
     assert_eq!(plain.requests().len(), 1);
     assert!(client(&server).get(server.url("/loop")).send().await.is_err());
@@ -315,6 +341,7 @@ async fn directories_are_served_and_nothing_above_them() {
     std::fs::write(directory.path().join("secret.json"), "{}").unwrap();
     std::fs::write(directory.path().join("served/index.json"), "{}").unwrap();
     let server = TestServer::serve_directory(&directory.path().join("served"));
+
     assert_eq!(get(&server, "/index.json").await.headers()["content-type"], "application/json");
     for path in ["/", "/%2e%2e/secret.json", "/%2E%2E%2Fsecret.json", "/none"] {
         assert_eq!(get(&server, path).await.status(), StatusCode::NOT_FOUND, "{path}");
@@ -349,8 +376,10 @@ fn outcomes_are_the_same_in_every_run() {
     let mut context = TestContext::new("sh");
     context.filter("secret", "[SECRET]");
     context.env("WORD", "secret");
+
     let script = "pwd; echo http://localhost:4711/ $WORD $USER; echo $HOME >&2; exit 3";
     let outcome = context.run(["-c", script]).expect_code(3);
+
     let expected = "code: 3\n--- stdout\n[TEMP]/place\nhttp://localhost:[PORT]/ [SECRET]\n--- stderr\n[TEMP]/home\n";
     assert_eq!(outcome.to_string(), expected);
 }
@@ -362,6 +391,7 @@ fn programs_can_be_interrupted_and_killed() {
     // A shell's background job ignores SIGINT, and `sleep` would inherit that.
     interrupted.send_signal("TERM");
     assert_eq!(interrupted.wait().code, 143);
+
     let mut killed = context.spawn(["60"]);
     killed.kill();
     assert_eq!(killed.wait().code, 137);
@@ -379,13 +409,16 @@ fn the_real_terraform_installs_from_this_registry() {
         "main.tf",
         format!("terraform {{\n  required_providers {{ net = {{ source = \"{source}\" }} }}\n}}\n"),
     );
+
     let Some(outcome) = context.terraform(["init", "-no-color"]) else {
         return;
     };
     let outcome = outcome.expect_code(0);
+
     let key = crate::support::signing::Signer::publisher().key_id();
     let line = format!("Installed {source} v1.2.3 (self-signed, key ID {key})");
     assert!(outcome.stdout.contains(&line), "{outcome}");
+
     let lock = context.read(".terraform.lock.hcl");
     for hash in [registry.h1(NET, "1.2.3", LINUX), registry.zh(NET, "1.2.3", "linux_arm64")] {
         assert!(lock.contains(&hash), "{lock}");

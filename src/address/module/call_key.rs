@@ -22,7 +22,8 @@ const MANIFEST_FILE_NAME: &str = "modules.json";
 /// The key of a Terragrunt unit's source.
 const UNIT_SOURCE: &str = "terragrunt-source";
 
-/// Most file systems allow 255, but local modules need no directory.
+/// The maximum length of a key in bytes. Most file systems allow only 255, but local modules need
+/// no directory.
 const MAX_LEN: usize = 4096;
 
 /// Characters that some system forbids in file names, besides control characters.
@@ -33,6 +34,7 @@ const FORBIDDEN_CHARS: [char; 9] = ['/', '\\', ':', '*', '?', '"', '<', '>', '|'
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct CallKey(String);
 
+/// Why the names of nested module calls cannot form a directory in `.terraform/modules`.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CallKeyError {
     #[error("`{}` is not a valid name of a module call", .0.escape_debug())]
@@ -47,45 +49,45 @@ pub enum CallKeyError {
 
 impl CallKey {
     /// The key of the root module, which is empty.
-    pub fn root() -> Self {
+    pub(crate) fn root() -> Self {
         Self::default()
     }
 
     /// The key `module-NUMBER`, for a module that no configuration calls.
-    pub fn numbered(number: usize) -> Self {
+    pub(crate) fn numbered(number: usize) -> Self {
         Self(format!("module-{number}"))
     }
 
     /// The key of a Terragrunt unit's source. The calls in it have no prefix, because the tool sees
     /// it as the root module.
-    pub fn unit_source() -> Self {
+    pub(crate) fn unit_source() -> Self {
         Self(UNIT_SOURCE.to_owned())
     }
 
-    pub fn is_unit_source(&self) -> bool {
+    pub(crate) fn is_unit_source(&self) -> bool {
         self.0 == UNIT_SOURCE
     }
 
     /// The key of a call made by this module. `name` is the name of the call, or `test.FILE.RUN`
     /// for a call in a test.
-    pub fn call(&self, name: &str) -> Result<Self, CallKeyError> {
+    pub(crate) fn call(&self, name: &str) -> Result<Self, CallKeyError> {
         if self.is_empty() {
             return name.parse();
         }
         format!("{self}.{name}").parse()
     }
 
-    pub fn as_str(&self) -> &str {
+    pub(crate) fn as_str(&self) -> &str {
         &self.0
     }
 
     /// The key in Unicode composed form, so that equivalent spellings compare equal.
-    pub fn to_nfc(&self) -> String {
+    pub(crate) fn to_nfc(&self) -> String {
         self.0.nfc().collect()
     }
 
     /// A form that is equal for all keys that some file system would map to the same directory.
-    pub fn to_case_folded(&self) -> String {
+    pub(crate) fn to_case_folded(&self) -> String {
         fold_case(&self.0)
     }
 }
@@ -120,15 +122,18 @@ impl FromStr for CallKey {
         if text.len() > MAX_LEN {
             return Err(CallKeyError::TooLong);
         }
+
         let is_forbidden = |c: char| c.is_control() || FORBIDDEN_CHARS.contains(&c);
         let names: Vec<&str> = text.split('.').collect();
         let ends = names.iter().take(1).chain(names.last());
         if text.contains(is_forbidden) || names.contains(&"") || !ends.copied().all(is_identifier) {
             return Err(CallKeyError::InvalidName(text.to_owned()));
         }
+
         if fold_case(text) == MANIFEST_FILE_NAME {
             return Err(CallKeyError::ManifestName(text.to_owned()));
         }
+
         Ok(Self(text.to_owned()))
     }
 }
@@ -164,6 +169,7 @@ mod tests {
         {
             assert_eq!(text.parse::<CallKey>().unwrap().to_string(), text);
         }
+
         for text in [
             "",
             ".",
@@ -201,6 +207,7 @@ mod tests {
             modules.call("json"),
             Err(CallKeyError::ManifestName("modules.json".to_owned()))
         );
+
         // File systems that ignore case treat these as the same name.
         for text in ["Modules.JSON", "module\u{17f}.json"] {
             assert!(text.parse::<CallKey>().is_err(), "{text}");
@@ -209,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_fold_to_what_file_systems_compare() {
+    fn folded_keys_ignore_case_and_normalization() {
         let fold = |text: &str| text.parse::<CallKey>().unwrap().to_case_folded();
         assert_eq!(fold("Netz\u{fc}"), fold("netzu\u{308}"));
         assert_ne!(fold("a"), fold("b"));

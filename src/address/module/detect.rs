@@ -31,13 +31,16 @@ type DetectResult = Result<Option<DetectedSource>, ModuleSourceError>;
 /// shorthand.
 pub(crate) fn detect(source: &str, tool: Tool) -> DetectResult {
     let unusual_error = || ModuleSourceError::UnusualShorthand(source.to_owned());
+
     let detectors = [detect_github, detect_scp, detect_bitbucket, detect_gcs, detect_s3];
-    let detected = detectors.iter().find_map(|it| it(source, tool).transpose()).transpose()?;
-    if detected.as_ref().is_some_and(|it| !expands_like_tools(source, &it.url)) {
+    let detected =
+        detectors.iter().find_map(|detector| detector(source, tool).transpose()).transpose()?;
+    if detected.as_ref().is_some_and(|detected| !expands_like_tools(source, &detected.url)) {
         return Err(unusual_error());
     }
+
     match detected.or_else(|| detect_absolute_path(source)) {
-        // This hides a subdirectory until the source is expanded.
+        // A `://` in a shorthand hides a subdirectory until the source is expanded.
         Some(_) if split_query(source).0.contains("://") => Err(unusual_error()),
         detected => Ok(detected),
     }
@@ -49,6 +52,7 @@ fn expands_like_tools(source: &str, url: &str) -> bool {
     let (address, query) = split_query(url);
     let has_subdir = address.matches("//").count() > 1;
     let address = if has_subdir { address } else { &address.replace('%', "") };
+
     !source.contains(|c: char| c == '#' || c.is_control())
         && !split_query(source).0.contains('%')
         && query != "?"
@@ -76,21 +80,23 @@ fn detect_github(source: &str, _: Tool) -> DetectResult {
     if !source.starts_with("github.com/") {
         return Ok(None);
     }
+
     let error = || malformed_error(source, GITHUB_FORM);
     let (path, query) = split_query(source);
     let mut parts = path.splitn(4, '/').skip(1);
-    let (Some(owner), Some(repository)) = (parts.next(), parts.next()) else {
-        return Err(error());
-    };
+    let owner = parts.next().ok_or_else(error)?;
+    let repository = parts.next().ok_or_else(error)?;
     if owner.is_empty() || repository.is_empty() {
         return Err(error());
     }
+
     let repository = go_url::escape_path(format!("{owner}/{repository}").as_bytes());
     let subdir = match parts.next() {
         Some(subdir) => format!("//{}", go_url::escape_path(subdir.as_bytes())),
         None => String::new(),
     };
     let repository = with_git_suffix(&repository);
+
     Ok(Some(expansion(Some("git"), format!("https://github.com/{repository}{subdir}{query}"))))
 }
 
@@ -103,6 +109,7 @@ fn detect_scp(source: &str, _: Tool) -> DetectResult {
     else {
         return Ok(None);
     };
+
     let error = || malformed_error(source, "`git@HOST:PATH`");
     let (path, query) = split_query(path);
     let path = go_url::escape_path(path.strip_prefix('/').unwrap_or(path).as_bytes());
@@ -110,6 +117,7 @@ fn detect_scp(source: &str, _: Tool) -> DetectResult {
         Some("") | None => String::new(),
         Some(query) => format!("?{}", go_url::sort_query(query).ok_or_else(error)?),
     };
+
     Ok(Some(expansion(Some("git"), format!("ssh://git@{host}/{path}{query}"))))
 }
 
@@ -117,10 +125,12 @@ fn detect_bitbucket(source: &str, _: Tool) -> DetectResult {
     let Some(rest) = source.strip_prefix("bitbucket.org/") else {
         return Ok(None);
     };
+
     let (path, query) = split_query(rest);
     if path.is_empty() {
         return Err(malformed_error(source, "`bitbucket.org/OWNER/REPOSITORY`"));
     }
+
     let path = with_git_suffix(&go_url::escape_path(path.as_bytes()));
     Ok(Some(expansion(Some("git"), format!("https://bitbucket.org/{path}{query}"))))
 }
@@ -133,10 +143,12 @@ fn detect_gcs(source: &str, tool: Tool) -> DetectResult {
     if !source.contains(marker) {
         return Ok(None);
     }
+
     let parts: Vec<&str> = source.splitn(5, '/').collect();
     let [_, _, version, bucket, object] = parts[..] else {
         return Err(malformed_error(source, GCS_FORM));
     };
+
     let url = format!("https://www.googleapis.com/storage/{version}/{bucket}/{object}");
     Ok(Some(expansion(Some("gcs"), url)))
 }
@@ -145,6 +157,7 @@ fn detect_s3(source: &str, _: Tool) -> DetectResult {
     if !source.contains(".amazonaws.com/") {
         return Ok(None);
     }
+
     let (host, path) = source.split_once('/').unwrap_or((source, ""));
     let labels: Vec<&str> = host.split('.').collect();
     let url = match labels[..] {
@@ -155,10 +168,11 @@ fn detect_s3(source: &str, _: Tool) -> DetectResult {
         }
         _ => return Err(malformed_error(source, S3_FORM)),
     };
+
     Ok(Some(expansion(Some("s3"), url)))
 }
 
-/// An absolute path. The tools treat Windows paths with a drive letter as URLs (facts 1.4).
+/// An absolute path. The tools treat Windows paths with a drive letter as URLs (facts/modules 1.4).
 fn detect_absolute_path(source: &str) -> Option<DetectedSource> {
     let is_absolute = source.starts_with('/');
     is_absolute.then(|| expansion(None, format!("file://{source}")))

@@ -11,7 +11,7 @@ use crate::address::tool::Tool;
 
 /// A module address in which whole parts may be `*`. Ignores the case of names, as registries do.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ModulePattern {
+pub(crate) struct ModulePattern {
     host: PatternPart<Hostname>,
     namespace: PatternPart<String>,
     name: PatternPart<String>,
@@ -20,13 +20,14 @@ pub struct ModulePattern {
 
 impl ModulePattern {
     /// Parses `[HOST/]NAMESPACE/NAME/SYSTEM`. The host defaults to the default one of `tool`.
-    pub fn parse(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
+    pub(crate) fn parse(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
         let parts: Vec<&str> = text.split('/').collect();
         let (host, [namespace, name, system]) = match parts[..] {
             [namespace, name, system] => (tool.default_host(), [namespace, name, system]),
             [host, namespace, name, system] => (host, [namespace, name, system]),
             _ => return Err(ModuleSourceError::WrongPartCount(text.to_owned())),
         };
+
         let name_error =
             || ModuleSourceError::InvalidName { text: text.to_owned(), name: name.to_owned() };
         Ok(Self {
@@ -42,7 +43,7 @@ impl ModulePattern {
         })
     }
 
-    pub fn matches(&self, addr: &ModuleAddr) -> bool {
+    pub(crate) fn matches(&self, addr: &ModuleAddr) -> bool {
         let names = [
             (&self.namespace, addr.namespace()),
             (&self.name, addr.name()),
@@ -52,6 +53,7 @@ impl ModulePattern {
             PatternPart::Any => true,
             PatternPart::Exactly(expected) => expected.eq_ignore_ascii_case(name),
         };
+
         self.host.matches(addr.hostname()) && names.into_iter().all(is_match)
     }
 }

@@ -24,14 +24,17 @@ pub struct ModuleAddr {
 }
 
 impl ModuleAddr {
+    /// The registry, which is the tool's default if the source names none.
     pub fn hostname(&self) -> &Hostname {
         &self.hostname
     }
 
+    /// The publisher: `hashicorp` in `hashicorp/consul/aws`.
     pub fn namespace(&self) -> &str {
         &self.namespace
     }
 
+    /// `consul` in `hashicorp/consul/aws`.
     pub fn name(&self) -> &str {
         &self.name
     }
@@ -42,7 +45,7 @@ impl ModuleAddr {
     }
 
     /// The address as users of `tool` write it, without the default host.
-    pub fn for_display(&self, tool: Tool) -> String {
+    pub(crate) fn for_display(&self, tool: Tool) -> String {
         if self.hostname.for_display() == tool.default_host() {
             return format!("{}/{}/{}", self.namespace, self.name, self.target_system);
         }
@@ -51,7 +54,7 @@ impl ModuleAddr {
 
     /// Whether an address looks like that of a module and not of a provider: it has four parts, or
     /// three of which the first is not a host name (`docs/addresses.md`).
-    pub fn looks_like(text: &str) -> bool {
+    pub(crate) fn looks_like(text: &str) -> bool {
         let parts: Vec<&str> = text.split('/').collect();
         match parts[..] {
             [first, _, _] => !(first.contains(['.', ':']) || ["localhost", "*"].contains(&first)),
@@ -63,7 +66,7 @@ impl ModuleAddr {
     /// Parses `[HOST/]NAMESPACE/NAME/SYSTEM` with the default host of `tool`.
     ///
     /// If several parts are invalid, the host is reported first, then the others in order.
-    pub fn parse(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
+    pub(crate) fn parse(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
         let parts: Vec<&str> = text.split('/').collect();
         let (hostname, parts) = match parts[..] {
             [namespace, name, system] => (default_host(text, tool)?, [namespace, name, system]),
@@ -72,6 +75,7 @@ impl ModuleAddr {
             }
             _ => return Err(ModuleSourceError::WrongPartCount(text.to_owned())),
         };
+
         let [namespace, name, system] = parts;
         if !is_valid_name(namespace) {
             return Err(namespace_error(text, namespace));
@@ -85,6 +89,7 @@ impl ModuleAddr {
         if !is_valid_target_system(system) {
             return Err(target_system_error(text, system));
         }
+
         Ok(Self {
             hostname,
             namespace: namespace.to_owned(),
@@ -108,6 +113,7 @@ pub(crate) fn parse_registry_host(text: &str, host: &str) -> Result<Hostname, Mo
         }
         ModuleSourceError::InvalidHost { text, source }
     })?;
+
     if !hostname.for_comparison().contains('.') {
         return Err(ModuleSourceError::HostWithoutDot {
             text: text.to_owned(),
@@ -117,6 +123,7 @@ pub(crate) fn parse_registry_host(text: &str, host: &str) -> Result<Hostname, Mo
     if RESERVED_HOSTS.contains(&hostname.for_comparison()) {
         return Err(ModuleSourceError::ReservedHost { text: text.to_owned(), host: hostname });
     }
+
     Ok(hostname)
 }
 
@@ -139,6 +146,7 @@ pub(crate) fn target_system_error(text: &str, system: &str) -> ModuleSourceError
 pub(crate) fn is_valid_name(part: &str) -> bool {
     let is_name_byte = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_');
     let is_valid_end = |byte: Option<&u8>| byte.is_some_and(u8::is_ascii_alphanumeric);
+
     let bytes = part.as_bytes();
     bytes.len() <= MAX_PART_LEN
         && bytes.iter().all(|byte| is_name_byte(*byte))

@@ -31,13 +31,17 @@ impl RemoteModule {
         if split.subdir.starts_with("../") {
             return Err(ModuleSourceError::SubdirOutside(text.to_owned()));
         }
-        // The rest of a secret would be taken for a directory, and printed. Only `gcs` has a use
-        // for a fragment.
+
+        // A fragment may hold a secret, whose part after `//` would be printed as a directory. Only
+        // `gcs` uses a fragment, and there it is a number.
         let address = split.package.split('?').next().unwrap_or_default();
         let fragment = address.split_once('#').map(|(_, fragment)| fragment);
-        if !split.subdir.is_empty() && fragment.is_some_and(|it| it.parse::<u64>().is_err()) {
+        if !split.subdir.is_empty()
+            && fragment.is_some_and(|fragment| fragment.parse::<u64>().is_err())
+        {
             return Err(ModuleSourceError::SubdirInFragment(text.to_owned()));
         }
+
         let detected = expand_shorthand(&split.package, tool)?;
         let SplitSource { package, subdir } = subdir::split(&detected);
         let subdir = match (subdir.as_str(), split.subdir.as_str()) {
@@ -48,6 +52,7 @@ impl RemoteModule {
         if subdir.starts_with("../") {
             return Err(ModuleSourceError::SubdirOutside(text.to_owned()));
         }
+
         Ok(Self { package, subdir })
     }
 
@@ -64,7 +69,7 @@ impl RemoteModule {
 
     /// The same package with another subdirectory, which is not validated.
     #[must_use]
-    pub fn with_subdir(&self, subdir: impl Into<String>) -> Self {
+    pub(crate) fn with_subdir(&self, subdir: impl Into<String>) -> Self {
         Self { package: self.package.clone(), subdir: subdir.into() }
     }
 
@@ -76,7 +81,7 @@ impl RemoteModule {
         }
     }
 
-    /// Whether `tool` has this getter (facts 1.4). If not, fetching the module fails.
+    /// Whether `tool` has this getter (facts/modules 1.4). If not, fetching the module fails.
     pub fn has_getter(&self, tool: Tool) -> bool {
         let getter = self.getter();
         ["http", "https", "gcs", "s3", "git", "hg", "file"].contains(&getter.as_str())
@@ -85,16 +90,17 @@ impl RemoteModule {
 
     /// Parses an address that must already have a scheme. Shorthands and absolute paths are
     /// refused.
-    pub fn parse_url(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
+    pub(crate) fn parse_url(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
         let SplitSource { package, .. } = subdir::split(text);
         if go_url::scheme(split_forced_getter(&package).1).is_none() {
             return Err(ModuleSourceError::Unrecognised(text.to_owned()));
         }
+
         Self::parse(text, tool)
     }
 
     /// Whether the package is on this machine's disk, whichever getter copies it.
-    pub fn is_local_path(&self) -> bool {
+    pub(crate) fn is_local_path(&self) -> bool {
         self.getter().eq_ignore_ascii_case("file")
             || go_url::scheme(self.url()).is_some_and(|scheme| scheme == "file")
     }
@@ -102,7 +108,7 @@ impl RemoteModule {
     /// Why a server may not refer to this package, or `None` if it may. A server must not choose
     /// what is read from this machine's disk. For an unencrypted URL without a hash of the content,
     /// `allows_unencrypted` decides.
-    pub fn redirect_refusal_reason(
+    pub(crate) fn redirect_refusal_reason(
         &self,
         allows_unencrypted: impl FnOnce(&Url) -> bool,
     ) -> Option<&'static str> {
@@ -112,14 +118,20 @@ impl RemoteModule {
         if self.subdir.parse::<PackageDir>().is_err() {
             return Some("its subdirectory is outside the package or in `.git`");
         }
+
         let scheme = go_url::scheme(self.url()).unwrap_or_default();
         let is_unencrypted = matches!(scheme.as_str(), "http" | "git");
+        if !is_unencrypted || self.is_pinned_by_hash() {
+            return None;
+        }
+
         // URL parsers disagree about the host if there is a backslash.
-        let url = Url::parse(self.url()).ok().filter(|_| !self.url().contains('\\'));
-        (is_unencrypted
-            && !self.is_pinned_by_hash()
-            && !url.as_ref().is_some_and(allows_unencrypted))
-        .then_some("it leads from https to an unencrypted connection")
+        let has_backslash = self.url().contains('\\');
+        if !has_backslash && Url::parse(self.url()).is_ok_and(|url| allows_unencrypted(&url)) {
+            return None;
+        }
+
+        Some("it leads from https to an unencrypted connection")
     }
 
     /// Whether the source includes a hash that its getter checks: a full commit id or a checksum.
@@ -130,25 +142,30 @@ impl RemoteModule {
             "http" => ("checksum", "sha256:", [64, 64]),
             _ => return false,
         };
+
         let pairs = query_pairs(query).unwrap_or_default();
         let mut values = pairs.iter().filter(|(name, _)| name == key);
         // If there are two values, the getter may use a different one from the one checked here.
-        let (Some((_, value)), None) = (values.next(), values.next()) else {
+        let Some((_, value)) = values.next() else {
             return false;
         };
+        if values.next().is_some() {
+            return false;
+        }
+
         value.strip_prefix(scheme).is_some_and(|hash| {
             lengths.contains(&hash.len()) && hash.bytes().all(|byte| byte.is_ascii_hexdigit())
         })
     }
 
     /// The URL without the getter prefix.
-    pub fn url(&self) -> &str {
+    pub(crate) fn url(&self) -> &str {
         split_forced_getter(&self.package).1
     }
 
     /// The source for messages, without passwords and without the values of query keys that may be
     /// secrets.
-    pub fn redacted(&self) -> String {
+    pub(crate) fn redacted(&self) -> String {
         redact_url(&self.to_string())
     }
 }
@@ -159,7 +176,7 @@ impl fmt::Display for RemoteModule {
     }
 }
 
-/// Splits `GETTER::REST`. The getter is compared later, with its case (facts 1.4).
+/// Splits `GETTER::REST`. The getter is compared later, with its case (facts/modules 1.4).
 fn split_forced_getter(text: &str) -> (Option<&str>, &str) {
     match text.split_once("::") {
         Some((getter, rest))
@@ -179,9 +196,11 @@ fn expand_shorthand(package: &str, tool: Tool) -> Result<String, ModuleSourceErr
     if go_url::scheme(rest).is_some() {
         return Ok(package.to_owned());
     }
+
     let Some(detected) = detect::detect(rest, tool)? else {
         return Err(ModuleSourceError::Unrecognised(package.to_owned()));
     };
+
     Ok(match forced.or(detected.getter) {
         Some(getter) => format!("{getter}::{}", detected.url),
         None => detected.url,

@@ -30,7 +30,7 @@ pub(crate) fn short_repository(source: &str) -> String {
 }
 
 /// A redacted module source with its repository as in [`short_repository`], e.g.
-/// `github.com/acme/vpc//modules/a?ref=v1`. Other sources than those of git stay as they are.
+/// `github.com/acme/vpc//modules/a?ref=v1`. A source that does not use git is unchanged.
 pub(crate) fn short_source(source: &str) -> String {
     let url = source.strip_prefix(GIT_PREFIX).map(Url::parse);
     if !matches!(url, Some(Ok(_))) {
@@ -71,7 +71,7 @@ mod tests {
     }
 
     #[test]
-    fn short_source_keeps_what_tells_packages_apart() {
+    fn short_source_keeps_port_subdirectory_and_query() {
         for (source, expected) in [
             ("git::ssh://git@h.test:2222/a.git//b/c?ref=v1", "h.test:2222/a//b/c?ref=v1"),
             ("git::file:///srv/a.git?ref=v1", "file:///srv/a.git?ref=v1"),

@@ -8,9 +8,9 @@ use crate::version::ModuleConstraints;
 /// A module and the requested versions.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ModuleRequest {
-    pub addr: ModuleAddr,
+    pub(crate) addr: ModuleAddr,
     /// `None` means any version.
-    pub constraints: Option<ModuleConstraints>,
+    pub(crate) constraints: Option<ModuleConstraints>,
 }
 
 impl ModuleRequest {
@@ -25,10 +25,12 @@ impl ModuleRequest {
             Some((address, constraints)) => (address, Some(constraints)),
             None => (text, None),
         };
-        let addr = ModuleAddr::parse(address, tool);
-        let addr = addr.with_context(|| format!("`{text}` is not a module address"))?;
+
+        let addr = ModuleAddr::parse(address, tool)
+            .with_context(|| format!("`{text}` is not a module address"))?;
         let constraints =
             constraints.map(str::parse).transpose().with_context(|| invalid_constraint(text))?;
+
         Ok(Self { addr, constraints })
     }
 }

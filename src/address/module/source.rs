@@ -16,11 +16,25 @@ use crate::address::tool::Tool;
 /// The parsed `source` argument of a module call. `Display` prints the normal form, which is
 /// written to manifests and used for comparison. It may contain secrets (see
 /// [`ModuleSource::redacted`]).
+///
+/// # Examples
+///
+/// ```
+/// use provender::address::{ModuleSource, Tool};
+///
+/// let registry = ModuleSource::parse("hashicorp/consul/aws", Tool::Terraform)?;
+/// assert_eq!(registry.to_string(), "registry.terraform.io/hashicorp/consul/aws");
+///
+/// let shorthand = ModuleSource::parse("github.com/acme/network", Tool::Terraform)?;
+/// assert_eq!(shorthand.to_string(), "git::https://github.com/acme/network.git");
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ModuleSource {
     /// A directory in the caller's package: a relative path that begins with `./` or `../` and is
     /// separated by `/`.
     Local(String),
+    /// `[HOST/]NAMESPACE/NAME/SYSTEM[//SUBDIR]`, the only kind of source that has versions.
     Registry(RegistryModule),
     /// Anything that a getter fetches.
     Remote(RemoteModule),
@@ -29,6 +43,7 @@ pub enum ModuleSource {
 /// A directory in a package from a registry.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RegistryModule {
+    /// The part before `//`, which identifies the package.
     pub addr: ModuleAddr,
     /// The module's directory in the package, separated by `/`, or empty for the package's root.
     pub subdir: String,
@@ -36,6 +51,11 @@ pub struct RegistryModule {
 
 impl ModuleSource {
     /// Classifies and normalises the `source` of a call without `version`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if `text` is empty, or is not a local path, a registry address or a valid remote
+    /// source.
     pub fn parse(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
         if text.is_empty() {
             return Err(ModuleSourceError::Empty);
@@ -43,7 +63,8 @@ impl ModuleSource {
         if Self::is_local(text) {
             return Ok(Self::Local(normalize_local_path(text)));
         }
-        // A text is a registry address if and only if it parses as one (facts 1.1).
+
+        // A text is a registry address if and only if it parses as one (facts/modules 1.1).
         if let Ok(module) = RegistryModule::parse(text, tool) {
             return Ok(Self::Registry(module));
         }
@@ -51,6 +72,11 @@ impl ModuleSource {
     }
 
     /// Parses the `source` of a call with `version`, which must be a registry address.
+    ///
+    /// # Errors
+    ///
+    /// Fails for a local path, and for any other text that is not
+    /// `[HOST/]NAMESPACE/NAME/SYSTEM[//SUBDIR]` with valid parts.
     pub fn parse_versioned(text: &str, tool: Tool) -> Result<Self, ModuleSourceError> {
         if Self::is_local(text) {
             return Err(ModuleSourceError::LocalPath(text.to_owned()));
@@ -59,13 +85,13 @@ impl ModuleSource {
     }
 
     /// Whether `text` is a local path: it begins with `./` or `../`, or the same with a backslash.
-    pub fn is_local(text: &str) -> bool {
+    pub(crate) fn is_local(text: &str) -> bool {
         ["./", "../", ".\\", "..\\"].iter().any(|prefix| text.starts_with(prefix))
     }
 
-    /// Whether `text` is a registry address. One with an invalid name or target system counts too,
-    /// so that parsing it reports that mistake.
-    pub fn is_registry(text: &str) -> bool {
+    /// Whether `text` is a registry address. An address with an invalid name or target system
+    /// counts too, so that parsing it reports that mistake.
+    pub(crate) fn is_registry(text: &str) -> bool {
         // The tool only decides the default host.
         matches!(
             Self::parse_versioned(text, Tool::Terraform),
@@ -84,6 +110,10 @@ impl ModuleSource {
     }
 
     /// The module's directory in its package, which is the package itself for local modules.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the subdirectory leaves the package.
     pub fn directory(&self) -> Result<PackageDir, OutsidePackageError> {
         match self {
             Self::Local(_) => Ok(PackageDir::root()),
@@ -94,14 +124,20 @@ impl ModuleSource {
 
     /// Whether the module can be in this directory of its package. A registry may choose the
     /// directories above the one that the source names.
-    pub fn matches_dir(&self, dir: &PackageDir) -> bool {
-        self.directory().is_ok_and(|source_dir| match self {
-            _ if source_dir.is_pattern() || source_dir == *dir => true,
+    pub(crate) fn matches_dir(&self, dir: &PackageDir) -> bool {
+        let Ok(source_dir) = self.directory() else {
+            return false;
+        };
+        if source_dir.is_pattern() || source_dir == *dir {
+            return true;
+        }
+
+        match self {
             Self::Registry(_) => {
                 source_dir.is_root() || dir.as_str().ends_with(&format!("/{source_dir}"))
             }
             Self::Local(_) | Self::Remote(_) => false,
-        })
+        }
     }
 }
 
@@ -111,6 +147,7 @@ impl RegistryModule {
         if split.subdir.starts_with("../") {
             return Err(ModuleSourceError::SubdirOutside(text.to_owned()));
         }
+
         let addr = ModuleAddr::parse(&split.package, tool)?;
         Ok(Self { addr, subdir: split.subdir })
     }
@@ -133,7 +170,7 @@ impl fmt::Display for ModuleSource {
 }
 
 /// Cleans a local path. A lone `..` gets a `./` in front, a quirk that is visible in manifests
-/// (facts 1.2).
+/// (facts/modules 1.2).
 fn normalize_local_path(text: &str) -> String {
     let clean = clean_path(&text.replace('\\', "/"));
     if clean.starts_with("../") { clean } else { format!("./{clean}") }

@@ -14,7 +14,7 @@ pub(crate) struct SplitSource {
     pub(crate) subdir: String,
 }
 
-/// Splits at the first `//` after the scheme and before the query (facts 1.5).
+/// Splits at the first `//` after the scheme and before the query (facts/modules 1.5).
 pub(crate) fn split(source: &str) -> SplitSource {
     let (address, query) = match source.find('?') {
         Some(at) => source.split_at(at),
@@ -24,6 +24,7 @@ pub(crate) fn split(source: &str) -> SplitSource {
     let Some(at) = address[scheme_end..].find("//") else {
         return SplitSource { package: source.to_owned(), subdir: String::new() };
     };
+
     let at = scheme_end + at;
     let subdir = &address[at + 2..];
     SplitSource {
@@ -32,10 +33,13 @@ pub(crate) fn split(source: &str) -> SplitSource {
     }
 }
 
-/// Inserts the subdirectory before the query (facts 1.6).
+/// Inserts the subdirectory before the query (facts/modules 1.6).
 pub(crate) fn join(package: &str, subdir: &str) -> String {
+    if subdir.is_empty() {
+        return package.to_owned();
+    }
+
     match package.split_once('?') {
-        _ if subdir.is_empty() => package.to_owned(),
         Some((address, query)) => format!("{address}//{subdir}?{query}"),
         None => format!("{package}//{subdir}"),
     }
@@ -56,6 +60,7 @@ pub(crate) fn clean_path(path: &str) -> String {
             part => parts.push(part),
         }
     }
+
     let joined = parts.join("/");
     match (is_absolute, joined.is_empty()) {
         (true, _) => format!("/{joined}"),

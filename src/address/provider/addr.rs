@@ -25,6 +25,20 @@ const TOFU_BUILT_IN_HOST: &str = "opentofu.org";
 /// full address, with the host in display form.
 ///
 /// Cheap to clone, because every package, plan, outcome and error has one.
+///
+/// # Examples
+///
+/// ```
+/// use provender::address::{ProviderAddr, ProviderSource, Tool};
+///
+/// let addr = ProviderAddr::parse_canonical("registry.opentofu.org/hashicorp/aws")?;
+/// assert_eq!(addr.namespace(), "hashicorp");
+///
+/// // A configuration may omit the host, and use any case.
+/// let source = ProviderSource::parse("HashiCorp/AWS", Tool::Tofu)?;
+/// assert_eq!(source, ProviderSource::Installable(addr));
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct ProviderAddr(Arc<Parts>);
 
@@ -41,6 +55,7 @@ impl ProviderAddr {
         Self(Arc::new(Parts { hostname, namespace, ty }))
     }
 
+    /// The origin registry, which is the tool's default if the source names none.
     pub fn hostname(&self) -> &Hostname {
         &self.0.hostname
     }
@@ -57,20 +72,23 @@ impl ProviderAddr {
 
     /// Parses only the full canonical form, which is what `Display` prints.
     ///
+    /// # Errors
+    ///
     /// Refuses everything that [`ProviderSource::parse`] refuses, built-in and legacy addresses,
     /// and every other spelling of a valid address.
     pub fn parse_canonical(text: &str) -> Result<Self, ProviderAddrError> {
         Self::parse_canonical_for(text, Tool::Terraform)
     }
 
-    /// Parses the full canonical form by the rules of `tool`, as in its lock file (facts 5.3).
-    pub fn parse_canonical_for(text: &str, tool: Tool) -> Result<Self, ProviderAddrError> {
+    /// Parses the full canonical form by the rules of `tool`, as in its lock file
+    /// (facts/providers 5.3).
+    pub(crate) fn parse_canonical_for(text: &str, tool: Tool) -> Result<Self, ProviderAddrError> {
         Self::parse(text, tool)?.require_canonical(text)
     }
 
     /// Parses `[HOST/][NAMESPACE/]TYPE` with the defaults of `tool`. Refuses built-in and legacy
     /// addresses.
-    pub fn parse(text: &str, tool: Tool) -> Result<Self, ProviderAddrError> {
+    pub(crate) fn parse(text: &str, tool: Tool) -> Result<Self, ProviderAddrError> {
         match ProviderSource::parse(text, tool)? {
             ProviderSource::Installable(addr) => Ok(addr),
             ProviderSource::BuiltIn(address) => Err(ProviderAddrError::BuiltIn(address)),
@@ -86,34 +104,42 @@ impl ProviderAddr {
         Err(ProviderAddrError::NotCanonical { text: text.to_owned(), canonical: self.to_string() })
     }
 
-    /// Builds an address from the directory names of a mirror and normalises each part (facts 6.3).
+    /// Builds an address from the directory names of a mirror and normalises each part
+    /// (facts/providers 6.3).
     ///
-    /// Refuses punycode hosts, the legacy namespace and the built-in provider of `terraform.io`.
     /// Accepts types that begin with `terraform-`, because a source address of one part can refer
-    /// to such a provider (facts 12.3).
+    /// to such a provider (facts/providers 12.3).
+    ///
+    /// # Errors
+    ///
+    /// Refuses invalid parts, punycode hosts, the legacy namespace and the built-in provider of
+    /// `terraform.io`.
     pub fn from_parts(host: &str, namespace: &str, ty: &str) -> Result<Self, ProviderAddrError> {
         let text = format!("{host}/{namespace}/{ty}");
         let ty = parse_type(&text, ty)?;
         if namespace == LEGACY_NAMESPACE {
             return Err(ProviderAddrError::Legacy(text));
         }
+
         let namespace = parse_namespace(&text, namespace, Tool::Terraform)?;
         let hostname = parse_host(&text, host)?;
         let addr = Self::from_normalized_parts(hostname, namespace, ty);
         if addr.is_built_in(Tool::Terraform) {
             return Err(ProviderAddrError::BuiltIn(addr.to_string()));
         }
+
         Ok(addr)
     }
 
     /// The provider of a local name without `source`: `DEFAULT_HOST/hashicorp/NAME`, or the
-    /// built-in provider for `terraform` (facts 12.5).
-    pub fn implied(name: &str, tool: Tool) -> Result<ProviderSource, ProviderAddrError> {
+    /// built-in provider for `terraform` (facts/providers 12.5).
+    pub(crate) fn implied(name: &str, tool: Tool) -> Result<ProviderSource, ProviderAddrError> {
         let ty = parse_type(name, name)?;
         if ty == "terraform" {
             let address = format!("{BUILT_IN_HOST}/{BUILT_IN_NAMESPACE}/{ty}");
             return Ok(ProviderSource::BuiltIn(address));
         }
+
         let hostname = parse_host(name, tool.default_host())?;
         let namespace = DEFAULT_NAMESPACE.to_owned();
         Ok(ProviderSource::Installable(Self::from_normalized_parts(hostname, namespace, ty)))
@@ -121,17 +147,20 @@ impl ProviderAddr {
 
     /// The provider with the same name in the registry of `tool`, if this one is in the registry of
     /// the other tool.
-    pub fn with_default_registry(&self, tool: Tool) -> Option<Self> {
+    pub(crate) fn with_default_registry(&self, tool: Tool) -> Option<Self> {
         if self.0.hostname.for_comparison() != tool.other().default_host() {
             return None;
         }
+
         // The default hosts are valid names.
         let hostname = tool.default_host().parse().ok()?;
-        let (namespace, ty) = (self.0.namespace.clone(), self.0.ty.clone());
+        let namespace = self.0.namespace.clone();
+        let ty = self.0.ty.clone();
         Some(Self::from_normalized_parts(hostname, namespace, ty))
     }
 
-    /// The address for messages, without the host if it is the default one of `tool` (facts 12.7).
+    /// The address for messages, without the host if it is the default one of `tool`
+    /// (facts/providers 12.7).
     pub fn for_display(&self, tool: Tool) -> String {
         if self.0.hostname.for_display() == tool.default_host() {
             return format!("{}/{}", self.0.namespace, self.0.ty);
@@ -140,7 +169,7 @@ impl ProviderAddr {
     }
 
     /// Whether it is an address that the tools assume for a provider without `source`.
-    pub fn is_implied(&self) -> bool {
+    pub(crate) fn is_implied(&self) -> bool {
         let is_default = |tool: &Tool| self.hostname().for_comparison() == tool.default_host();
         self.namespace() == "hashicorp" && Tool::ALL.iter().any(is_default)
     }
@@ -169,6 +198,7 @@ impl FromStr for ProviderAddr {
 /// What a `source` string or an address on the command line refers to.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum ProviderSource {
+    /// A provider that has packages in a registry or mirror.
     Installable(ProviderAddr),
     /// `terraform.io/builtin/*`, and for OpenTofu also `opentofu.org/builtin/*`: a provider that is
     /// part of the tool. Holds the full address.
@@ -179,14 +209,18 @@ pub enum ProviderSource {
 
 impl ProviderSource {
     /// Parses a `source` string or a command-line address (without `@`) with the defaults of
-    /// `tool`: `[HOST/][NAMESPACE/]TYPE` (facts 12.1 to 12.5).
+    /// `tool`: `[HOST/][NAMESPACE/]TYPE` (facts/providers 12.1 to 12.5).
     ///
+    /// # Errors
+    ///
+    /// Fails for more than three parts, an empty or invalid part, or a type with a reserved prefix.
     /// If several parts are invalid, the type is reported first, then the namespace, then the host.
     pub fn parse(text: &str, tool: Tool) -> Result<Self, ProviderAddrError> {
         let parts: Vec<&str> = text.split('/').collect();
         if parts.iter().any(|part| part.is_empty()) {
             return Err(ProviderAddrError::Malformed(text.to_owned()));
         }
+
         match parts[..] {
             [ty] => Self::from_parts(text, tool.default_host(), DEFAULT_NAMESPACE, ty, tool),
             [namespace, ty] => check_prefix(text, ty, tool)
@@ -209,9 +243,11 @@ impl ProviderSource {
             let hostname = parse_host(text, host)?;
             return Self::from_legacy(text, &hostname, &ty, tool);
         }
+
         let namespace = parse_namespace(text, namespace, tool)?;
         let hostname = parse_host(text, host)?;
         let addr = ProviderAddr::from_normalized_parts(hostname, namespace, ty);
+
         if addr.is_built_in(tool) {
             return Ok(Self::BuiltIn(addr.to_string()));
         }
@@ -219,7 +255,7 @@ impl ProviderSource {
     }
 
     /// The legacy namespace exists only on the default host. On other hosts `-` is an invalid
-    /// namespace (facts 12.4).
+    /// namespace (facts/providers 12.4).
     fn from_legacy(
         text: &str,
         hostname: &Hostname,
@@ -229,6 +265,7 @@ impl ProviderSource {
         if hostname.for_display() == tool.default_host() {
             return Ok(Self::Legacy(format!("{hostname}/{LEGACY_NAMESPACE}/{ty}")));
         }
+
         Err(ProviderAddrError::InvalidNamespace {
             text: text.to_owned(),
             namespace: LEGACY_NAMESPACE.to_owned(),
@@ -236,16 +273,18 @@ impl ProviderSource {
     }
 }
 
-/// Refuses types that begin with a product name and a hyphen (facts 12.3).
+/// Refuses types that begin with a product name and a hyphen (facts/providers 12.3).
 fn check_prefix(text: &str, ty: &str, tool: Tool) -> Result<(), ProviderAddrError> {
     let prefixes: &[&'static str] = match tool {
         Tool::Terraform => &["terraform-"],
         Tool::Tofu => &["terraform-", "opentofu-"],
     };
+
     // The next step reports types that are invalid for another reason.
     let Some(ty) = normalize_type(ty) else {
         return Ok(());
     };
+
     match prefixes.iter().find(|prefix| ty.starts_with(**prefix)) {
         Some(prefix) => {
             Err(ProviderAddrError::ReservedTypePrefix { text: text.to_owned(), ty, prefix })
@@ -274,7 +313,7 @@ mod tests {
     }
 
     #[test]
-    fn canonical_form_is_the_only_one_that_a_lock_may_hold() {
+    fn parse_canonical_refuses_other_spellings() {
         use ProviderAddrError::{BuiltIn, InvalidHost, Legacy, NotCanonical};
         let parse_error = |text: &str| ProviderAddr::parse_canonical(text).unwrap_err();
         assert!(matches!(parse_error("hashicorp/aws"), NotCanonical { .. }));
@@ -290,6 +329,7 @@ mod tests {
     fn directory_names_are_normalised() {
         let parsed = ProviderAddr::from_parts("Example.com", "Acme", "Terraform-X").unwrap();
         assert_eq!(parsed.to_string(), "example.com/acme/terraform-x");
+
         for (host, namespace) in
             [("xn--mnchen-3ya.de", "a"), ("a.b", "-"), ("terraform.io", "builtin")]
         {
@@ -311,6 +351,7 @@ mod tests {
     fn implied_provider_of_terraform_is_built_in() {
         let terraform = ProviderAddr::implied("terraform", Tool::Tofu).unwrap();
         assert_eq!(terraform, ProviderSource::BuiltIn("terraform.io/builtin/terraform".into()));
+
         let null = ProviderAddr::implied("null", Tool::Tofu).unwrap();
         assert_eq!(null, ProviderSource::Installable(addr("registry.opentofu.org/hashicorp/null")));
         assert!(ProviderAddr::implied("a_b", Tool::Terraform).is_err());
@@ -321,6 +362,7 @@ mod tests {
         let mut sorted =
             [addr("a.com/a-b/c"), addr("a.com/a/d"), addr("é.com/a/a"), addr("z.com/a/a")];
         sorted.sort();
+
         let texts: Vec<String> = sorted.iter().map(ToString::to_string).collect();
         assert_eq!(texts, ["a.com/a/d", "a.com/a-b/c", "é.com/a/a", "z.com/a/a"]);
     }

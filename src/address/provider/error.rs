@@ -5,6 +5,7 @@ use crate::diagnostic::{Classification, Classify, ExitCode};
 
 /// Why a text is not the address of an installable provider. Each variant holds the text as given.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum ProviderAddrError {
     #[error("`{0}` is not a provider address; expected `[HOST/][NAMESPACE/]TYPE`")]
     Malformed(String),
@@ -50,7 +51,7 @@ impl Classify for ProviderAddrError {
     }
 }
 
-/// The text is not repeated without its scheme, since a URL can contain a password.
+/// The hint does not repeat the address, since a URL can contain a password.
 fn malformed_hint(text: &str) -> Option<String> {
     let (scheme, _) = text.split_once("://")?;
     matches!(scheme, "http" | "https").then(|| format!("leave out `{scheme}://`"))
@@ -69,6 +70,7 @@ fn prefix_hint(text: &str, ty: &str) -> Option<String> {
         .find_map(|prefix| ty.strip_prefix(prefix))
         .filter(|short| !short.is_empty())?;
     let (rest, _) = text.rsplit_once('/')?;
+
     Some(format!("use the name of the provider, not of its repository: `{rest}/{short}`"))
 }
 
@@ -95,6 +97,7 @@ mod tests {
             ("example.com/-/aws", "replace `-` with the provider's namespace"),
             ("a/b_c", "use only letters, digits and single hyphens, and no hyphen at either end"),
         ];
+
         for (text, hint) in cases {
             let error = ProviderSource::parse(text, Tool::Terraform).unwrap_err();
             assert_eq!(error.hints(), [hint], "{text}");

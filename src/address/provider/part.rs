@@ -28,8 +28,8 @@ pub(crate) fn parse_host(text: &str, host: &str) -> Result<Hostname, ProviderAdd
     host.parse().map_err(|source| ProviderAddrError::InvalidHost { text: text.to_owned(), source })
 }
 
-/// Normalises a namespace, or returns `None` if it is invalid (facts 12.2). Terraform allows `_`
-/// since 1.16.
+/// Normalises a namespace, or returns `None` if it is invalid (facts/providers 12.2). Terraform
+/// allows `_` since 1.16.
 pub(crate) fn normalize_namespace(part: &str, tool: Tool) -> Option<String> {
     match tool {
         Tool::Terraform => normalize_part(part, Idn::map_with_underscores),
@@ -37,7 +37,7 @@ pub(crate) fn normalize_namespace(part: &str, tool: Tool) -> Option<String> {
     }
 }
 
-/// Normalises a type, or returns `None` if it is invalid (facts 12.2).
+/// Normalises a type, or returns `None` if it is invalid (facts/providers 12.2).
 pub(crate) fn normalize_type(part: &str) -> Option<String> {
     normalize_part(part, Idn::map)
 }
@@ -47,6 +47,8 @@ fn normalize_part(part: &str, map: fn(&str) -> Option<Idn>) -> Option<String> {
     if part.is_empty() || part.contains('.') || part.contains("--") {
         return None;
     }
+
     let mapped = map(part)?.unicode;
-    (!mapped.is_empty() && !mapped.contains('.') && !mapped.contains("--")).then_some(mapped)
+    let is_valid = !mapped.is_empty() && !mapped.contains('.') && !mapped.contains("--");
+    is_valid.then_some(mapped)
 }

@@ -28,6 +28,11 @@ pub(crate) enum PatternPart<T> {
 
 impl ProviderPattern {
     /// Parses `[HOST/]NAMESPACE/TYPE`. The host defaults to the default one of `tool`.
+    ///
+    /// # Errors
+    ///
+    /// Fails unless there are two or three parts, each a valid name or `*`, and no name follows a
+    /// `*`.
     pub fn parse(text: &str, tool: Tool) -> Result<Self, ProviderPatternError> {
         let parts: Vec<&str> = text.split('/').collect();
         let (host, namespace, ty) = match parts[..] {
@@ -35,6 +40,7 @@ impl ProviderPattern {
             [host, namespace, ty] => (host, namespace, ty),
             _ => return Err(ProviderPatternError::Malformed(text.to_owned())),
         };
+
         let host = match host {
             WILDCARD => PatternPart::Any,
             name => PatternPart::Exactly(name.parse().map_err(|reason| {
@@ -47,13 +53,15 @@ impl ProviderPattern {
             ty: parse_part(text, ty, normalize_type)?,
         };
         pattern.check_wildcards(text)?;
+
         Ok(pattern)
     }
 
     fn check_wildcards(&self, text: &str) -> Result<(), ProviderPatternError> {
-        let (any_host, any_namespace) =
-            (self.host == PatternPart::Any, self.namespace == PatternPart::Any);
+        let any_host = self.host == PatternPart::Any;
+        let any_namespace = self.namespace == PatternPart::Any;
         let any_type = self.ty == PatternPart::Any;
+
         let has_name_after_wildcard = (any_host && !any_namespace) || (any_namespace && !any_type);
         if has_name_after_wildcard {
             return Err(ProviderPatternError::NameAfterWildcard(text.to_owned()));
@@ -61,7 +69,7 @@ impl ProviderPattern {
         Ok(())
     }
 
-    pub fn matches(&self, addr: &ProviderAddr) -> bool {
+    pub(crate) fn matches(&self, addr: &ProviderAddr) -> bool {
         self.host.matches(addr.hostname())
             && self.namespace.matches(addr.namespace())
             && self.ty.matches(addr.ty())
@@ -143,8 +151,10 @@ mod tests {
         let addr = |text: &str| text.parse::<ProviderAddr>().unwrap();
         assert!(expected.matches(&addr("registry.opentofu.org/a/b")));
         assert!(!expected.matches(&addr("registry.terraform.io/a/b")));
+
         let all = pattern("*/*/*").unwrap();
         assert!(all.matches(&addr("example.com:8443/a/b")));
+
         let host = pattern("example.com:443/Acme/*").unwrap();
         assert!(host.matches(&addr("example.com/acme/b")));
         assert!(!host.matches(&addr("example.com:8443/acme/b")));
@@ -155,6 +165,7 @@ mod tests {
         for text in ["*/*/*", "example.com/*/*", "испытание.com/a/b"] {
             assert_eq!(pattern(text).unwrap().to_string(), text);
         }
+
         let short = pattern("a/*").unwrap().to_string();
         assert_eq!(short, "registry.terraform.io/a/*");
     }
@@ -168,6 +179,7 @@ mod tests {
         for text in ["*/demo", "*/acme/*", "*/*/demo", "example.com/*/demo"] {
             assert_eq!(pattern(text), Err(NameAfterWildcard(text.to_owned())));
         }
+
         assert!(matches!(pattern("acme//demo"), Err(InvalidName { .. } | InvalidHost { .. })));
         assert!(matches!(pattern(" acme/demo"), Err(InvalidName { .. })));
         assert!(matches!(pattern("acme/de*"), Err(InvalidName { .. })));

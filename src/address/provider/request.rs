@@ -9,25 +9,34 @@ use crate::version::VersionConstraints;
 /// A provider and the requested versions.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ProviderRequest {
-    pub addr: ProviderAddr,
+    pub(crate) addr: ProviderAddr,
     /// Empty means any version.
-    pub constraints: VersionConstraints,
+    pub(crate) constraints: VersionConstraints,
 }
 
 impl ProviderRequest {
     /// Parses `ADDRESS[@CONSTRAINT]` with the default host of `tool`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the address or the constraint is invalid, or if the address is that of a module or
+    /// of a provider without packages.
     pub fn parse(text: &str, tool: Tool) -> Result<Self, Diagnostic> {
-        let (address, constraint) =
-            text.split_once('@').map_or((text, None), |(a, c)| (a, Some(c)));
+        let (address, constraint) = match text.split_once('@') {
+            Some((address, constraint)) => (address, Some(constraint)),
+            None => (text, None),
+        };
         let refused = |problem: &str, hint: &str| {
             Err(ExitCode::Usage.error(format!("`{text}` {problem}")).hint(hint))
         };
+
         if ModuleRequest::looks_like_module(address) {
             return refused(
                 "is a module address, but this command only accepts providers",
                 "the host name in a provider address must contain a dot, e.g. `example.com/acme/net`",
             );
         }
+
         let source = ProviderSource::parse(address, tool);
         let addr = match source.with_context(|| format!("`{text}` is not a provider address"))? {
             ProviderSource::Installable(addr) => addr,
@@ -44,6 +53,7 @@ impl ProviderRequest {
                 );
             }
         };
+
         if constraint.is_some_and(|text| text.trim().is_empty()) {
             return refused(
                 "has nothing after the `@`",
@@ -52,6 +62,7 @@ impl ProviderRequest {
         }
         let constraints =
             constraint.unwrap_or_default().parse().with_context(|| invalid_constraint(text))?;
+
         Ok(Self { addr, constraints })
     }
 }

@@ -37,6 +37,7 @@ const ALGORITHMS: [(Algorithm, &str, usize); 4] = [
 /// The value of `checksum=`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ChecksumSource {
+    /// `HEX` or `KIND:HEX`: the expected value itself.
     Digest(ModuleChecksum),
     /// The URL of a file that lists digests by file name.
     File(String),
@@ -44,6 +45,10 @@ pub enum ChecksumSource {
 
 impl ChecksumSource {
     /// Parses `HEX`, `KIND:HEX` or `file:URL`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the algorithm is unknown, or the value is not a digest in hex digits.
     pub fn parse(text: &str) -> Result<Self, Diagnostic> {
         match text.split_once(':') {
             Some(("file", url)) => Ok(Self::File(url.to_owned())),
@@ -57,18 +62,19 @@ impl ChecksumSource {
 
 impl ModuleChecksum {
     fn with_algorithm(name: &str, hex: &str) -> Result<Self, Diagnostic> {
-        let is_match = |known: &str| known.eq_ignore_ascii_case(name);
         let Some((algorithm, _, length)) =
-            ALGORITHMS.into_iter().find(|(_, known, _)| is_match(known))
+            ALGORITHMS.into_iter().find(|(_, known, _)| known.eq_ignore_ascii_case(name))
         else {
             return Err(ExitCode::Local.error(format!(
                 "`{name}` is not a checksum type; expected `md5`, `sha1`, `sha256` or `sha512`"
             )));
         };
+
         let is_hex = hex.len() == length && hex.bytes().all(|byte| byte.is_ascii_hexdigit());
         if !is_hex {
             return Err(bad_digits(hex));
         }
+
         Ok(Self { algorithm, hex: hex.to_ascii_lowercase() })
     }
 
@@ -82,25 +88,36 @@ impl ModuleChecksum {
     /// *NAME` or `KIND (NAME) = HEX`; the file may also consist of a single digest.
     pub fn from_checksum_file(sums: &str, name: &str) -> Option<Self> {
         let base_name = |path: &str| path.rsplit('/').next().unwrap_or(path).to_owned();
-        let lines = || sums.lines().map(str::trim).filter(|line| !line.is_empty());
-        let checksum = lines().find_map(|line| {
+        let lines: Vec<&str> =
+            sums.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
+
+        let checksum = lines.iter().find_map(|line| {
             if let Some((head, hex)) = line.rsplit_once(") = ") {
                 let (algorithm, listed) = head.split_once(" (")?;
-                return (base_name(listed) == name)
-                    .then(|| Self::with_algorithm(algorithm, hex).ok())?;
+                if base_name(listed) != name {
+                    return None;
+                }
+                return Self::with_algorithm(algorithm, hex).ok();
             }
+
             let (hex, listed) = line.split_once(char::is_whitespace)?;
             let listed = listed.trim_start();
             let listed = listed.strip_prefix('*').unwrap_or(listed);
-            (base_name(listed) == name).then(|| Self::from_hex(hex).ok())?
+            if base_name(listed) != name {
+                return None;
+            }
+            Self::from_hex(hex).ok()
         });
-        let only_line = || lines().next().filter(|_| lines().count() == 1);
-        checksum.or_else(|| Self::from_hex(only_line()?).ok())
+
+        checksum.or_else(|| match lines[..] {
+            [only_line] => Self::from_hex(only_line).ok(),
+            _ => None,
+        })
     }
 
     /// Hashes a file with this checksum's algorithm, and returns lower-case hexadecimal digits.
     /// Blocks.
-    pub fn digest_file(&self, path: &Path) -> io::Result<String> {
+    pub(crate) fn digest_file(&self, path: &Path) -> io::Result<String> {
         let file = open_file(path)?;
         match self.algorithm {
             Algorithm::Md5 => hex_digest::<Md5>(file),
@@ -111,7 +128,7 @@ impl ModuleChecksum {
     }
 
     /// The digest in lower-case digits.
-    pub fn hex(&self) -> &str {
+    pub(crate) fn hex(&self) -> &str {
         &self.hex
     }
 }
@@ -120,6 +137,7 @@ fn hex_digest<D: Digest>(file: impl Read) -> io::Result<String> {
     let mut hasher = D::new();
     ReadBuffer::new(ReadBuffer::DEFAULT_SIZE).hash(file, &mut hasher)?;
     let digits = hasher.finalize();
+
     let nibbles = digits.iter().flat_map(|byte| [byte >> 4, byte & 0xf]);
     Ok(nibbles.filter_map(|nibble| char::from_digit(nibble.into(), 16)).collect())
 }
@@ -148,9 +166,11 @@ mod tests {
             algorithm: Algorithm::Sha1,
             hex: SHA1.to_owned(),
         }));
+
         assert_eq!(digest(SHA1), expected);
         assert_eq!(digest(&format!("SHA1:{}", SHA1.to_uppercase())), expected);
         assert_eq!(digest("file:http://h/s"), Ok(ChecksumSource::File("http://h/s".to_owned())));
+
         assert!(digest("crc32:00").unwrap_err().to_string().contains("not a checksum type"));
         for text in ["abc", "sha1:abc", "sha256:", ""] {
             assert!(
@@ -174,6 +194,7 @@ mod tests {
                 "{sums}"
             );
         }
+
         assert_eq!(ModuleChecksum::from_checksum_file(&format!("{SHA1}  b.zip\n"), "a.zip"), None);
     }
 

@@ -1,4 +1,4 @@
-//! The files behind the hash of a module package, to tell in which of them a copy differs.
+//! The digest of each file of a module package, used to find the files in which a copy differs.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -68,9 +68,9 @@ impl FileList {
         changes
     }
 
-    /// Adds what a copy of `package` for a second use lacks (facts/modules 3.3): the hidden files,
-    /// and the content of symlinks to them. `dir` is the directory of this list. Does nothing if it
-    /// has any of the hidden files. Blocks.
+    /// Adds the entries that the tools leave out when they copy `package` for a second use
+    /// (facts/modules 3.3): hidden files, and the content of symlinks to them. `dir` is the
+    /// directory of this list. Does nothing if the list has any of the hidden files. Blocks.
     pub(crate) fn complete_visible_copy(&mut self, dir: &Path, package: &Self) {
         if package.0.keys().any(|name| is_hidden(name) && self.0.contains_key(name)) {
             return;

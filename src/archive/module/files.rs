@@ -20,6 +20,7 @@ use crate::fs::{DiskError, WalkLimits, walk};
 
 /// Git's own files. They are not part of the module, and differ between equal clones.
 pub(super) const GIT_DIR_NAME: &str = ".git";
+
 /// Why the files of a module cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ModuleFilesError {
@@ -96,12 +97,16 @@ impl ModuleFiles {
             }
             ModuleFilesError::Read { path: error.path, source: error.source }
         };
-        let (mut files, mut bytes, mut markers) = (Vec::new(), 0_u64, RepositoryMarkers::default());
+
+        let mut files = Vec::new();
+        let mut bytes = 0_u64;
+        let mut markers = RepositoryMarkers::default();
         let mut entries =
             walk(root, WalkLimits { entries: limits.entries, ..WalkLimits::default() });
         while let Some(entry) = entries.next().transpose().map_err(read_error)? {
             let dir = entry.path().parent().unwrap_or(root);
             markers.add(dir, &normalize_file_name(&entry.file_name().to_string_lossy()));
+
             if entry.file_name() == GIT_DIR_NAME {
                 entries.exclude(&entry);
             } else if !entry.file_type().is_dir() {
@@ -115,6 +120,7 @@ impl ModuleFiles {
                 files.push(ModuleFile { path: entry.into_path(), kind: metadata.file_type() });
             }
         }
+
         Ok(Self { files, repository: markers.find_repository() })
     }
 }
@@ -181,6 +187,7 @@ mod tests {
         ] {
             assert_eq!(find_embedded_repository(files).as_deref(), Some(expected), "{files:?}");
         }
+
         for files in [
             &["main.tf", ".gitignore", ".github/x", "docs/HEAD"][..],
             &["refs/x", "objects/x", "config", "x/HEAD"],
@@ -196,6 +203,7 @@ mod tests {
             let limits = ModuleLimits { bytes, entries };
             ModuleFiles::list(root.path(), limits).map(|listing| listing.files.len())
         };
+
         assert_eq!(count_files(8, 3).unwrap(), 2);
         for (bytes, entries) in [(7, 3), (8, 2)] {
             let result = count_files(bytes, entries);

@@ -8,6 +8,7 @@ use crate::address::Tool;
 /// The archive formats of module packages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ModuleFormat {
+    /// A `.zip` file.
     Zip,
     /// `tar.gz`, `tgz`
     TarGz,
@@ -19,13 +20,14 @@ pub enum ModuleFormat {
 
 impl ModuleFormat {
     /// The format of a file that starts with these bytes.
-    pub fn from_magic_bytes(start: &[u8]) -> Option<Self> {
+    pub(crate) fn from_magic_bytes(start: &[u8]) -> Option<Self> {
         const MAGIC_BYTES: [(&[u8], ModuleFormat); 4] = [
             (b"PK", ModuleFormat::Zip),
             (b"\x1f\x8b", ModuleFormat::TarGz),
             (b"BZh", ModuleFormat::TarBz2),
             (b"\xfd7zXZ", ModuleFormat::TarXz),
         ];
+
         MAGIC_BYTES
             .into_iter()
             .find(|(magic, _)| start.starts_with(magic))
@@ -43,7 +45,7 @@ pub(crate) enum UrlFormat {
     None,
 }
 
-/// The known extensions. Longer ones precede those that they end with.
+/// The known extensions. The first match wins, so `tar.gz` comes before `gz`.
 const EXTENSIONS: [(&str, UrlFormat); 11] = [
     ("tar.gz", UrlFormat::Archive(ModuleFormat::TarGz)),
     ("tar.bz2", UrlFormat::Archive(ModuleFormat::TarBz2)),
@@ -67,6 +69,7 @@ impl UrlFormat {
         let mut extensions = EXTENSIONS.iter().filter(|(extension, _)| {
             tool == Tool::Terraform || *extension != TERRAFORM_ONLY_EXTENSION
         });
+
         let entry = match archive.filter(|value| !value.is_empty()) {
             // Any value that is not an extension means no archive: `false` and `0`, but also `true`
             // and `ZIP`.
@@ -75,6 +78,7 @@ impl UrlFormat {
                 path.strip_suffix(extension).is_some_and(|before| before.ends_with('.'))
             }),
         };
+
         entry.map_or(Self::None, |(_, format)| *format)
     }
 }

@@ -109,6 +109,7 @@ fn combine_lines(lines: &[HashLine]) -> ModuleHashes {
         };
         ModuleHash { visible: h1(false), all: h1(true) }
     };
+
     ModuleHashes { exact: hash(|line| line.exact), with_lf: hash(|line| line.with_lf) }
 }
 
@@ -123,6 +124,7 @@ pub(crate) fn digest_module(path: &Path) -> Result<Sha256Digest, ModuleHashError
 pub(crate) fn is_visible_copy(copy: &Path, original: &Path) -> Result<bool, ModuleHashError> {
     let mut expected = read_entries(original)?;
     expected.retain(|name, _| !is_hidden(name));
+
     Ok(read_entries(copy)? == expected)
 }
 
@@ -132,9 +134,10 @@ enum DirEntry {
     Link(PathBuf),
 }
 
-/// Follows no link below `path`.
+/// Reads the digests of the files and the targets of the links below `path`, following no link.
 fn read_entries(path: &Path) -> Result<BTreeMap<Vec<u8>, DirEntry>, ModuleHashError> {
     let root = real_path(path).map_err(read_error(path))?;
+
     let mut buffer = ReadBuffer::new(ReadBuffer::DEFAULT_SIZE);
     let mut entries = BTreeMap::new();
     for file in ModuleFiles::list(&root, ModuleLimits::default())?.files {
@@ -147,6 +150,7 @@ fn read_entries(path: &Path) -> Result<BTreeMap<Vec<u8>, DirEntry>, ModuleHashEr
         };
         entries.insert(file_name(&root, &file.path)?, entry);
     }
+
     Ok(entries)
 }
 
@@ -166,13 +170,16 @@ fn read_listed_lines(root: &Path, listing: ModuleFiles) -> Result<Vec<HashLine>,
             }
             PackedFile::Placeholder(text) => hasher.update(text.as_bytes()),
         }
+
         let [exact, with_lf] = hasher.finish();
         lines.push(HashLine { is_hidden: is_hidden(&name), name, exact, with_lf });
     }
+
     Ok(lines)
 }
 
-/// Without links, the package may have names that no archive can have.
+/// Lists the files to hash. Only a package with links goes through [`PackedFiles`], which refuses
+/// names that an archive cannot have.
 fn list_files(
     root: &Path,
     listing: ModuleFiles,
@@ -182,8 +189,11 @@ fn list_files(
         let files = PackedFiles::select(root, ModuleLimits::default(), None)?.0.into_iter();
         return Ok(files.map(|(name, file)| (name.into_bytes(), file)).collect());
     }
-    let named = |path: PathBuf| Ok((file_name(root, &path)?, PackedFile::Content(path)));
-    files.into_iter().map(|file| named(file.path)).collect()
+
+    files
+        .into_iter()
+        .map(|file| Ok((file_name(root, &file.path)?, PackedFile::Content(file.path))))
+        .collect()
 }
 
 fn file_name(root: &Path, path: &Path) -> Result<Vec<u8>, DirectoryHashError> {
@@ -234,6 +244,7 @@ mod tests {
     fn line_endings_matter_only_for_archives() {
         let [unix, windows] = ["a\nb\n", "a\r\nb\r\n"]
             .map(|text| hash_module(package(&[("main.tf", text)]).path()).unwrap());
+
         for (identity, is_same) in [
             (PackageIdentity::Commit("1".repeat(40).parse().unwrap()), true),
             (PackageIdentity::Directory, true),
@@ -252,20 +263,23 @@ mod tests {
             (".git/HEAD", "ref"),
             ("sub/.terraform-docs.yml", ""),
         ]);
+
         assert_eq!(hash(&plain).visible, hash(&checkout).visible);
         assert_ne!(hash(&plain), hash(&checkout));
         assert!(hash(&checkout).matches_copy(&hash(&plain)));
         assert!(!hash(&plain).matches_copy(&hash(&checkout)));
+
         let clone = package(&[("main.tf", "a"), ("sub/x.tf", "b"), (".git/HEAD", "ref")]);
         assert_eq!(hash(&plain), hash(&clone));
     }
 
     #[test]
-    fn a_copy_for_a_second_use_has_the_hash_of_the_first() {
+    fn copy_without_hidden_files_matches_the_original() {
         let first = package(&[("main.tf", "a"), (".git/HEAD", "ref"), ("d/x.sh", "")]);
         symlink("d/x.sh", first.path().join("l")).unwrap();
         symlink("/nowhere", first.path().join("broken")).unwrap();
         let second = tempfile::tempdir().unwrap();
+
         copy_tree(first.path(), &RootedPath::new(second.path()), CopyOptions::VISIBLE).unwrap();
         assert!(hash(&first).matches_copy(&hash(&second)));
     }
@@ -274,6 +288,7 @@ mod tests {
     fn a_symlinked_package_is_hashed_as_its_target() {
         let root = package(&[("there/main.tf", "a")]);
         symlink(root.path().join("there"), root.path().join("link")).unwrap();
+
         let [target, link] =
             ["there", "link"].map(|name| hash_module(&root.path().join(name)).unwrap());
         assert_eq!(target, link);
@@ -282,7 +297,8 @@ mod tests {
     #[test]
     fn a_symlink_counts_as_its_content_only_if_it_never_leaves_the_package() {
         let root = package(&[("m/a", "content"), ("m/d/x", ""), ("m/.git/HEAD", "")]);
-        let (dir, link) = (root.path().join("m"), root.path().join("m/b"));
+        let dir = root.path().join("m");
+        let link = root.path().join("m/b");
         let hash_with_file = |text: &str| {
             fs::write(&link, text).unwrap();
             let hash = hash_module(&dir).unwrap();
@@ -291,6 +307,7 @@ mod tests {
         };
         symlink("..", dir.join("up")).unwrap();
         let absolute = dir.canonicalize().unwrap().join("a");
+
         for (target, is_inside) in [
             ("a", true),
             ("./d/../a", true),
@@ -303,10 +320,13 @@ mod tests {
             (".", false),
             ("b", false),
         ] {
-            let (content, text) = (hash_with_file("content"), hash_with_file(target));
+            let content = hash_with_file("content");
+            let text = hash_with_file(target);
+
             symlink(target, &link).unwrap();
             let linked = hash_module(&dir).unwrap();
             fs::remove_file(&link).unwrap();
+
             assert_eq!(linked == content, is_inside, "{target}");
             assert_ne!(linked, text, "{target}");
         }
@@ -317,6 +337,7 @@ mod tests {
         let root = package(&[("main.tf", "")]);
         symlink("..", root.path().join("above")).unwrap();
         symlink("/dev/zero", root.path().join("endless")).unwrap();
+
         hash_module(root.path()).unwrap();
     }
 
@@ -328,6 +349,7 @@ mod tests {
             result,
             Err(ModuleHashError::File(DirectoryHashError::InvalidName { .. }))
         ));
+
         let root = package(&[("main.tf", "")]);
         let _listener = std::os::unix::net::UnixListener::bind(root.path().join("pipe")).unwrap();
         let result = hash_module(root.path());

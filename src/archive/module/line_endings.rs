@@ -30,6 +30,7 @@ impl TextHasher {
                 with_lf.update(chunk.strip_suffix(b"\r").unwrap_or(chunk));
             }
         }
+
         self.exact.update(bytes);
     }
 
@@ -59,6 +60,7 @@ mod tests {
                 let mut hasher = TextHasher::default();
                 hasher.update(&content.as_bytes()[..split]);
                 hasher.update(&content.as_bytes()[split..]);
+
                 let expected =
                     [content, with_lf].map(|text| Sha256Digest::compute(text.as_bytes()));
                 assert_eq!(hasher.finish(), expected, "{content:?} {split}");

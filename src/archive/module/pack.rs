@@ -4,9 +4,9 @@
 //! The directory may be an untrusted repository. Threats and mitigations:
 //! - *A link to a local file outside*: links are followed only if they never leave the directory;
 //!   others become placeholder files that name their target, and are reported.
-//! - *Links that form circles or expand without end*: a directory is not entered from within
+//! - *Links that form cycles or expand without end*: a directory is not entered from within
 //!   itself, and entries and bytes are limited.
-//! - *Names that would not come back from the archive* (not UTF-8, backslashes, line feeds):
+//! - *Names that would change when they are unpacked* (not UTF-8, backslashes, line feeds):
 //!   refused.
 
 use std::collections::BTreeMap;
@@ -41,15 +41,15 @@ pub(crate) fn pack_module(
     Ok(files.unresolved_links())
 }
 
-/// Decides on a path below the module's directory, given whether it is a directory. No parent in
-/// the path is a link.
+/// Returns whether to pack a path. It receives the path relative to the module's directory, with
+/// links in its parents resolved, and whether the path is a directory.
 type FileFilter<'f> = &'f dyn Fn(&Path, bool) -> bool;
 
 /// The files of an archive, by their names with `/`.
 pub(crate) struct PackedFiles(pub(super) BTreeMap<String, PackedFile>);
 
 impl PackedFiles {
-    /// The files below `dir` that `filter` accepts. A link to any other is not followed. Blocks.
+    /// The files below `dir` that `filter` accepts. Links to other files are not followed. Blocks.
     pub(crate) fn select(
         dir: &Path,
         limits: ModuleLimits,
@@ -90,11 +90,11 @@ impl PackedFiles {
     }
 }
 
-/// What an archive has under a name.
+/// The content of one file in the archive.
 pub(super) enum PackedFile {
     /// The content of this file, to which links inside the package may lead.
     Content(PathBuf),
-    /// The text that replaces a link that leads out of the package, nowhere, or in a circle.
+    /// The text that replaces a link that leaves the package, is broken, or forms a cycle.
     Placeholder(String),
 }
 
@@ -115,6 +115,7 @@ fn add_file<W: Write + Seek>(
     let mut file = open_file(path).map_err(DiskError::wrap("open", path))?;
     let mode = if crate::fs::is_owner_executable(file.get_ref()) { 0o755 } else { 0o644 };
     let size = file.get_ref().metadata().map_err(DiskError::wrap("read", path))?.len();
+
     // Deflate can make a file larger.
     let options = file_options(mode).large_file(size > ZIP64_BYTES_THR / 2);
     archive.start_file(name, options).map_err(write_error)?;
@@ -154,11 +155,11 @@ struct FileCollector<'f> {
     root: PathBuf,
     limits: ModuleLimits,
     bytes: u64,
-    /// Everything visited, once for each link that led there.
+    /// The number of visited entries. An entry counts again for each link that leads to it.
     entries: usize,
     /// By name in the archive, separated by `/`.
     files: BTreeMap<String, PackedFile>,
-    /// The directories below the top down to the current one, with links resolved.
+    /// The directories from below `root` down to the current directory, with links resolved.
     ancestors: Vec<PathBuf>,
 }
 
@@ -179,7 +180,7 @@ impl<'f> FileCollector<'f> {
         })
     }
 
-    /// Collects the files below `dir`, which is the top or the link with the name `prefix`.
+    /// Collects the files below `dir`, which is the module's root or the link named `prefix`.
     fn collect_dir(&mut self, dir: &Path, prefix: &str) -> Result<(), Diagnostic> {
         let base_depth = self.ancestors.len();
         let mut entries = crate::fs::walk(dir, crate::fs::WalkLimits::default());
@@ -199,20 +200,24 @@ impl<'f> FileCollector<'f> {
                 self.collect_dir(entry.path(), &format!("{name}/"))?;
             }
         }
+
         Ok(())
     }
 
     /// Returns whether `path` leads to a directory that has to be entered.
     fn collect_entry(&mut self, path: &Path, name: &str) -> Result<bool, Diagnostic> {
         let link_metadata = path.symlink_metadata().map_err(DiskError::wrap("read", path))?;
+
         self.entries += 1;
         if self.entries > self.limits.entries {
             let message = format!("the module has more than {} files", self.limits.entries);
             return Err(ExitCode::Verification.error(message));
         }
+
         if link_metadata.is_symlink() && !self.may_follow(path) {
             return self.collect_link_target(path, name);
         }
+
         let metadata = path.metadata().map_err(DiskError::wrap("read", path))?;
         if metadata.is_dir() {
             let real = canonicalize(path)?;
@@ -221,14 +226,17 @@ impl<'f> FileCollector<'f> {
                 return Ok(true);
             }
         }
+
         if !metadata.is_file() {
             return self.collect_link_target(path, name);
         }
+
         self.bytes = self.bytes.saturating_add(metadata.len());
         if self.bytes > self.limits.bytes {
             let message = format!("the module has more than {} bytes", self.limits.bytes);
             return Err(ExitCode::Verification.error(message));
         }
+
         self.files.insert(name.to_owned(), PackedFile::Content(path.to_owned()));
         Ok(false)
     }
@@ -255,6 +263,7 @@ impl<'f> FileCollector<'f> {
                 Component::ParentDir => real = real.parent()?.to_owned(),
                 Component::Normal(name) => real.push(name),
             }
+
             if !real.starts_with(&self.root) || self.is_in_git_dir(&real) {
                 return None;
             }
@@ -262,14 +271,16 @@ impl<'f> FileCollector<'f> {
                 real = self.resolve_link(&real)?;
             }
         }
+
         Some(real)
     }
 
-    /// Fails for anything but a link, such as a pipe.
+    /// Adds a placeholder for the link at `path`. Fails for anything but a link, such as a pipe.
     fn collect_link_target(&mut self, path: &Path, name: &str) -> Result<bool, Diagnostic> {
         let target = path.read_link().map_err(DiskError::wrap("read", path))?;
         let target = target.as_os_str().as_encoded_bytes().escape_ascii();
         let text = format!("{PLACEHOLDER_PREFIX}{target}\n");
+
         self.files.insert(name.to_owned(), PackedFile::Placeholder(text));
         Ok(false)
     }
@@ -294,6 +305,7 @@ fn validate_name(name: &str, path: &Path) -> Result<String, Diagnostic> {
             format!("the module has a file `{name}`, whose name is not allowed in an archive");
         return Err(ExitCode::Verification.error(message));
     }
+
     Ok(name.to_owned())
 }
 
@@ -335,11 +347,14 @@ mod tests {
 
     #[test]
     fn the_same_files_make_the_same_archive() {
-        let (first, second) = (module(), module());
+        let first = module();
+        let second = module();
         let mode = fs::Permissions::from_mode(0o600);
         fs::set_permissions(second.path().join("main.tf"), mode).unwrap();
         let bytes = |dir: &Path| fs::read(pack_dir(dir).0.path()).unwrap();
+
         assert_eq!(bytes(first.path()), bytes(second.path()));
+
         fs::write(second.path().join("main.tf"), "# other").unwrap();
         assert_ne!(bytes(first.path()), bytes(second.path()));
     }
@@ -354,6 +369,7 @@ mod tests {
     fn files_round_trip_with_normalized_modes_and_without_dot_git() {
         let (archive, skipped) = pack_dir(module().path());
         assert!(skipped.is_empty());
+
         let dir = unpack_zip(archive.path());
         assert!(!dir.path().join(".git").exists());
         assert_eq!(fs::read(dir.path().join("main.tf")).unwrap(), b"# main");
@@ -373,17 +389,20 @@ mod tests {
         symlink(".git/config", dir.join("config")).unwrap();
         symlink("nowhere", dir.join("broken")).unwrap();
         symlink("..", dir.join("modules/circle")).unwrap();
+
         let (archive, mut skipped) = pack_dir(dir);
         skipped.sort();
         assert_eq!(
             skipped,
             ["also/circle", "also/up", "broken", "config", "evil", "modules/circle", "modules/up",]
         );
+
         let out = unpack_zip(archive.path());
         assert_eq!(fs::read(out.path().join("same.tf")).unwrap(), b"# main");
         assert!(out.path().join("also/x/run.sh").is_file());
         let placeholder = fs::read_to_string(out.path().join("evil")).unwrap();
         assert_eq!(placeholder, "provender: unresolved symbolic link to /etc/passwd\n");
+
         let hash = |dir| crate::archive::hash_module(dir).unwrap();
         assert_eq!(hash(out.path()), hash(dir));
     }
@@ -398,23 +417,27 @@ mod tests {
                 symlink(format!("../d{}", number + 1), dir.join(name)).unwrap();
             }
         }
+
         let limits = ModuleLimits { entries: 1000, ..ModuleLimits::default() };
         let result = pack_module(root.path(), io::sink(), limits);
         assert!(result.unwrap_err().to_string().contains("more than"));
     }
 
     #[test]
-    fn refuses_names_and_sizes_that_no_archive_should_have() {
+    fn refuses_oversized_or_empty_modules_and_invalid_names() {
         let root = module();
         let pack = |limits| {
             let out = tempfile::tempfile().unwrap();
             pack_module(root.path(), &out, limits)
         };
         let limits = |bytes, entries| ModuleLimits { bytes, entries };
+
         assert!(pack(limits(10, 10)).unwrap_err().to_string().contains("more than 10 bytes"));
         assert!(pack(limits(1 << 20, 1)).unwrap_err().to_string().contains("more than 1 files"));
+
         fs::write(root.path().join("a\nb"), "").unwrap();
         assert!(pack(ModuleLimits::default()).unwrap_err().to_string().contains("not allowed"));
+
         let empty = tempfile::tempdir().unwrap();
         let out = tempfile::tempfile().unwrap();
         let result = pack_module(empty.path(), &out, ModuleLimits::default());

@@ -39,6 +39,7 @@ pub(super) fn unpack(
         ModuleFormat::TarXz => Box::new(XzReader::new_mem_limit(file, true, XZ_MEMORY_LIMIT_KIB)),
         ModuleFormat::TarGz | ModuleFormat::Zip => Box::new(MultiGzDecoder::new(file)),
     };
+
     let limit = writer.byte_limit().saturating_mul(2).saturating_add(OVERHEAD);
     let mut unpacker = TarUnpacker { format, writer, extended_header: ExtendedHeader::default() };
     unpacker.unpack(stream.take(limit))
@@ -55,9 +56,14 @@ struct ExtendedHeader {
 impl ExtendedHeader {
     /// Readers disagree about which of two names counts, and about empty ones.
     fn set_name(&mut self, name: Vec<u8>) -> Result<(), ModuleArchiveError> {
-        let is_unambiguous =
-            !name.is_empty() && !name.contains(&0) && self.name.replace(name).is_none();
-        if is_unambiguous { Ok(()) } else { Err(ModuleArchiveError::AmbiguousHeader) }
+        if name.is_empty() || name.contains(&0) {
+            return Err(ModuleArchiveError::AmbiguousHeader);
+        }
+
+        match self.name.replace(name) {
+            None => Ok(()),
+            Some(_) => Err(ModuleArchiveError::AmbiguousHeader),
+        }
     }
 }
 
@@ -72,6 +78,7 @@ impl TarUnpacker<'_, '_> {
         let mut archive = Archive::new(stream);
         let format = self.format;
         let corrupt = |source| ModuleArchiveError::Corrupt { format, source };
+
         let entries = archive.entries().map_err(corrupt)?.raw(true);
         for entry in entries {
             self.writer.count_entry()?;
@@ -88,8 +95,9 @@ impl TarUnpacker<'_, '_> {
         if kind.is_gnu_longname() {
             return self.read_long_name(&mut entry);
         }
+
+        // Refuse oversized entries now, because even skipping an entry decompresses it.
         let is_file = kind.is_file() || kind.is_contiguous();
-        // Such entries would be decompressed for nothing.
         let limit = self.writer.byte_limit();
         if is_file && entry.size() > limit {
             return Err(ModuleArchiveError::TooLarge { limit });
@@ -97,6 +105,7 @@ impl TarUnpacker<'_, '_> {
         if !is_file && entry.size() > MAX_EXTENDED_HEADER_SIZE {
             return Err(ModuleArchiveError::UnsupportedExtendedHeader);
         }
+
         // Some readers apply an extension to a global header, others to the next file.
         if kind.is_pax_global_extensions() && self.extended_header != ExtendedHeader::default() {
             return Err(ModuleArchiveError::AmbiguousHeader);
@@ -105,11 +114,13 @@ impl TarUnpacker<'_, '_> {
         if kind.is_pax_global_extensions() || kind.is_gnu_longlink() {
             return Ok(());
         }
+
         let ExtendedHeader { name, size, .. } = std::mem::take(&mut self.extended_header);
         let name = name.unwrap_or_else(|| entry.path_bytes().into_owned());
         let format = self.format;
         let corrupt = |source| ModuleArchiveError::Corrupt { format, source };
         let mode = entry.header().mode().map_err(corrupt)?;
+
         // In old archives only the name marks a directory.
         let is_old = entry.header().as_old().linkflag == [0];
         let is_dir = kind.is_dir() || (is_old && name.ends_with(b"/"));
@@ -121,6 +132,7 @@ impl TarUnpacker<'_, '_> {
         {
             return Err(ModuleArchiveError::AmbiguousHeader);
         }
+
         if is_dir {
             return self.writer.create_dir(&name);
         }
@@ -138,6 +150,7 @@ impl TarUnpacker<'_, '_> {
         while name.last() == Some(&0) {
             name.pop();
         }
+
         self.extended_header.set_name(name)
     }
 
@@ -147,12 +160,13 @@ impl TarUnpacker<'_, '_> {
         if std::mem::replace(&mut self.extended_header.has_pax, true) {
             return Err(ModuleArchiveError::AmbiguousHeader);
         }
+
         for record in tar::PaxExtensions::new(&bytes) {
             let record = record.map_err(|_| ModuleArchiveError::UnsupportedExtendedHeader)?;
             match record.key_bytes() {
                 b"path" => self.extended_header.set_name(record.value_bytes().to_vec())?,
                 b"size" => {
-                    let size = record.value().ok().and_then(|it| it.parse().ok());
+                    let size = record.value().ok().and_then(|value| value.parse().ok());
                     self.extended_header.size =
                         Some(size.ok_or(ModuleArchiveError::UnsupportedExtendedHeader)?);
                 }
@@ -172,6 +186,7 @@ impl TarUnpacker<'_, '_> {
         if entry.size() > MAX_EXTENDED_HEADER_SIZE {
             return Err(ModuleArchiveError::UnsupportedExtendedHeader);
         }
+
         let mut bytes = Vec::new();
         let format = self.format;
         let result = entry.read_to_end(&mut bytes);
@@ -180,15 +195,17 @@ impl TarUnpacker<'_, '_> {
     }
 }
 
-/// Whether all readers put the same directory before the name in a header. Formats use its field in
-/// different ways, and readers guess.
+/// Whether all readers put the same directory before the name in a header. The tar formats use the
+/// bytes of the `prefix` field in different ways, and readers guess the format.
 fn has_unambiguous_prefix(header: &Header) -> bool {
     /// The `star` format has times after this many bytes.
     const STAR_PREFIX_LEN: usize = 131;
+
     let is_time = |field: &[u8]| {
         let text = String::from_utf8_lossy(field);
         text.trim_matches([' ', '\0']).bytes().all(|byte| matches!(byte, b'0'..=b'7'))
     };
+
     let bytes = header.as_bytes();
     match (header.as_ustar(), header.as_gnu()) {
         (Some(ustar), _) => {

@@ -18,10 +18,12 @@ fn build_tar(entries: &[(&str, tar::EntryType, u32, &[u8])]) -> Vec<u8> {
         header.set_mode(*mode);
         header.set_size(content.len() as u64);
         header.set_cksum();
+
         bytes.extend_from_slice(header.as_bytes());
         bytes.extend_from_slice(content);
         bytes.resize(bytes.len().next_multiple_of(512), 0);
     }
+
     bytes.resize(bytes.len() + 1024, 0);
     bytes
 }
@@ -43,6 +45,7 @@ fn unpack_bytes(
     let dir = tempfile::tempdir().unwrap();
     let archive = dir.path().join("archive");
     std::fs::write(&archive, bytes).unwrap();
+
     let dest = dir.path().join("out");
     std::fs::create_dir(&dest).unwrap();
     unpack_module(&archive, format, &RootedPath::new(&dest), small_limits())?;
@@ -76,10 +79,12 @@ fn only_the_executable_bit_is_taken_from_the_archive() {
     ])
     .unwrap();
     let out = dir.path().join("out");
+
     // The modes that the user's umask gives to new files and directories.
     std::fs::write(dir.path().join("file"), "").unwrap();
     std::fs::create_dir(dir.path().join("directory")).unwrap();
     let [file, directory] = ["file", "directory"].map(|name| mode(&dir.path().join(name)));
+
     for name in ["none", "d/f", "locked/f"] {
         assert_eq!(mode(&out.join(name)), file, "{name}");
     }
@@ -113,9 +118,11 @@ fn dot_git_is_skipped() {
     let mut entries: Vec<_> = names.iter().map(|&name| (name, FILE, 0o644, &b"x"[..])).collect();
     entries.push((".git/", tar::EntryType::Directory, 0o755, b""));
     assert!(matches!(unpack_tar_gz(&entries), Err(ModuleArchiveError::Empty)));
+
     for name in [".gitignore", ".github/x", "x.git/y", "git/y", "git~10"] {
         entries.push((name, FILE, 0o644, b"x"));
     }
+
     let dir = unpack_tar_gz(&entries).unwrap();
     let mut names_on_disk = crate::fs::file_names(&dir.path().join("out")).unwrap();
     names_on_disk.sort();
@@ -130,7 +137,9 @@ fn a_repository_in_a_zip_archive_is_left_out() {
         writer.start_file(name, options).unwrap();
         writer.write_all(name.as_bytes()).unwrap();
     }
+
     let dir = unpack_bytes(&writer.finish().unwrap().into_inner(), ModuleFormat::Zip).unwrap();
+
     let out = dir.path().join("out");
     assert_eq!(crate::fs::file_names(&out).unwrap(), ["main.tf"]);
     assert_eq!(std::fs::read(out.join("main.tf")).unwrap(), b"main.tf");
@@ -138,8 +147,10 @@ fn a_repository_in_a_zip_archive_is_left_out() {
 
 #[test]
 fn parent_directories_count_toward_the_entry_limit() {
-    let names: Vec<String> = (0..4).map(|it| format!("{it}/{}x", "a/".repeat(30))).collect();
+    let names: Vec<String> =
+        (0..4).map(|number| format!("{number}/{}x", "a/".repeat(30))).collect();
     let entries: Vec<_> = names.iter().map(|name| (name.as_str(), FILE, 0o644, &b""[..])).collect();
+
     let error = unpack_tar_gz(&entries).unwrap_err();
     assert!(matches!(error, ModuleArchiveError::TooManyEntries { .. }), "{error}");
     unpack_tar_gz(&entries[..2]).unwrap();
@@ -153,6 +164,7 @@ fn links_become_files_and_nothing_is_written_through_them() {
     let link = dir.path().join("out/l");
     assert!(link.symlink_metadata().unwrap().is_file());
     assert_eq!(std::fs::read(link).unwrap(), b"");
+
     let through =
         unpack_tar_gz(&[("l", tar::EntryType::Symlink, 0o777, b""), ("l/evil", FILE, 0o644, b"x")]);
     assert!(matches!(through, Err(ModuleArchiveError::InvalidName { .. })));
@@ -164,6 +176,7 @@ fn rejects_path_traversal() {
         let error = unpack_tar_gz(&[(name, FILE, 0o644, b"x")]).unwrap_err();
         assert!(matches!(error, ModuleArchiveError::InvalidName { .. }), "{name}: {error}");
     }
+
     let dir = unpack_tar_gz(&[("/abs/f", FILE, 0o644, b"x"), ("a..b", FILE, 0o644, b"x")]).unwrap();
     assert!(dir.path().join("out/abs/f").is_file());
 }
@@ -220,12 +233,15 @@ fn refuses_bombs_of_bytes_entries_and_headers() {
         let error = unpack_tar_gz(&[(name, FILE, 0o644, &zeros)]).unwrap_err();
         assert!(matches!(error, ModuleArchiveError::TooLarge { .. }), "{name}: {error}");
     }
+
     let many = vec![("a", FILE, 0o644, &b""[..]); 101];
     let error = unpack_tar_gz(&many).unwrap_err();
     assert!(matches!(error, ModuleArchiveError::TooManyEntries { .. }), "{error}");
+
     let name = vec![b'a'; 100 << 10];
     let error = unpack_tar_gz(&[("x", tar::EntryType::GNULongName, 0o644, &name)]).unwrap_err();
     assert!(matches!(error, ModuleArchiveError::UnsupportedExtendedHeader), "{error}");
+
     // Contents that are not written are not decompressed either.
     for kind in [GNULongLink, XGlobalHeader, Directory] {
         let error = unpack_tar_gz(&[("x", kind, 0o644, &name)]).unwrap_err();
@@ -242,6 +258,7 @@ fn refuses_extended_headers_that_are_not_supported() {
     let dir =
         unpack_tar_gz(&[("p", pax, 0o644, b"15 path=a/b.tf\n"), ("x", FILE, 0o644, b"x")]).unwrap();
     assert!(dir.path().join("out/a/b.tf").is_file());
+
     for record in [&b"22 GNU.sparse.major=1\n"[..], b"nonsense"] {
         let error =
             unpack_tar_gz(&[("p", pax, 0o644, record), ("x", FILE, 0o644, b"x")]).unwrap_err();
@@ -254,7 +271,9 @@ fn refuses_headers_that_programs_read_in_different_ways() {
     use tar::EntryType::{Directory, GNULongName, Link, Symlink, XGlobalHeader, XHeader};
 
     let extra = |kind, content: &'static [u8]| ("e", kind, 0o644, content);
-    let (path, file) = (extra(XHeader, b"9 path=a\n"), ("x", FILE, 0o644, &b"x"[..]));
+    let path = extra(XHeader, b"9 path=a\n");
+    let file = ("x", FILE, 0o644, &b"x"[..]);
+
     for entries in [
         &[extra(Directory, b"x")][..],
         &[extra(Symlink, b"x")],
@@ -271,6 +290,7 @@ fn refuses_headers_that_programs_read_in_different_ways() {
         let result = unpack_tar_gz(&[entries, &[file]].concat());
         assert!(matches!(result, Err(ModuleArchiveError::AmbiguousHeader)), "{entries:?}");
     }
+
     for (magic, prefix, is_unambiguous) in [
         (b"ustar\x0000", "dir", true),
         (b"ustar  \0", "14000000000", true),
@@ -283,6 +303,7 @@ fn refuses_headers_that_programs_read_in_different_ways() {
         let mut header = tar::Header::from_byte_slice(&bytes[..512]).clone();
         header.set_cksum();
         bytes[..512].copy_from_slice(header.as_bytes());
+
         assert_eq!(
             unpack_bytes(&gzip(&bytes), ModuleFormat::TarGz).is_ok(),
             is_unambiguous,
@@ -295,10 +316,12 @@ fn refuses_headers_that_programs_read_in_different_ways() {
 fn an_archive_without_files_or_of_another_format_is_refused() {
     let empty = unpack_tar_gz(&[("d/", tar::EntryType::Directory, 0o755, b"")]);
     assert!(matches!(empty, Err(ModuleArchiveError::Empty)));
+
     for format in [ModuleFormat::TarGz, ModuleFormat::TarBz2, ModuleFormat::TarXz] {
         let error = unpack_bytes(b"PK\x03\x04 and so on", format).unwrap_err();
         assert!(matches!(error, ModuleArchiveError::Corrupt { .. }), "{error}");
     }
+
     assert!(matches!(
         unpack_bytes(b"no zip", ModuleFormat::Zip),
         Err(ModuleArchiveError::Zip { .. })
@@ -312,7 +335,9 @@ fn links_in_zip_archives_become_files_with_their_targets() {
     writer.start_file("ro.tf", options.unix_permissions(0o400)).unwrap();
     writer.write_all(b"x").unwrap();
     writer.add_symlink("l", "/etc/passwd", options).unwrap();
+
     let dir = unpack_bytes(&writer.finish().unwrap().into_inner(), ModuleFormat::Zip).unwrap();
+
     let link = dir.path().join("out/l");
     assert!(link.symlink_metadata().unwrap().is_file());
     assert_eq!(std::fs::read(link).unwrap(), b"/etc/passwd");

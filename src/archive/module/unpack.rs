@@ -33,11 +33,16 @@ use crate::archive::module::writer::ModuleWriter;
 use crate::archive::module::{tar, zip};
 use crate::fs::RootedPath;
 
-/// Held while an xz stream is read, since each may need so much memory.
+/// Held while an xz stream is read, because each stream may need up to 128 MiB of memory.
 static XZ_LOCK: Mutex<()> = Mutex::new(());
 
 /// Unpacks the archive at `path` into the empty directory `dest`. Blocks, so call it on the
-/// blocking pool. After an error `dest` may contain some of the files.
+/// blocking pool.
+///
+/// # Errors
+///
+/// Fails if the archive is unreadable, corrupt or empty, exceeds `limits` or has an unsafe entry,
+/// or if a write fails. `dest` may then contain some of the files.
 pub fn unpack_module(
     path: &Path,
     format: ModuleFormat,
@@ -45,13 +50,14 @@ pub fn unpack_module(
     limits: ModuleLimits,
 ) -> Result<(), ModuleArchiveError> {
     let mut writer = ModuleWriter::new(dest, limits)?;
-    let lock = || XZ_LOCK.lock();
-    let _guard = (format == ModuleFormat::TarXz).then(lock);
+    let _guard = (format == ModuleFormat::TarXz).then(|| XZ_LOCK.lock());
+
     match format {
         ModuleFormat::Zip => zip::unpack(path, &mut writer)?,
         ModuleFormat::TarGz | ModuleFormat::TarBz2 | ModuleFormat::TarXz => {
             tar::unpack(path, format, &mut writer)?;
         }
     }
+
     writer.finish()
 }

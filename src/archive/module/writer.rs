@@ -72,6 +72,7 @@ impl<'d> ModuleWriter<'d> {
             }
             missing.pop();
         }
+
         Ok(())
     }
 
@@ -87,6 +88,7 @@ impl<'d> ModuleWriter<'d> {
         let Some((path, mut file)) = self.create_file(name, mode)? else {
             return Ok(());
         };
+
         let mut buffer = vec![0; 64 << 10];
         loop {
             let count = match content.read(&mut buffer) {
@@ -98,6 +100,7 @@ impl<'d> ModuleWriter<'d> {
             self.add_bytes(count as u64)?;
             file.write_all(&buffer[..count]).map_err(write_error(&path))?;
         }
+
         Ok(())
     }
 
@@ -114,10 +117,12 @@ impl<'d> ModuleWriter<'d> {
         if path == self.dest {
             return Err(invalid_name(name, UnsafePathReason::Empty));
         }
+
         self.create_dir_all(name, path.parent().unwrap_or(self.dest))?;
-        if path.symlink_metadata().is_ok_and(|it| it.is_file()) {
+        if path.symlink_metadata().is_ok_and(|metadata| metadata.is_file()) {
             fs::remove_file(&path).map_err(write_error(&path))?;
         }
+
         let file = create_new_file(&path, mode & ANY_EXECUTE != 0);
         let file = file.map_err(create_error(name, &path))?;
         self.files += 1;
@@ -145,14 +150,16 @@ impl<'d> ModuleWriter<'d> {
     /// The destination of an entry: the target itself for `./`, and `None` for git's own files.
     fn entry_path(&self, name: &[u8]) -> Result<Option<PathBuf>, ModuleArchiveError> {
         let path = SafePath::from_entry(name).map_err(|problem| invalid_name(name, problem))?;
+
         let text = String::from_utf8_lossy(path.as_bytes());
         if text.split('/').any(|part| part == GIT_DIR_NAME) {
             return Ok(None);
         }
-        // It cannot be left out, because the tools may read it: `git~1:main.tf`.
+        // An alias of `.git` cannot be skipped, because the tools may read it: `git~1:main.tf`.
         if contains_git_dir(&text) {
             return Err(invalid_name(name, "is another name for `.git` on some systems"));
         }
+
         Ok(Some(path.to_path(self.dest)))
     }
 }
@@ -165,7 +172,8 @@ pub(super) fn invalid_name(name: &[u8], problem: impl Display) -> ModuleArchiveE
 fn create_error(name: &[u8], path: &Path) -> impl FnOnce(io::Error) -> ModuleArchiveError {
     use io::ErrorKind::{AlreadyExists, InvalidFilename, IsADirectory, NotADirectory};
 
-    let (name, path) = (name.to_owned(), path.to_owned());
+    let name = name.to_owned();
+    let path = path.to_owned();
     move |source| {
         let kind = source.kind();
         if matches!(kind, AlreadyExists | IsADirectory | NotADirectory) {

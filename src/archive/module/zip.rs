@@ -15,6 +15,7 @@ pub(super) fn unpack(path: &Path, writer: &mut ModuleWriter<'_>) -> Result<(), M
     let archive = ZipReader::open(path)?;
     // Extraction verifies that the archive has exactly the declared size.
     writer.add_bytes(archive.unpacked_size())?;
+
     let mut paths = Vec::with_capacity(archive.entries().len());
     for entry in archive.entries() {
         writer.count_entry()?;
@@ -27,6 +28,7 @@ pub(super) fn unpack(path: &Path, writer: &mut ModuleWriter<'_>) -> Result<(), M
             writer.create_file(&entry.name, entry.mode)?.map(|(path, _)| path)
         });
     }
+
     let mut sink = CreatedFiles { paths: &paths };
     archive.extract(&mut sink)?;
     Ok(())
@@ -44,6 +46,7 @@ impl EntrySink for CreatedFiles<'_> {
         let Some(path) = &self.paths[index] else {
             return Ok(Box::new(io::sink()));
         };
+
         match File::create(path) {
             Ok(file) => Ok(Box::new(file)),
             Err(source) => Err(self.write_error(index, source)),

@@ -1,17 +1,14 @@
 //! `--format` and `--json`. Every report has text and JSON, and some have a third format.
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
-use clap::error::ErrorKind;
-use clap::parser::ValueSource;
-use clap::{Arg, ArgAction, ArgMatches, Command, Error, ValueEnum as _};
+use clap::{Arg, ArgAction, Command, ValueEnum as _};
 
-use crate::cli::args::global::GlobalArgs;
 use crate::cli::output::Format;
 
-const FORMAT: &str = "format";
+pub(super) const FORMAT: &str = "format";
 
 /// Commands whose stdout is a token, a log, a file, or the output of another program.
-const WITHOUT_REPORT: [&str; 5] = ["auth token", "serve", "completions", "man", "exec"];
+pub(super) const WITHOUT_REPORT: [&str; 5] = ["auth token", "serve", "completions", "man", "exec"];
 
 /// Accepts `text`, `json` and `extra`.
 pub(super) fn format_parser(extra: Option<Format>) -> impl TypedValueParser<Value = Format> {
@@ -41,26 +38,5 @@ pub(crate) fn adjust_formats(command: Command, name: &str) -> Command {
             command.arg(option(None).hide(true)).arg(json.hide(true))
         }
         _ => command,
-    }
-}
-
-impl GlobalArgs {
-    /// Applies `--json` to `format`. Fails if they contradict each other, or if the command `name`
-    /// has no JSON. Clap would miss both for an option that stands before the command.
-    pub(crate) fn resolve_format(&mut self, name: &str, matches: &ArgMatches) -> Result<(), Error> {
-        if self.json && self.format != Format::Json {
-            if matches.value_source(FORMAT) == Some(ValueSource::CommandLine) {
-                let message = "`--json` cannot be used with another `--format`";
-                return Err(Error::raw(ErrorKind::ArgumentConflict, message));
-            }
-            self.format = Format::Json;
-        }
-
-        if self.format == Format::Json && WITHOUT_REPORT.contains(&name) {
-            let message = format!("`{name}` has no JSON output");
-            return Err(Error::raw(ErrorKind::ArgumentConflict, message));
-        }
-
-        Ok(())
     }
 }

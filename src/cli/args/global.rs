@@ -1,12 +1,13 @@
 //! Options that all commands share.
 
-use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
-use clap::{Args, ValueEnum};
+use clap::error::ErrorKind;
+use clap::parser::ValueSource;
+use clap::{ArgMatches, Args, Error, ValueEnum};
 
 use crate::address::Tool;
-use crate::cli::args::format::format_parser;
+use crate::cli::args::format::{FORMAT, WITHOUT_REPORT, format_parser};
 use crate::cli::args::shared::SharedArgs;
 use crate::cli::output::Format;
 
@@ -14,15 +15,15 @@ use crate::cli::output::Format;
 #[derive(Debug, Clone, Args)]
 #[command(next_help_heading = "Global options")]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag of its own")]
-pub struct GlobalArgs {
+pub(crate) struct GlobalArgs {
     /// Run as if `provender` was started in DIR (the root module)
     #[arg(short = 'C', long, value_name = "DIR", global = true)]
-    pub chdir: Option<PathBuf>,
+    pub(crate) chdir: Option<PathBuf>,
 
     /// Project file (or `PROVENDER_CONFIG`) [default: `provender.hcl` in `--chdir` or above, up to
     /// the top of the repository]
     #[arg(long, value_name = "FILE", global = true)]
-    pub config: Option<PathBuf>,
+    pub(crate) config: Option<PathBuf>,
 
     /// Tool to act for
     ///
@@ -32,27 +33,27 @@ pub struct GlobalArgs {
     /// `.opentofu-version`, `~/.tofurc`, the program found on `PATH`. If none of them does, it is
     /// `terraform`. Use `-v` to see the reason.
     #[arg(long, value_name = "TOOL", global = true)]
-    pub tool: Option<ToolName>,
+    pub(crate) tool: Option<ToolName>,
 
     /// Do not use the network
     ///
     /// Uses only the lock file, the package cache, installed packages and mirrors on disk. Anything
     /// missing is reported, and the exit code is 12.
     #[arg(long, global = true)]
-    pub offline: bool,
+    pub(crate) offline: bool,
 
     /// Print only errors and requested output, such as the list of `versions`
     #[arg(short, long, global = true, conflicts_with = "verbose")]
-    pub quiet: bool,
+    pub(crate) quiet: bool,
 
     /// Print decisions and requests; use twice to add headers (never secrets)
     #[arg(short, long, global = true, action = clap::ArgAction::Count)]
-    pub verbose: u8,
+    pub(crate) verbose: u8,
 
     /// Format of the result on stdout
     #[arg(long, value_name = "FORMAT", default_value = "text", global = true)]
     #[arg(value_parser = format_parser(None))]
-    pub format: Format,
+    pub(crate) format: Format,
 
     /// Short for `--format json`
     #[arg(long, global = true)]
@@ -60,19 +61,40 @@ pub struct GlobalArgs {
 
     /// When to use colours (see also `NO_COLOR`, `CLICOLOR_FORCE`)
     #[arg(long, value_name = "WHEN", default_value = "auto", global = true)]
-    pub color: ColorChoice,
+    pub(crate) color: ColorChoice,
 
     /// Do not show progress bars
     #[arg(long, global = true)]
-    pub no_progress: bool,
+    pub(crate) no_progress: bool,
 
     /// The options that only some commands have
     #[arg(skip)]
-    pub shared: SharedArgs,
+    pub(crate) shared: SharedArgs,
+}
+
+impl GlobalArgs {
+    /// Applies `--json` to `format`. Fails if they contradict each other, or if the command `name`
+    /// has no JSON. Clap would miss both for an option that stands before the command.
+    pub(crate) fn resolve_format(&mut self, name: &str, matches: &ArgMatches) -> Result<(), Error> {
+        if self.json && self.format != Format::Json {
+            if matches.value_source(FORMAT) == Some(ValueSource::CommandLine) {
+                let message = "`--json` cannot be used with another `--format`";
+                return Err(Error::raw(ErrorKind::ArgumentConflict, message));
+            }
+            self.format = Format::Json;
+        }
+
+        if self.format == Format::Json && WITHOUT_REPORT.contains(&name) {
+            let message = format!("`{name}` has no JSON output");
+            return Err(Error::raw(ErrorKind::ArgumentConflict, message));
+        }
+
+        Ok(())
+    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum ToolName {
+pub(crate) enum ToolName {
     /// Terraform
     Terraform,
     /// OpenTofu
@@ -93,17 +115,11 @@ impl ToolName {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum ColorChoice {
+pub(crate) enum ColorChoice {
     /// When writing to a terminal
     Auto,
     /// Always
     Always,
     /// Never
     Never,
-}
-
-/// Parses a count that must be at least 1, for clap.
-pub(crate) fn parse_positive(text: &str) -> Result<NonZeroUsize, String> {
-    let number = text.parse();
-    number.map_err(|_| "expected a whole number of at least 1".to_owned())
 }

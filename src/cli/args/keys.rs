@@ -5,17 +5,17 @@ use clap::{Args, ValueEnum};
 use crate::signature::ExpiredKeyPolicy;
 
 #[derive(Debug, Clone, Copy, Default, Args)]
-pub struct KeyArgs {
+pub(crate) struct KeyArgs {
     /// How to treat signatures made by expired keys [default: same as the tool]
     ///
     /// `terraform` accepts them. `tofu` accepts them with a warning, or rejects them if
     /// `OPENTOFU_ENFORCE_GPG_EXPIRATION=true` is set.
     #[arg(long, value_name = "WHAT")]
-    pub expired_keys: Option<ExpiredKeysPolicy>,
+    pub(crate) expired_keys: Option<ExpiredKeysPolicy>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum ExpiredKeysPolicy {
+pub(crate) enum ExpiredKeysPolicy {
     /// Accept them
     Accept,
     /// Accept them with a warning

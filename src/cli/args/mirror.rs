@@ -7,18 +7,18 @@ use crate::context::SourceArg;
 
 // For commands that read packages. A mirror replaces registries and all other sources.
 #[derive(Debug, Clone, Default, Args)]
-pub struct SourceArgs {
+pub(crate) struct SourceArgs {
     /// Take providers and modules from this mirror [default: `PROVENDER_MIRROR`, or else `mirror`
     /// in the project file]
     ///
     /// LOCATION is a directory, a bucket such as `s3://BUCKET/PREFIX`, `oci://REGISTRY/PREFIX`, or
     /// an https URL.
     #[arg(long, value_name = "LOCATION", value_parser = NonEmptyStringValueParser::new())]
-    pub mirror: Option<String>,
+    pub(crate) mirror: Option<String>,
 
     /// Ignore a configured mirror (or `PROVENDER_NO_MIRROR=1`)
     #[arg(long, conflicts_with = "mirror")]
-    pub no_mirror: bool,
+    pub(crate) no_mirror: bool,
 }
 
 impl SourceArgs {
@@ -34,5 +34,5 @@ pub(crate) struct MirrorArg {
     ///
     /// LOCATION is a directory, a bucket such as `s3://BUCKET/PREFIX`, or `oci://REGISTRY/PREFIX`.
     #[arg(long, value_name = "LOCATION", value_parser = NonEmptyStringValueParser::new())]
-    pub mirror: Option<String>,
+    pub(crate) mirror: Option<String>,
 }

@@ -5,7 +5,7 @@ use clap::ValueEnum;
 use crate::provider::MissingPlatformPolicy;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum MissingPlatform {
+pub(crate) enum MissingPlatform {
     /// Continue with the other platforms and exit with 12
     Error,
     /// Continue with the other platforms and print a note

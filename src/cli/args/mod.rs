@@ -16,12 +16,12 @@ mod size;
 mod variables;
 
 pub(crate) use format::adjust_formats;
-pub(crate) use global::{ColorChoice, GlobalArgs, ToolName, parse_positive};
+pub(crate) use global::{ColorChoice, GlobalArgs, ToolName};
 pub(crate) use keys::KeyArgs;
 pub(crate) use mirror::{MirrorArg, SourceArgs};
 pub(crate) use missing_platform::MissingPlatform;
 pub(crate) use preview::PreviewArgs;
 pub(crate) use roots::RootArgs;
 pub(crate) use shared::SharedArgs;
-pub(crate) use size::parse_size;
+pub(crate) use size::{parse_positive, parse_size};
 pub(crate) use variables::VariableArgs;

@@ -3,14 +3,14 @@
 use clap::Args;
 
 #[derive(Debug, Clone, Copy, Default, Args)]
-pub struct PreviewArgs {
+pub(crate) struct PreviewArgs {
     /// Show what would change, and change nothing
     #[arg(long)]
-    pub dry_run: bool,
+    pub(crate) dry_run: bool,
 
     /// Like `--dry-run`, but exit with 11 if anything would change
     #[arg(long)]
-    pub check: bool,
+    pub(crate) check: bool,
 }
 
 impl PreviewArgs {

@@ -7,22 +7,22 @@ use clap::Args;
 use crate::address::DirPattern;
 
 #[derive(Debug, Clone, Default, Args)]
-pub struct RootArgs {
+pub(crate) struct RootArgs {
     /// Use all root modules in this directory and below
     ///
     /// A root module is a directory with a lock file, or with configuration that has a `backend` or
     /// `cloud` block or that no module outside of it calls as a local module. Hidden directories
     /// and links to directories are skipped.
     #[arg(short, long)]
-    pub recursive: bool,
+    pub(crate) recursive: bool,
 
     /// Use only the root module in `--chdir`, even if the project file has `recursive = true`
     #[arg(long, overrides_with = "recursive")]
-    pub no_recursive: bool,
+    pub(crate) no_recursive: bool,
 
     /// Use the root module in DIR; repeatable
     #[arg(long, value_name = "DIR")]
-    pub root: Vec<PathBuf>,
+    pub(crate) root: Vec<PathBuf>,
 
     /// With `--recursive`, skip directories that match GLOB, e.g. `examples,modules/*`; repeatable
     /// [default: `exclude` in the project file]
@@ -36,5 +36,5 @@ pub struct RootArgs {
         value_delimiter = ',',
         value_parser = DirPattern::parse
     )]
-    pub exclude: Vec<DirPattern>,
+    pub(crate) exclude: Vec<DirPattern>,
 }

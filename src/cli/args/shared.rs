@@ -1,39 +1,39 @@
-//! Options for downloads and the package cache. A command has only those that act in it.
+//! Options for downloads and the package cache. A command has only the options that affect it.
 
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use clap::{Arg, ArgMatches, Args, Command};
+use clap::{ArgMatches, Args, Command};
 
 use crate::cache::LinkMode;
-use crate::cli::args::global::parse_positive;
+use crate::cli::args::size::parse_positive;
 use crate::http::AllowedHost;
 use crate::settings::parse_duration;
 
 /// An option that the command lacks has its default value.
 #[derive(Debug, Clone, Default, Args)]
 #[command(next_help_heading = "Download and cache options")]
-pub struct SharedArgs {
+pub(crate) struct SharedArgs {
     /// Only choose releases that are at least this old, e.g. `7d` or `12h` (or `PROVENDER_MIN_AGE`)
     ///
     /// Replaces `min_age` of the project file, but not that of its `provider` and `module` blocks.
     /// Versions in lock files may have any age.
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
-    pub min_age: Option<Duration>,
+    pub(crate) min_age: Option<Duration>,
 
     /// Number of packages to download or check at the same time [default: 24]
     #[arg(short, long, value_name = "N", value_parser = parse_positive)]
-    pub jobs: Option<NonZeroUsize>,
+    pub(crate) jobs: Option<NonZeroUsize>,
 
     /// Directory of the package cache (or `PROVENDER_CACHE_DIR`) [default: `provender` in the
     /// user's cache directory]
     #[arg(long, value_name = "DIR")]
-    pub cache_dir: Option<PathBuf>,
+    pub(crate) cache_dir: Option<PathBuf>,
 
     /// Do not read or write the package cache
     #[arg(long, conflicts_with = "cache_dir")]
-    pub no_cache: bool,
+    pub(crate) no_cache: bool,
 
     /// How to install providers from the cache (or `PROVENDER_LINK_MODE`) [default: auto]
     ///
@@ -41,21 +41,21 @@ pub struct SharedArgs {
     /// makes hard links. Both link only providers whose `h1:` hash is in the lock file, and copy
     /// across file systems. `copy` shares no file with anything, and replaces existing links.
     #[arg(long, value_name = "MODE")]
-    pub link_mode: Option<LinkMode>,
+    pub(crate) link_mode: Option<LinkMode>,
 
     /// Trust these CA certificates in addition to the system's; repeatable
     ///
     /// To replace the system's certificates, set `SSL_CERT_FILE` and `SSL_CERT_DIR`.
     #[arg(long, value_name = "PEM")]
-    pub ca_file: Vec<PathBuf>,
+    pub(crate) ca_file: Vec<PathBuf>,
 
     /// Client certificate for servers that ask for one; needs `--client-key`
     #[arg(long, value_name = "PEM", requires = "client_key")]
-    pub client_cert: Option<PathBuf>,
+    pub(crate) client_cert: Option<PathBuf>,
 
     /// Private key of `--client-cert`, unencrypted
     #[arg(long, value_name = "PEM", requires = "client_cert")]
-    pub client_key: Option<PathBuf>,
+    pub(crate) client_key: Option<PathBuf>,
 
     /// Use your credentials and network for HOST or HOST/PATH, even if others link to it; repeatable
     ///
@@ -63,7 +63,7 @@ pub struct SharedArgs {
     /// downloaded modules without your credentials, and only on the public network. Allow your
     /// organisation on a shared server with its path, as in `github.com/acme`.
     #[arg(long, value_name = "HOST[/PATH]")]
-    pub allow_host: Vec<AllowedHost>,
+    pub(crate) allow_host: Vec<AllowedHost>,
 
     /// Accept archives with unusual file names (or `PROVENDER_TRUST_FILENAMES=1`)
     ///
@@ -71,10 +71,10 @@ pub struct SharedArgs {
     /// version and platform of the package, so that a registry cannot pass off an old release as a
     /// new version.
     #[arg(long)]
-    pub trust_filenames: bool,
+    pub(crate) trust_filenames: bool,
 }
 
-/// Fields of [`SharedArgs`] that a command has together.
+/// Names of [`SharedArgs`] fields that are added to a command together.
 type Group = &'static [&'static str];
 
 const TLS: Group = &["ca_file", "client_cert", "client_key"];
@@ -114,12 +114,13 @@ impl SharedArgs {
         Self::augment_args(Command::new("shared"))
     }
 
-    /// Adds the options that act in the command `name`.
+    /// Adds the options that affect the command `name`.
     pub(crate) fn add_to_command(command: Command, name: &str, definitions: &Command) -> Command {
         let ids = groups(name).concat();
-        let acts = |option: &&Arg| ids.contains(&option.get_id().as_str());
+        let options =
+            definitions.get_arguments().filter(|option| ids.contains(&option.get_id().as_str()));
 
-        command.args(definitions.get_arguments().filter(acts))
+        command.args(options)
     }
 
     /// Reads the matches of the innermost command. The derived parser needs all options to exist.

@@ -1,4 +1,6 @@
-//! Sizes on the command line.
+//! Sizes and counts on the command line.
+
+use std::num::NonZeroUsize;
 
 /// Parses `17B`, `500M` or `5 GiB`. Units are powers of 1024, with or without `iB` or `B`. Only `0`
 /// needs no unit.
@@ -22,6 +24,11 @@ pub(crate) fn parse_size(text: &str) -> Result<u64, String> {
     number.checked_mul(factor).ok_or_else(invalid)
 }
 
+/// Parses a count that must be at least 1, for clap.
+pub(crate) fn parse_positive(text: &str) -> Result<NonZeroUsize, String> {
+    text.parse().map_err(|_| "expected a whole number of at least 1".to_owned())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -38,6 +45,7 @@ mod tests {
         ] {
             assert_eq!(parse_size(text), Ok(size), "{text}");
         }
+
         for text in ["", "1024", "5i", "GiB", "-1", "1.5G", "5X", "99999999999T", "1 000"] {
             assert!(parse_size(text).is_err(), "{text}");
         }

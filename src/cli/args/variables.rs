@@ -10,12 +10,12 @@ const ALLOW_ENV: &str = "allow_env";
 
 /// `--var`, `--var-file` and `--allow-env`.
 #[derive(Debug, Clone, Default)]
-pub struct VariableArgs {
+pub(crate) struct VariableArgs {
     /// The values, in the order of the command line. Later ones take precedence. Paths are relative
     /// to `--chdir`.
-    pub variables: Vec<VariableArg>,
+    pub(crate) variables: Vec<VariableArg>,
     /// The environment variables that module sources and Terragrunt units may read.
-    pub allowed_env: Vec<String>,
+    pub(crate) allowed_env: Vec<String>,
 }
 
 impl Args for VariableArgs {
@@ -28,12 +28,14 @@ impl Args for VariableArgs {
                 VariableArg::parse(text).ok_or_else(|| "expected NAME=VALUE".to_owned())
             })
             .help("Set a variable that is used in module sources; repeatable");
+
         let file = Arg::new(FILE)
             .long("var-file")
             .value_name("FILE")
             .action(ArgAction::Append)
             .value_parser(value_parser!(std::path::PathBuf))
             .help("File with values of variables, like `terraform.tfvars`; repeatable");
+
         let allow_env = Arg::new(ALLOW_ENV)
             .long("allow-env")
             .value_name("NAME")
@@ -42,6 +44,7 @@ impl Args for VariableArgs {
             .help(
                 "Let module sources and Terragrunt units use this environment variable; repeatable, and adds to `PROVENDER_ALLOW_ENV`",
             );
+
         command.arg(value).arg(file).arg(allow_env)
     }
 
@@ -55,11 +58,14 @@ impl FromArgMatches for VariableArgs {
         let values = matches.get_many::<VariableArg>(VALUE).unwrap_or_default();
         let files = matches.get_many::<std::path::PathBuf>(FILE).unwrap_or_default();
         let files = files.map(|file| VariableArg::File(file.clone()));
+
+        // Restore the order in which `--var` and `--var-file` appear on the command line.
         let indices = |name| matches.indices_of(name).into_iter().flatten();
         let mut variables: Vec<(usize, VariableArg)> =
             indices(VALUE).zip(values.cloned()).collect();
         variables.extend(indices(FILE).zip(files));
         variables.sort_by_key(|(index, _)| *index);
+
         Ok(Self {
             variables: variables.into_iter().map(|(_, variable)| variable).collect(),
             allowed_env: matches

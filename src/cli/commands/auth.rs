@@ -12,14 +12,14 @@ use crate::diagnostic::Diagnostic;
 use crate::login::{auth_status, auth_token, install_as_helper};
 
 #[derive(Debug, Args)]
-pub struct AuthArgs {
+pub(crate) struct AuthArgs {
     /// Subcommand to run
     #[command(subcommand)]
-    pub command: AuthCommand,
+    pub(crate) command: AuthCommand,
 }
 
 #[derive(Debug, Subcommand)]
-pub enum AuthCommand {
+pub(crate) enum AuthCommand {
     /// Same as `provender login`
     #[command(hide = true)]
     Login(LoginArgs),

@@ -14,14 +14,14 @@ use crate::report::WriteMode;
 use crate::settings::parse_duration;
 
 #[derive(Debug, Args)]
-pub struct CacheArgs {
+pub(crate) struct CacheArgs {
     /// Subcommand to run
     #[command(subcommand)]
-    pub command: CacheCommand,
+    pub(crate) command: CacheCommand,
 }
 
 #[derive(Debug, Subcommand)]
-pub enum CacheCommand {
+pub(crate) enum CacheCommand {
     /// Show what the package cache contains, its location and its size
     Info,
     /// Check every file in the package cache for damage
@@ -40,14 +40,14 @@ pub enum CacheCommand {
 #[derive(Debug, Args)]
 #[command(mut_arg("dry_run", |arg| arg.help("Print what would be deleted, without deleting it")))]
 #[command(mut_arg("check", |arg| arg.help("Like `--dry-run`, but exit with 11 if a package would be deleted")))]
-pub struct CacheGcArgs {
+pub(crate) struct CacheGcArgs {
     /// Delete the least recently used packages until the cache is at most SIZE, e.g. `5GiB`
     #[arg(long, value_name = "SIZE", value_parser = parse_size)]
-    pub max_size: Option<u64>,
+    pub(crate) max_size: Option<u64>,
 
     /// Delete packages that were not used for this long, e.g. `30d` or `2h`
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
-    pub unused_for: Option<Duration>,
+    pub(crate) unused_for: Option<Duration>,
 
     #[command(flatten)]
     preview: PreviewArgs,

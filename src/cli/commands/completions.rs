@@ -6,10 +6,10 @@ use clap_complete::Shell;
 use crate::cli::session::Session;
 
 #[derive(Debug, Args)]
-pub struct CompletionsArgs {
+pub(crate) struct CompletionsArgs {
     /// Shell to print the script for
     #[arg(value_name = "SHELL")]
-    pub shell: Shell,
+    pub(crate) shell: Shell,
 }
 
 impl CompletionsArgs {

@@ -11,11 +11,11 @@ use crate::diagnostic::Diagnostic;
 use crate::project::{ExecRequest, ShimFiles, create_shims, exec};
 
 #[derive(Debug, Args)]
-pub struct ExecArgs {
+pub(crate) struct ExecArgs {
     /// The command and its arguments, e.g. `terragrunt run --all plan`
     #[arg(value_name = "COMMAND", trailing_var_arg = true, required_unless_present = "shims")]
     #[arg(value_hint = ValueHint::CommandWithArguments)]
-    pub command: Vec<OsString>,
+    pub(crate) command: Vec<OsString>,
 
     /// Write the shims into DIR instead, for programs that take a path, e.g. `TG_TF_PATH`
     ///
@@ -23,21 +23,21 @@ pub struct ExecArgs {
     /// and the environment.
     #[arg(long, value_name = "DIR")]
     #[arg(conflicts_with_all = ["command", "mirror", "no_mirror", "expired_keys"])]
-    pub shims: Option<PathBuf>,
+    pub(crate) shims: Option<PathBuf>,
 
     /// The mirror to read
     #[command(flatten)]
-    pub source: SourceArgs,
+    pub(crate) source: SourceArgs,
 
     /// How to treat signing keys
     #[command(flatten)]
-    pub keys: KeyArgs,
+    pub(crate) expiry: KeyArgs,
 }
 
 impl ExecArgs {
     pub(crate) fn options(&self) -> CommandOptions<'_> {
         CommandOptions {
-            keys: self.keys,
+            expiry: self.expiry,
             source: self.source.source(),
             ..CommandOptions::default()
         }

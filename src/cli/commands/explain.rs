@@ -9,18 +9,18 @@ use crate::diagnostic::Diagnostic;
 use crate::project::{ExplainReport, explain_provider};
 
 #[derive(Debug, Args)]
-pub struct ExplainArgs {
+pub(crate) struct ExplainArgs {
     /// Provider address: `[HOST/]NAMESPACE/TYPE[@CONSTRAINT]`
     #[arg(value_name = "ADDRESS")]
-    pub address: String,
+    pub(crate) address: String,
 
     /// Platform, e.g. `linux_amd64` [default: the current one]
     #[arg(long, value_name = "OS_ARCH")]
-    pub platform: Option<String>,
+    pub(crate) platform: Option<String>,
 
     /// The mirror to read
     #[command(flatten)]
-    pub source: SourceArgs,
+    pub(crate) source: SourceArgs,
 }
 
 impl ExplainArgs {

@@ -17,27 +17,27 @@ use crate::provider::LockMode;
 
 #[derive(Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
-pub struct InstallArgs {
+pub(crate) struct InstallArgs {
     /// Providers to install into a filesystem mirror directory,
     /// `[HOST/]NAMESPACE/TYPE[@CONSTRAINT]`, or one module,
     /// `[HOST/]NAMESPACE/NAME/SYSTEM[//SUBDIR][@CONSTRAINT]`
     #[arg(value_name = "ADDRESS", conflicts_with_all = ["recursive", "root"])]
-    pub addresses: Vec<String>,
+    pub(crate) addresses: Vec<String>,
 
     /// Target directory; required with addresses
     #[arg(long, value_name = "DIR", requires = "addresses")]
-    pub dir: Option<PathBuf>,
+    pub(crate) dir: Option<PathBuf>,
 
     /// Platform, e.g. `linux_amd64`; with addresses also several, separated by commas [default: the
     /// current one]
     #[arg(long, value_name = "OS_ARCH", value_delimiter = ',')]
-    pub platform: Vec<String>,
+    pub(crate) platform: Vec<String>,
 
     /// Select the newest versions that the constraints allow, instead of the locked ones
     ///
     /// Modules in the module lock keep their versions; `lock --upgrade` upgrades those.
     #[arg(long, conflicts_with_all = ["locked", "addresses"])]
-    pub upgrade: bool,
+    pub(crate) upgrade: bool,
 
     /// Fail if the lock file would change (exit code 11)
     ///
@@ -45,37 +45,37 @@ pub struct InstallArgs {
     /// Also fails if a module call is missing from the module lock, which `lock` writes. Modules
     /// that differ from the module lock are always refused (exit code 10).
     #[arg(long, conflicts_with = "addresses")]
-    pub locked: bool,
+    pub(crate) locked: bool,
 
     /// Which root modules to find
     #[command(flatten)]
-    pub roots: RootArgs,
+    pub(crate) roots: RootArgs,
 
     /// Install only providers, using the modules that are already installed
     #[arg(long, conflicts_with_all = ["modules_only", "addresses"])]
-    pub providers_only: bool,
+    pub(crate) providers_only: bool,
 
     /// Install only modules, leaving providers and their lock file alone
     #[arg(long, conflicts_with = "addresses")]
-    pub modules_only: bool,
+    pub(crate) modules_only: bool,
 
     /// The mirror to read
     #[command(flatten)]
-    pub source: SourceArgs,
+    pub(crate) source: SourceArgs,
 
     /// How to treat signing keys
     #[command(flatten)]
-    pub keys: KeyArgs,
+    pub(crate) expiry: KeyArgs,
 
     /// Values of variables in module sources
     #[command(flatten)]
-    pub variables: VariableArgs,
+    pub(crate) variables: VariableArgs,
 }
 
 impl InstallArgs {
     pub(crate) fn options(&self) -> CommandOptions<'_> {
         CommandOptions {
-            keys: self.keys,
+            expiry: self.expiry,
             source: self.source.source(),
             ..CommandOptions::for_roots(&self.roots, &self.variables)
                 .recursive_unless(!self.addresses.is_empty())
@@ -101,6 +101,7 @@ impl InstallArgs {
         let requested = parse_platforms(&self.platform)?;
         let count = requested.len();
         let mut requested = requested.into_iter();
+
         match (requested.next(), requested.next()) {
             (Some(platform), None) => Ok(platform),
             (Some(_) | None, _) => Err(ExitCode::Usage
@@ -129,7 +130,9 @@ impl InstallArgs {
         if let Some(dir) = &self.dir {
             return Ok(dir);
         }
+
         reject_directories(session, &self.addresses)?;
+
         Err(ExitCode::Usage
             .error(format!("`install {}` needs a target directory", self.addresses.join(" ")))
             .hint(hint!("add `--dir DIR`").and(hint!(

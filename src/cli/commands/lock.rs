@@ -11,11 +11,11 @@ use crate::report::WriteMode;
 #[derive(Debug, Args)]
 #[command(mut_arg("check", |arg| arg.help("Write nothing, and exit with 11 if a lock file would change")))]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
-pub struct LockArgs {
+pub(crate) struct LockArgs {
     /// Lock only these providers, `[HOST/]NAMESPACE/TYPE`; with `--upgrade`, also modules,
     /// `[HOST/]NAMESPACE/NAME/SYSTEM`, or module calls, e.g. `module.vpc`
     #[arg(value_name = "ADDRESS")]
-    pub addresses: Vec<String>,
+    pub(crate) addresses: Vec<String>,
 
     /// Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: those of the project file,
     /// or else the current one]
@@ -23,57 +23,57 @@ pub struct LockArgs {
     /// Other platforms stay locked. With `--upgrade`, they are locked for the new version, too.
     /// Old packages may be downloaded to learn these platforms.
     #[arg(long, value_name = "OS_ARCH", value_delimiter = ',')]
-    pub platform: Vec<String>,
+    pub(crate) platform: Vec<String>,
 
     /// Select the newest versions that the constraints allow, instead of the locked ones
     #[arg(long)]
-    pub upgrade: bool,
+    pub(crate) upgrade: bool,
 
     /// Remove unused providers, even if a backend's state or another workspace may need them
     #[arg(long, conflicts_with_all = ["addresses", "modules_only"])]
-    pub prune: bool,
+    pub(crate) prune: bool,
 
     /// Set for `providers lock`, which follows the rules of the tools' command
     #[arg(long, hide = true, conflicts_with = "prune")]
-    pub like_tool: bool,
+    pub(crate) like_tool: bool,
 
     /// Whether to write
     #[command(flatten)]
-    pub preview: PreviewArgs,
+    pub(crate) preview: PreviewArgs,
 
     /// Which root modules to find
     #[command(flatten)]
-    pub roots: RootArgs,
+    pub(crate) roots: RootArgs,
 
     /// What to do if a version is not published for a platform
     #[arg(long, value_name = "WHAT", default_value = "error")]
-    pub missing_platform: MissingPlatform,
+    pub(crate) missing_platform: MissingPlatform,
 
     /// Lock only providers, using the modules that are already installed
     #[arg(long, conflicts_with = "modules_only")]
-    pub providers_only: bool,
+    pub(crate) providers_only: bool,
 
     /// Lock only modules, leaving the providers' lock file alone
     #[arg(long, conflicts_with = "addresses")]
-    pub modules_only: bool,
+    pub(crate) modules_only: bool,
 
     /// The mirror to read
     #[command(flatten)]
-    pub source: SourceArgs,
+    pub(crate) source: SourceArgs,
 
     /// How to treat signing keys
     #[command(flatten)]
-    pub keys: KeyArgs,
+    pub(crate) expiry: KeyArgs,
 
     /// Values of variables in module sources
     #[command(flatten)]
-    pub variables: VariableArgs,
+    pub(crate) variables: VariableArgs,
 }
 
 impl LockArgs {
     pub(crate) fn options(&self) -> CommandOptions<'_> {
         CommandOptions {
-            keys: self.keys,
+            expiry: self.expiry,
             platforms: &self.platform,
             source: self.source.source(),
             ..CommandOptions::for_roots(&self.roots, &self.variables)

@@ -13,25 +13,25 @@ use crate::login::{BrowserMode, LoginOutcome, LoginRequest, TokenSource, log_in}
 use crate::settings::parse_duration;
 
 #[derive(Debug, Args)]
-pub struct LoginArgs {
+pub(crate) struct LoginArgs {
     /// Host to log in to, e.g. `app.terraform.io` or `registry.example.com:8443`
     #[arg(value_name = "HOST", value_parser = parse_host)]
-    pub host: Hostname,
+    pub(crate) host: Hostname,
 
     /// Print the login URL instead of opening a browser
     ///
     /// For machines without a browser: open the URL on another machine, then paste the URL that the
     /// browser ends up at.
     #[arg(long)]
-    pub no_browser: bool,
+    pub(crate) no_browser: bool,
 
     /// Read a token from the first line of standard input
     #[arg(long, conflicts_with_all = ["no_browser", "timeout"])]
-    pub token_stdin: bool,
+    pub(crate) token_stdin: bool,
 
     /// How long to wait for the browser, e.g. `90s`
     #[arg(long, value_name = "DURATION", value_parser = parse_timeout, default_value = "5m")]
-    pub timeout: Duration,
+    pub(crate) timeout: Duration,
 }
 
 pub(crate) fn parse_host(text: &str) -> Result<Hostname, String> {
@@ -44,6 +44,7 @@ fn parse_timeout(text: &str) -> Result<Duration, String> {
     if timeout.is_zero() {
         return Err("expected at least `1s`".to_owned());
     }
+
     Ok(timeout)
 }
 

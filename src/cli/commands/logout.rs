@@ -9,10 +9,10 @@ use crate::diagnostic::Diagnostic;
 use crate::login::{LogoutOutcome, log_out};
 
 #[derive(Debug, Args)]
-pub struct LogoutArgs {
+pub(crate) struct LogoutArgs {
     /// Host whose token to remove
     #[arg(value_name = "HOST", value_parser = parse_host)]
-    pub host: Hostname,
+    pub(crate) host: Hostname,
 }
 
 impl LogoutArgs {

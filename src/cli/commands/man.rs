@@ -15,22 +15,25 @@ use crate::fs;
 use crate::fs::RootedPath;
 
 #[derive(Debug, Args)]
-pub struct ManArgs {
+pub(crate) struct ManArgs {
     /// Write all pages into this directory, instead of printing the main page
     #[arg(value_name = "DIR")]
-    pub dir: Option<PathBuf>,
+    pub(crate) dir: Option<PathBuf>,
 }
 
 /// A manual page and the name of its file.
 #[derive(Debug)]
 pub struct ManPage {
+    /// The file name, e.g. `provender-install.1`.
     pub name: String,
+    /// The roff source.
     pub text: String,
 }
 
 impl ManArgs {
     pub(crate) fn run(&self, session: &Session<'_>, cli: Command) -> Result<(), Diagnostic> {
         let pages = man_pages(cli).map_err(|error| stdout_error(&error))?;
+
         match &self.dir {
             Some(dir) => {
                 let dir = RootedPath::new(session.resolve_path(dir));
@@ -40,17 +43,24 @@ impl ManArgs {
             }
             None => pages.iter().take(1).for_each(|page| session.printer.document(&page.text)),
         }
+
         Ok(())
     }
 }
 
 /// Renders the pages of `command` and its visible subcommands as roff, the main page first.
+///
+/// # Errors
+///
+/// Passes on errors of the roff renderer.
 pub fn man_pages(mut command: Command) -> io::Result<Vec<ManPage>> {
     command.build();
+
     let page = |command: &Command, name: Option<&str>| {
         let suffix = name.map(|name| format!("-{name}")).unwrap_or_default();
         Ok(ManPage { name: format!("provender{suffix}.1"), text: render_page(command, name)? })
     };
+
     let mut pages = vec![page(&command, None)];
     for subcommand in visible_subcommands(&command) {
         pages.push(page(subcommand, Some(subcommand.get_name())));
@@ -59,26 +69,29 @@ pub fn man_pages(mut command: Command) -> io::Result<Vec<ManPage>> {
             pages.push(page(nested, Some(&name)));
         }
     }
+
     pages.into_iter().collect()
 }
 
 /// The commands that users see, without `help`.
 pub fn visible_subcommands(command: &Command) -> impl Iterator<Item = &Command> {
-    let is_visible =
-        |subcommand: &&Command| !subcommand.is_hide_set() && subcommand.get_name() != "help";
-    command.get_subcommands().filter(is_visible)
+    command
+        .get_subcommands()
+        .filter(|subcommand| !subcommand.is_hide_set() && subcommand.get_name() != "help")
 }
 
 /// The page of a built `command`: the program itself, or the subcommand `name`.
 fn render_page(command: &Command, name: Option<&str>) -> io::Result<String> {
     let source = format!("provender {}", env!("CARGO_PKG_VERSION"));
     let man = Man::new(command.clone()).source(source);
+
     let mut page = Vec::new();
     man.render_title(&mut page)?;
     man.render_name_section(&mut page)?;
     write_roff(&mut page, |roff| append_synopsis(roff, command))?;
     man.render_description_section(&mut page)?;
     man.render_options_section(&mut page)?;
+
     if command.has_subcommands() {
         write_roff(&mut page, |roff| append_section(roff, &commands_section(command, name)))?;
     }
@@ -86,6 +99,7 @@ fn render_page(command: &Command, name: Option<&str>) -> io::Result<String> {
         write_roff(&mut page, |roff| append_section(roff, &section))?;
     }
     write_roff(&mut page, |roff| append_see_also(roff, command, name))?;
+
     Ok(dedup_preamble(&String::from_utf8_lossy(&page)))
 }
 
@@ -100,6 +114,7 @@ fn append_section(roff: &mut Roff, section: &Section) {
     if !section.introduction.is_empty() {
         roff.text([roman(&section.introduction)]);
     }
+
     for (term, meaning) in &section.entries {
         roff.control("TP", []);
         roff.text([bold(term)]);
@@ -114,6 +129,7 @@ fn commands_section(command: &Command, name: Option<&str>) -> Section {
         let about = subcommand.get_about().map(ToString::to_string);
         (format!("provender-{prefix}{}(1)", subcommand.get_name()), about.unwrap_or_default())
     };
+
     Section {
         title: "COMMANDS",
         introduction: String::new(),
@@ -128,6 +144,7 @@ fn append_see_also(roff: &mut Roff, command: &Command, name: Option<&str>) {
             .map(|subcommand| format!("provender-{}(1)", subcommand.get_name()))
             .collect(),
     };
+
     roff.control("SH", ["SEE ALSO"]);
     roff.text([roman(pages.join(", "))]);
 }
@@ -145,17 +162,19 @@ fn with_bold_literals(line: &str) -> String {
     if line.starts_with('.') || pieces.len().is_multiple_of(2) {
         return line.to_owned();
     }
-    let bold = |(at, piece): (usize, &&str)| {
-        if at % 2 == 1 { format!("\\fB{piece}\\fR") } else { (*piece).to_owned() }
+
+    let bold = |(index, piece): (usize, &&str)| {
+        if index % 2 == 1 { format!("\\fB{piece}\\fR") } else { (*piece).to_owned() }
     };
     pieces.iter().enumerate().map(bold).collect()
 }
 
-/// Each rendered part begins with the same definitions; the first suffices.
+/// Removes repeats of the roff preamble, which each rendered section begins with.
 fn dedup_preamble(page: &str) -> String {
     let mut lines = page.lines();
     let preamble: Vec<&str> = lines.by_ref().take_while(|line| !line.starts_with(".TH")).collect();
     let rest = page.lines().skip(preamble.len()).filter(|line| !preamble.contains(line));
+
     let lines: Vec<String> = preamble.iter().copied().chain(rest).map(with_bold_literals).collect();
     format!("{}\n", lines.join("\n"))
 }

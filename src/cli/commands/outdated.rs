@@ -8,38 +8,38 @@ use crate::diagnostic::Diagnostic;
 use crate::project::{OutdatedOptions, OutdatedReport, outdated};
 
 #[derive(Debug, Args)]
-pub struct OutdatedArgs {
+pub(crate) struct OutdatedArgs {
     /// Show only these providers, modules, repositories or calls, e.g. `hashicorp/aws` or `module.vpc`
     #[arg(value_name = "ADDRESS")]
-    pub addresses: Vec<String>,
+    pub(crate) addresses: Vec<String>,
 
     /// Exit with 11 if the constraints allow a newer version, or if a locked branch has moved
     ///
     /// Without a lock entry, the installed version is compared. What is neither locked nor
     /// installed is not outdated, because installing it selects the newest allowed version.
     #[arg(long)]
-    pub check: bool,
+    pub(crate) check: bool,
 
     /// Also list what is up to date or cannot be checked
     #[arg(long)]
-    pub all: bool,
+    pub(crate) all: bool,
 
     /// Platforms that a new version needs, e.g. `linux_amd64,darwin_arm64`; repeatable [default: as
     /// for `lock`]
     #[arg(long, value_name = "OS_ARCH", value_delimiter = ',')]
-    pub platform: Vec<String>,
+    pub(crate) platform: Vec<String>,
 
     /// Which root modules to find
     #[command(flatten)]
-    pub roots: RootArgs,
+    pub(crate) roots: RootArgs,
 
     /// The mirror to read
     #[command(flatten)]
-    pub source: SourceArgs,
+    pub(crate) source: SourceArgs,
 
     /// Values of variables in module sources
     #[command(flatten)]
-    pub variables: VariableArgs,
+    pub(crate) variables: VariableArgs,
 }
 
 impl OutdatedArgs {

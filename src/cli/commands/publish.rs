@@ -12,7 +12,7 @@ use crate::mirror::trust::NewKeyPolicy;
 use crate::report::WriteMode;
 
 #[derive(Debug, Args)]
-pub struct PublishArgs {
+pub(crate) struct PublishArgs {
     /// Module `HOST/NAMESPACE/NAME/SYSTEM@VERSION` or provider `HOST/NAMESPACE/TYPE@VERSION`
     #[arg(value_name = "ADDRESS")]
     release: String,

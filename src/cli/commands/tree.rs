@@ -8,28 +8,28 @@ use crate::diagnostic::Diagnostic;
 use crate::project::{TreeReport, TreeRequest, tree};
 
 #[derive(Debug, Args)]
-pub struct TreeArgs {
+pub(crate) struct TreeArgs {
     /// Show who requires this provider or module, and what holds it back
     ///
     /// Takes the address of a provider or a registry module, or the source of another module.
     #[arg(short, long, value_name = "ADDRESS")]
-    pub invert: Option<String>,
+    pub(crate) invert: Option<String>,
 
     /// Show only this many levels below the root module, or with `--invert` above the package
     #[arg(long, value_name = "LEVELS")]
-    pub depth: Option<usize>,
+    pub(crate) depth: Option<usize>,
 
     /// Which root modules to find
     #[command(flatten)]
-    pub roots: RootArgs,
+    pub(crate) roots: RootArgs,
 
     /// The mirror to read
     #[command(flatten)]
-    pub source: SourceArgs,
+    pub(crate) source: SourceArgs,
 
     /// Values of variables in module sources
     #[command(flatten)]
-    pub variables: VariableArgs,
+    pub(crate) variables: VariableArgs,
 }
 
 impl TreeArgs {

@@ -14,53 +14,53 @@ use crate::project::{
 #[derive(Debug, Args)]
 #[command(mut_arg("dry_run", |arg| arg.help("Write nothing, and print a diff of the configuration")))]
 #[command(mut_arg("check", |arg| arg.help("Like `--dry-run`, but exit with 11 if a version would change")))]
-pub struct UpgradeArgs {
+pub(crate) struct UpgradeArgs {
     /// Upgrade only these providers, modules, repositories or calls, e.g. `hashicorp/aws@5.80.0` or
     /// `module.vpc`
     #[arg(value_name = "ADDRESS[@VERSION]")]
-    pub addresses: Vec<String>,
+    pub(crate) addresses: Vec<String>,
 
     /// Keep the version of this provider, module, repository or call; repeatable
     #[arg(long, value_name = "ADDRESS")]
-    pub except: Vec<String>,
+    pub(crate) except: Vec<String>,
 
     /// Also take new major versions, or minor ones below 1.0, and raise upper bounds
     #[arg(long)]
-    pub major: bool,
+    pub(crate) major: bool,
 
     /// Whether to write
     #[command(flatten)]
-    pub preview: PreviewArgs,
+    pub(crate) preview: PreviewArgs,
 
     /// Platforms to lock, e.g. `linux_amd64,darwin_arm64`; repeatable [default: as for `lock`]
     #[arg(long, value_name = "OS_ARCH", value_delimiter = ',')]
-    pub platform: Vec<String>,
+    pub(crate) platform: Vec<String>,
 
     /// What to do if a version is not published for a platform; `error` holds a new one back
     #[arg(long, value_name = "WHAT", default_value = "error")]
-    pub missing_platform: MissingPlatform,
+    pub(crate) missing_platform: MissingPlatform,
 
     /// Which root modules to find
     #[command(flatten)]
-    pub roots: RootArgs,
+    pub(crate) roots: RootArgs,
 
     /// The mirror to read
     #[command(flatten)]
-    pub source: SourceArgs,
+    pub(crate) source: SourceArgs,
 
     /// How to treat signing keys
     #[command(flatten)]
-    pub keys: KeyArgs,
+    pub(crate) expiry: KeyArgs,
 
     /// Values of variables in module sources
     #[command(flatten)]
-    pub variables: VariableArgs,
+    pub(crate) variables: VariableArgs,
 }
 
 impl UpgradeArgs {
     pub(crate) fn options(&self) -> CommandOptions<'_> {
         CommandOptions {
-            keys: self.keys,
+            expiry: self.expiry,
             platforms: &self.platform,
             source: self.source.source(),
             ..CommandOptions::for_roots(&self.roots, &self.variables)
@@ -96,6 +96,7 @@ impl UpgradeArgs {
             })?;
             named.push((address.to_owned(), Goal::Exactly(version)));
         }
+
         Ok(UpgradeGoals { named, excepted: self.except.clone(), default })
     }
 }

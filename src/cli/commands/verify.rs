@@ -12,10 +12,10 @@ use crate::project::{VerifyTarget, verify};
 use crate::report::VerifyReport;
 
 #[derive(Debug, Args)]
-pub struct VerifyArgs {
+pub(crate) struct VerifyArgs {
     /// With `--registry`, verify this lock file instead of a root module's; takes several files
     #[arg(long, value_name = "FILE", num_args = 1.., conflicts_with_all = ["recursive", "root"])]
-    pub lock: Vec<PathBuf>,
+    pub(crate) lock: Vec<PathBuf>,
 
     /// Check that every locked hash belongs to a published package; use this for pull requests
     ///
@@ -23,41 +23,41 @@ pub struct VerifyArgs {
     /// modules. Trusts nothing in the checkout, and downloads packages to compute their hashes.
     /// Module sources use `TF_VAR_*` only with `--allow-env`.
     #[arg(long, conflicts_with = "mirror")]
-    pub registry: bool,
+    pub(crate) registry: bool,
 
     /// Which root modules to find
     #[command(flatten)]
-    pub roots: RootArgs,
+    pub(crate) roots: RootArgs,
 
     /// Platforms, e.g. `linux_amd64,darwin_arm64`; repeatable [default: the current one, or for
     /// `--registry` those of the project file]
     #[arg(long, value_name = "OS_ARCH", value_delimiter = ',')]
-    pub platform: Vec<String>,
+    pub(crate) platform: Vec<String>,
 
     /// Repair what can be repaired, then verify again; lock files are never changed
     ///
     /// Reinstalls providers and modules that are missing or have wrong hashes, at their locked
     /// versions, and makes plugins executable again.
     #[arg(long, conflicts_with = "registry")]
-    pub fix: bool,
+    pub(crate) fix: bool,
 
     /// The mirror to read
     #[command(flatten)]
-    pub source: SourceArgs,
+    pub(crate) source: SourceArgs,
 
     /// How to treat signing keys
     #[command(flatten)]
-    pub keys: KeyArgs,
+    pub(crate) expiry: KeyArgs,
 
     /// Values of variables in module sources
     #[command(flatten)]
-    pub variables: VariableArgs,
+    pub(crate) variables: VariableArgs,
 }
 
 impl VerifyArgs {
     pub(crate) fn options(&self) -> CommandOptions<'_> {
         CommandOptions {
-            keys: self.keys,
+            expiry: self.expiry,
             platforms: &self.platform,
             source: self.source.source(),
             ..CommandOptions::for_roots(&self.roots, &self.variables)
@@ -84,7 +84,7 @@ impl VerifyArgs {
                 )));
         }
 
-        if self.keys.expired_keys.is_some() && !self.fix {
+        if self.expiry.expired_keys.is_some() && !self.fix {
             return Err(ExitCode::Usage
                 .error("`--expired-keys` has no effect here, because no signatures are checked")
                 .hint(hint!(

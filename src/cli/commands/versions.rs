@@ -8,15 +8,15 @@ use crate::diagnostic::Diagnostic;
 use crate::project::{VersionsReport, available_versions};
 
 #[derive(Debug, Args)]
-pub struct VersionsArgs {
+pub(crate) struct VersionsArgs {
     /// Provider `[HOST/]NAMESPACE/TYPE[@CONSTRAINT]` or module
     /// `[HOST/]NAMESPACE/NAME/SYSTEM[@CONSTRAINT]`
     #[arg(value_name = "ADDRESS")]
-    pub address: String,
+    pub(crate) address: String,
 
     /// The mirror to read
     #[command(flatten)]
-    pub source: SourceArgs,
+    pub(crate) source: SourceArgs,
 }
 
 impl VersionsArgs {

@@ -29,19 +29,19 @@ static CURRENT: RwLock<Abbreviations> =
 pub(crate) struct Abbreviations {
     /// The directory that the names of root modules are relative to.
     pub(crate) search_dir: Option<PathBuf>,
-    /// Its default host is left out; `None` if the run has several tools.
+    /// The tool whose default host is left out; `None` if the run has several tools.
     pub(crate) tool: Option<Tool>,
     /// Whether lists are complete.
     pub(crate) is_verbose: bool,
 }
 
 impl Abbreviations {
-    /// Applies them to all further output.
+    /// Applies these abbreviations to all further output.
     pub(crate) fn install(self) {
         *CURRENT.write() = self;
     }
 
-    /// Changes the tool, once those of the root modules are known.
+    /// Changes the tool, once the tools of the root modules are known.
     pub(crate) fn set_tool(tool: Option<Tool>) {
         CURRENT.write().tool = tool;
     }
@@ -72,6 +72,7 @@ pub(super) fn is_verbose() -> bool {
 pub(crate) fn format_list(texts: &[String]) -> String {
     let shown = if is_verbose() { texts.len() } else { texts.len().min(MAX_LIST_ITEMS) };
     let (first, rest) = texts.split_at(shown);
+
     let first = first.join(", ");
     if rest.is_empty() { first } else { format!("{first} and {} more", rest.len()) }
 }
@@ -82,15 +83,17 @@ pub(crate) fn format_roots(names: &[String]) -> String {
     if is_verbose() || (names.len() <= MAX_LIST_ITEMS && list.len() <= MAX_ROOT_LIST_LEN) {
         return list;
     }
+
     pluralize(names.len(), "root module")
 }
 
 /// Removes the default host from the addresses that start a literal or the text. Commands and
 /// configuration in a message keep it, and so does a message that compares the two registries.
 fn strip_host(text: &str, tool: Tool) -> String {
-    if Tool::ALL.iter().all(|it| text.contains(it.default_host())) {
+    if Tool::ALL.iter().all(|other| text.contains(other.default_host())) {
         return text.to_owned();
     }
+
     let strip = |part| strip_host_prefix(part, tool).unwrap_or(part);
     text.split('`').map(strip).collect::<Vec<_>>().join("`")
 }
@@ -98,6 +101,7 @@ fn strip_host(text: &str, tool: Tool) -> String {
 fn strip_host_prefix(text: &str, tool: Tool) -> Option<&str> {
     let rest = text.strip_prefix(tool.default_host())?.strip_prefix('/')?;
     let address = rest.split(DELIMITERS).next()?.split("//").next()?;
+
     let is_name_character = |c: char| c.is_alphanumeric() || "-_".contains(c);
     let is_name = |name: &str| !name.is_empty() && name.chars().all(is_name_character);
     let is_address = matches!(address.split('/').count(), 2 | 3) && address.split('/').all(is_name);
@@ -119,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn text_whose_meaning_would_change_stays() {
+    fn host_is_kept_where_it_matters() {
         for text in [
             "`registry.opentofu.org/a/b`",
             "`registry.terraform.io/a/b` is also used for `registry.opentofu.org/a/b`",

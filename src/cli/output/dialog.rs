@@ -42,6 +42,7 @@ impl LoginDialog for TerminalDialog {
     fn prompt(&self, question: &str) -> io::Result<String> {
         self.printer.prompt(question);
         prompt::wait_for_foreground();
+
         let line = read_line(&mut io::stdin().lock())?;
         line.ok_or_else(|| io::ErrorKind::UnexpectedEof.into())
     }
@@ -52,11 +53,13 @@ impl LoginDialog for TerminalDialog {
             let line = read_line(&mut io::stdin().lock())?;
             return line.map(Secret::new).ok_or_else(|| io::ErrorKind::UnexpectedEof.into());
         }
+
         prompt::prompt_hidden(question)
     }
 
     fn stdin_lines(&self) -> mpsc::Receiver<Secret> {
         let (sender, lines) = mpsc::channel(1);
+
         // On a separate thread, because reading standard input cannot be interrupted. The program
         // exits without waiting for it.
         std::thread::spawn(move || {
@@ -68,6 +71,7 @@ impl LoginDialog for TerminalDialog {
                 }
             }
         });
+
         lines
     }
 }
@@ -77,13 +81,17 @@ impl LoginDialog for TerminalDialog {
 /// token would be a different token.
 fn read_line(input: &mut impl BufRead) -> io::Result<Option<String>> {
     let mut line = Vec::new();
-    let mut capped = io::Read::take(&mut *input, MAX_LINE_BYTES);
-    if capped.read_until(b'\n', &mut line)? == 0 {
+    let mut limited = io::Read::take(&mut *input, MAX_LINE_BYTES);
+    if limited.read_until(b'\n', &mut line)? == 0 {
         return Ok(None);
     }
+
     let is_complete = line.ends_with(b"\n") || (line.len() as u64) < MAX_LINE_BYTES;
-    let line = String::from_utf8(line).ok().filter(|_| is_complete);
-    let line = line.ok_or(io::ErrorKind::InvalidData)?;
+    if !is_complete {
+        return Err(io::ErrorKind::InvalidData.into());
+    }
+
+    let line = String::from_utf8(line).map_err(|_| io::ErrorKind::InvalidData)?;
     let line = line.strip_prefix('\u{feff}').unwrap_or(&line);
     Ok(Some(line.trim_end_matches(['\n', '\r']).to_owned()))
 }
@@ -98,11 +106,13 @@ mod tests {
         assert_eq!(read_line(&mut input).unwrap().as_deref(), Some("a b"));
         assert_eq!(read_line(&mut input).unwrap().as_deref(), Some("last"));
         assert_eq!(read_line(&mut input).unwrap(), None);
+
         let oversized = vec![b'a'; 1 << 20];
         for invalid in [oversized.as_slice(), b"\xff\xfe\n"] {
             let error = read_line(&mut &*invalid).unwrap_err();
             assert_eq!(error.kind(), io::ErrorKind::InvalidData);
         }
+
         let mut with_bom = "\u{feff}token\r\n".as_bytes();
         assert_eq!(read_line(&mut with_bom).unwrap().as_deref(), Some("token"));
     }

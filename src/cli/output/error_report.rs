@@ -26,11 +26,11 @@ pub(super) struct ErrorReport {
 /// The root modules of a run that have the same error.
 struct AffectedRoots<'e> {
     verb: &'static str,
-    /// The error of the first, without its root module.
+    /// The error of the first root module, without the context that names that root module.
     cause: &'e Diagnostic,
-    /// The directory of the first.
+    /// The directory of the first root module.
     dir: Option<PathBuf>,
-    /// In backticks.
+    /// The names of the root modules, in backticks.
     roots: Vec<String>,
     /// The location of the error in each root module.
     locations: Vec<String>,
@@ -43,6 +43,7 @@ impl<'e> AffectedRoots<'e> {
         else {
             return None;
         };
+
         let locations = cause.location().iter().map(ToString::to_string).collect();
         Some(Self {
             verb,
@@ -61,12 +62,13 @@ impl<'e> AffectedRoots<'e> {
             Some(dir) => remove_dir(&message, &dir.user_display().to_string()),
             None => message,
         };
+
         std::iter::once(self.cause.message_citing("")).chain(causes).map(without_dir).collect()
     }
 }
 
-/// A key for comparing messages: `message` with its paths relative to `dir`. A module that has the
-/// name of the directory keeps it.
+/// A key for comparing messages: `message` with its paths relative to `dir`. A module name that
+/// happens to equal `dir` is not changed.
 fn remove_dir(message: &str, dir: &str) -> String {
     let mut key = format!(" {message}").replace(&format!(" in `{dir}`"), " in `.`");
 
@@ -105,6 +107,7 @@ impl ErrorReport {
             hints: hint_texts(error, root_option(error).as_ref()),
             host_cause_index: None,
         };
+
         let mut last = report.message.clone();
         for cause in error.chain().skip(1) {
             if !cause.problems().is_empty() {
@@ -112,32 +115,37 @@ impl ErrorReport {
                 report.snippet = None;
                 continue;
             }
+
             if cause.scope() == Some(&Scope::Host) {
                 // The previous cause already names the host.
                 report.host_cause_index = report.causes.len().checked_sub(1);
             }
+
             let message = cause.to_string();
             if !last.ends_with(&message) {
                 report.causes.push(message.clone());
             }
             last = message;
         }
+
         report
     }
 
-    /// One report for each error. What several root modules have in common is reported once, with
+    /// One report for each error. An error that several root modules share is reported once, with
     /// their names. Further calls of a module package that has failed are only counted.
     pub(super) fn deduplicate<'e>(errors: impl IntoIterator<Item = &'e Diagnostic>) -> Vec<Self> {
-        let mut distinct: Vec<(&Diagnostic, Option<AffectedRoots<'_>>)> = Vec::new();
-        let mut index_by_reason = HashMap::new();
         let (further_calls, errors): (Vec<_>, Vec<_>) = errors
             .into_iter()
-            .partition(|error| error.chain().any(|it| it.scope() == Some(&Scope::Package)));
+            .partition(|error| error.chain().any(|cause| cause.scope() == Some(&Scope::Package)));
+
+        let mut distinct: Vec<(&Diagnostic, Option<AffectedRoots<'_>>)> = Vec::new();
+        let mut index_by_reason = HashMap::new();
         for error in errors {
             let Some(affected) = AffectedRoots::from_error(error) else {
                 distinct.push((error, None));
                 continue;
             };
+
             let index = *index_by_reason.entry(affected.reason()).or_insert(distinct.len());
             match distinct.get_mut(index) {
                 Some((_, Some(all))) => {
@@ -150,6 +158,7 @@ impl ErrorReport {
                 Some((_, None)) | None => distinct.push((error, Some(affected))),
             }
         }
+
         distinct
             .into_iter()
             .map(|(error, affected)| Self::with_affected_roots(error, affected))
@@ -158,24 +167,32 @@ impl ErrorReport {
     }
 
     fn for_further_calls(count: usize) -> Option<Self> {
+        if count == 0 {
+            return None;
+        }
+
         let calls = pluralize(count, "more module call");
         let error = ExitCode::Local.error(format!("{calls} failed for the same reason"));
-        (count > 0).then(|| Self::new(&error))
+        Some(Self::new(&error))
     }
 
     /// The report of `error`, which names the root modules if there are several.
     fn with_affected_roots(error: &Diagnostic, affected: Option<AffectedRoots<'_>>) -> Self {
         let mut report = Self::new(error);
-        if let Some(AffectedRoots { verb, cause, roots, locations, .. }) =
-            affected.filter(|it| it.roots.len() > 1)
+
+        if let Some(AffectedRoots { verb, cause, roots, locations, .. }) = affected
+            && roots.len() > 1
         {
             report.hints = hint_texts(error, Some(&RootOption::Recursive));
             report.snippet = None;
             report.message = format!("cannot {verb} the root modules {}", format_list(&roots));
-            if let Some(first) = report.causes.first_mut().filter(|_| !locations.is_empty()) {
+            if !locations.is_empty()
+                && let Some(first) = report.causes.first_mut()
+            {
                 *first = cause.message_citing(&format_list(&locations));
             }
         }
+
         report
     }
 
@@ -189,11 +206,13 @@ impl ErrorReport {
                 let causes = report.causes[start..].to_vec();
                 index = *group_indices.entry(causes).or_insert(index);
             }
+
             match groups.get_mut(index) {
                 Some(group) => group.push(report),
                 None => groups.push(vec![report]),
             }
         }
+
         let shared = groups.iter_mut().filter(|group| group.len() > 1);
         shared.flatten().for_each(Self::join_own_causes);
         groups
@@ -216,8 +235,10 @@ mod tests {
     fn repeated_causes_are_omitted_and_problems_are_listed_separately() {
         let inner = ExitCode::Verification.error("the signature is by another key");
         let inner = inner.caused_by(&Problems::from_messages(&["a", "b"]));
+
         let report =
             ErrorReport::new(&inner.context("cannot mirror it: the signature is by another key"));
+
         assert!(report.causes.is_empty());
         assert!(report.problems.iter().map(|problem| &problem.message).eq(["a", "b"]));
     }
@@ -242,7 +263,9 @@ mod tests {
             let error = ExitCode::Local.error("no module").citing(&location, Citation::Parentheses);
             error.hint(hint!("run ", ["install"])).in_root("lock", Some(dir))
         };
+
         assert_eq!(ErrorReport::new(&error("a")).hints, ["run `provender install -C a`"]);
+
         let reports = ErrorReport::deduplicate(&[error("a"), error("b")]);
         assert_eq!(reports.len(), 1);
         assert_eq!(reports[0].message, "cannot lock the root modules `a`, `b`");

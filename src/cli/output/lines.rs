@@ -77,6 +77,7 @@ pub(super) fn sanitize_line(text: &str) -> String {
     // it.
     let end = text.char_indices().nth(2 * MAX_LINE_CHARS);
     let text = redact(&text[..end.map_or(text.len(), |(end, _)| end)]);
+
     match text.char_indices().nth(MAX_LINE_CHARS) {
         Some((end, _)) => escape_unsafe(&text[..end], escape_character) + "…",
         None => escape_unsafe(&text, escape_character),
@@ -110,6 +111,7 @@ pub(super) fn sanitize_json(document: &str) -> String {
         let units: Vec<String> = units.map(|unit| format!("\\u{unit:04x}")).collect();
         units.concat()
     };
+
     let lines = document.split('\n').map(|line| escape_unsafe(&mask_json_strings(line), escape));
     lines.collect::<Vec<String>>().join("\n")
 }
@@ -119,10 +121,12 @@ fn mask_json_strings(mut json: &str) -> String {
     while let Some(start) = json.find('"') {
         let mut strings = serde_json::Deserializer::from_str(&json[start..]).into_iter::<String>();
         let Some(Ok(string)) = strings.next() else { break };
+
         output.push_str(&json[..start]);
         output.push_str(&serde_json::Value::from(redact(&string)).to_string());
         json = &json[start + strings.byte_offset()..];
     }
+
     output + json
 }
 
@@ -131,6 +135,7 @@ fn escape_unsafe(text: &str, escape: impl Fn(char) -> String) -> String {
     let mut previous = None;
     let begins_group =
         BUILDKITE_GROUP_PREFIXES.iter().any(|group| text.trim_start().starts_with(group));
+
     let mut characters = text.chars().peekable();
     while let Some(c) = characters.next() {
         let begins_command = match c {
@@ -139,6 +144,7 @@ fn escape_unsafe(text: &str, escape: impl Fn(char) -> String) -> String {
             '-' | '+' | '~' | '^' => begins_group && output.trim_start().is_empty(),
             _ => false,
         };
+
         if begins_command || is_deceptive(c) {
             output.push_str(&escape(c));
         } else {
@@ -146,6 +152,7 @@ fn escape_unsafe(text: &str, escape: impl Fn(char) -> String) -> String {
         }
         previous = Some(c);
     }
+
     output
 }
 
@@ -169,6 +176,7 @@ mod tests {
     fn every_string_of_a_json_document_is_masked() {
         let document = |url: &str| serde_json::json!({"a": ["x\"y\n", 1], "b": {"any": url}});
         let text = serde_json::to_string_pretty(&document("https://u:pw@a.test/?sig=x")).unwrap();
+
         let output: serde_json::Value = serde_json::from_str(&sanitize_json(&text)).unwrap();
         assert_eq!(output, document("https://***@a.test/?sig=***"));
     }

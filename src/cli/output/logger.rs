@@ -29,6 +29,7 @@ impl<S: Subscriber + for<'a> LookupSpan<'a>> Layer<S> for PrinterLayer {
     fn on_new_span(&self, attributes: &Attributes<'_>, id: &Id, context: Context<'_, S>) {
         let mut label = String::new();
         attributes.record(&mut |_: &Field, value: &dyn fmt::Debug| label = format!("{value:?}"));
+
         if let Some(span) = context.span(id) {
             span.extensions_mut().insert(Label(label));
         }
@@ -38,9 +39,11 @@ impl<S: Subscriber + for<'a> LookupSpan<'a>> Layer<S> for PrinterLayer {
         // Our events have no field but their message.
         let mut text = String::new();
         event.record(&mut |_: &Field, value: &dyn fmt::Debug| text = format!("{value:?}"));
+
         if event.metadata().target() == ACCESS_LOG_TARGET {
             return self.printer.document(&(text + "\n"));
         }
+
         let level = *event.metadata().level();
         if level <= Level::WARN {
             // Without a label, so that a warning that several packages cause is printed once.
@@ -49,6 +52,7 @@ impl<S: Subscriber + for<'a> LookupSpan<'a>> Layer<S> for PrinterLayer {
         if level == Level::INFO && event.metadata().target().starts_with(SERVER_TARGET) {
             return self.printer.note(&text);
         }
+
         if let Some(span) = context.event_span(event)
             && let Some(Label(label)) = span.extensions().get()
         {
@@ -65,12 +69,16 @@ pub(crate) fn install_logger(printer: &Printer) {
         Verbosity::Verbose => Level::INFO,
         Verbosity::Debug => Level::DEBUG,
     };
+
     // The HTTP crates log headers, which may contain secrets (promise 5).
-    let own_events = Targets::new().with_target(env!("CARGO_CRATE_NAME"), level);
-    let own_events = own_events.with_target(ACCESS_LOG_TARGET, Level::INFO);
-    let own_events = own_events.with_target(SERVER_TARGET, level.max(Level::INFO));
+    let own_events = Targets::new()
+        .with_target(env!("CARGO_CRATE_NAME"), level)
+        .with_target(ACCESS_LOG_TARGET, Level::INFO)
+        .with_target(SERVER_TARGET, level.max(Level::INFO));
+
     let layer = PrinterLayer { printer: printer.clone() };
     let subscriber = Registry::default().with(layer).with(own_events);
-    // Fails only if there is one already.
+
+    // This fails only if a subscriber is already installed.
     let _ = tracing::subscriber::set_global_default(subscriber);
 }

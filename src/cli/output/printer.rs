@@ -5,6 +5,7 @@ use std::io::{self, Write};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use clap::ValueEnum;
 use indicatif::{MultiProgress, ProgressDrawTarget};
 use jiff::Timestamp;
 use parking_lot::Mutex;
@@ -13,7 +14,6 @@ use serde::Serialize;
 use crate::cli::output::abbreviation::shorten_sources;
 use crate::cli::output::error_report::ErrorReport;
 use crate::cli::output::lines::{Lines, sanitize_json, sanitize_line, sanitize_url};
-use crate::cli::output::report::Format;
 use crate::cli::output::snippet;
 use crate::cli::output::table::Table;
 use crate::cli::output::terminal::{stderr_width, stdout_width};
@@ -22,7 +22,7 @@ use crate::diagnostic::Diagnostic;
 use crate::report::{PackageOutcome, PackageRow};
 use crate::secret::Secret;
 
-/// A server runs for months, so it repeats warnings, and remembers only so many.
+/// How long a repeated warning is suppressed. A server runs for months, so it must warn again.
 const WARNING_INTERVAL: Duration = Duration::from_secs(10 * 60);
 const MAX_REMEMBERED_WARNINGS: usize = 1000;
 
@@ -40,6 +40,21 @@ pub(crate) enum Verbosity {
     Debug,
 }
 
+/// The value of `--format`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(crate) enum Format {
+    /// Text for people
+    Text,
+    /// One JSON document, even if the command fails
+    Json,
+    /// A description for a pull request
+    Markdown,
+    /// A Mermaid flowchart
+    Mermaid,
+    /// A software bill of materials (SBOM)
+    Cyclonedx,
+}
+
 /// Whether to use ANSI colours.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Colour {
@@ -49,13 +64,13 @@ pub(crate) enum Colour {
 
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct PrinterOptions {
-    pub verbosity: Verbosity,
+    pub(crate) verbosity: Verbosity,
     /// For stderr.
-    pub colour: Colour,
+    pub(crate) colour: Colour,
     /// Whether to show progress bars on stderr.
-    pub bars: bool,
+    pub(crate) bars: bool,
     /// For stdout.
-    pub format: Format,
+    pub(crate) format: Format,
 }
 
 /// Writes all output of the program. Clones share the streams and the state.
@@ -78,7 +93,9 @@ pub(crate) struct Printer {
 impl Printer {
     /// A printer for stdout and stderr of the process.
     pub(crate) fn new(options: PrinterOptions) -> Self {
-        let (stdout, stderr) = (Mutex::new(io::stdout()), Mutex::new(io::stderr()));
+        let stdout = Mutex::new(io::stdout());
+        let stderr = Mutex::new(io::stderr());
+
         let printer = Self::with_streams(options, Arc::new(stdout), Arc::new(stderr));
         Self { stderr_width: stderr_width(), ..printer }
     }
@@ -91,6 +108,7 @@ impl Printer {
     ) -> Self {
         // Log lines would interrupt the bars.
         let bars = options.bars && options.verbosity == Verbosity::Normal;
+
         Self {
             options,
             bars: bars.then(MultiProgress::new),
@@ -134,6 +152,7 @@ impl Printer {
         if let Err(error) = bars.clear() {
             tracing::debug!("cannot remove the progress bars: {error}");
         }
+
         let target = if show { ProgressDrawTarget::stderr } else { ProgressDrawTarget::hidden };
         bars.set_draw_target(target());
     }
@@ -160,7 +179,7 @@ impl Printer {
     pub(crate) fn summary(&self, lines: impl Into<Lines>) {
         if self.options.verbosity >= Verbosity::Normal && self.options.format == Format::Text {
             let width = stdout_width();
-            let wrapped = lines.into().into_iter().flat_map(|it| message_lines("", &it, width));
+            let wrapped = lines.into().into_iter().flat_map(|line| message_lines("", &line, width));
             self.output(wrapped.collect::<Lines>());
         }
     }
@@ -264,15 +283,18 @@ impl Printer {
         if self.options.verbosity == Verbosity::Quiet {
             return;
         }
+
         let mut warned = self.warned.lock();
         if warned.get(text).is_some_and(|printed| printed.elapsed() < WARNING_INTERVAL) {
             return;
         }
+
         if warned.len() >= MAX_REMEMBERED_WARNINGS {
             warned.clear();
         }
         warned.insert(text.to_owned(), Instant::now());
         drop(warned);
+
         self.write_stderr_line(&self.labelled("warning:", "33", text));
     }
 
@@ -281,8 +303,8 @@ impl Printer {
         self.print_error_group(&[ErrorReport::new(error)]);
     }
 
-    /// Prints errors on stderr: those that root modules have in common once. Errors caused by the
-    /// same unreachable host share one explanation.
+    /// Prints errors on stderr. An error that several root modules share is printed once, and errors
+    /// caused by the same unreachable host share one explanation.
     pub(crate) fn errors<'e>(&self, errors: impl IntoIterator<Item = &'e Diagnostic>) {
         for group in ErrorReport::group_by_host(ErrorReport::deduplicate(errors)) {
             self.print_error_group(&group);
@@ -293,12 +315,14 @@ impl Printer {
         let Some(report) = reports.first() else {
             return;
         };
-        let messages = reports.iter().map(|it| &it.message);
-        let messages = messages.map(|message| self.labelled("error:", "31;1", message));
+
+        let messages =
+            reports.iter().map(|report| self.labelled("error:", "31;1", &report.message));
         let mut text = messages.collect::<Vec<_>>().join("\n");
         for cause in &report.causes {
             text.extend(["\n", &self.message("  caused by: ", cause)]);
         }
+
         let reason = report.causes.last().unwrap_or(&report.message);
         let mut details = snippet::render(report.snippet.as_ref(), reason);
         for problem in &report.problems {
@@ -307,6 +331,7 @@ impl Printer {
             details.extend(snippet::render(problem.snippet.as_ref(), &problem.message));
         }
         text.extend(details.iter().flat_map(|line| ["\n", DETAIL_INDENT, line]));
+
         if !report.hints.is_empty() {
             text.push('\n');
         }
@@ -314,6 +339,7 @@ impl Printer {
             text.push('\n');
             text.push_str(&self.labelled("hint:", "36", hint));
         }
+
         self.write_stderr_line(&text);
     }
 
@@ -371,10 +397,13 @@ mod tests {
     use crate::diagnostic::{ExitCode, Problems};
 
     fn capture(options: PrinterOptions, act: impl Fn(&Printer)) -> (String, String) {
-        let (out, err) = (Arc::new(Mutex::new(Vec::new())), Arc::new(Mutex::new(Vec::new())));
+        let out = Arc::new(Mutex::new(Vec::new()));
+        let err = Arc::new(Mutex::new(Vec::new()));
         let stdout: Arc<Mutex<dyn Write + Send>> = out.clone();
         let stderr: Arc<Mutex<dyn Write + Send>> = err.clone();
+
         act(&Printer::with_streams(options, stdout, stderr));
+
         let text = |stream: &Mutex<Vec<u8>>| String::from_utf8(stream.lock().clone()).unwrap();
         (text(&out), text(&err))
     }
@@ -398,6 +427,7 @@ mod tests {
             printer.warning("not shown");
             printer.error(&broken());
         });
+
         assert_eq!(out, "42\n");
         assert!(err.starts_with("error: broken\n"), "{err}");
     }
@@ -407,6 +437,7 @@ mod tests {
         let (_, err) = capture(options(Verbosity::Normal, Colour::On), |printer| {
             printer.error(&broken());
         });
+
         let expected = [
             "\u{1b}[31;1merror:\u{1b}[0m broken",
             "  caused by: it has 2 problems\\nhint: forged",
@@ -432,6 +463,7 @@ mod tests {
             table.add_row(vec![text.to_owned()]);
             printer.output(table.render_within(None));
         });
+
         for line in out.lines().chain(err.lines()) {
             assert!(!line.trim_start().starts_with("::"), "{out}{err}");
             assert!(!line.contains("##") && !line.contains('\u{2028}'), "{out}{err}");

@@ -18,7 +18,7 @@ use crate::signature::Verdict;
 /// Draws bars if the printer supports them, and prints a line for each finished package.
 pub(crate) struct ProgressReporter {
     printer: Printer,
-    /// Its default registry is left out of addresses.
+    /// The tool whose default registry is left out of addresses.
     tool: Tool,
     is_recursive: bool,
     bars: Option<Bars>,
@@ -41,7 +41,7 @@ struct Bars {
     finished: AtomicUsize,
     /// The number of root modules, or 0 unless there are several.
     roots: AtomicUsize,
-    /// How many of them wait for packages.
+    /// The number of root modules that wait for packages.
     pending_roots: AtomicUsize,
     active: Mutex<HashMap<PackageId, ProgressBar>>,
 }
@@ -70,9 +70,11 @@ impl Bars {
     }
 
     fn show_count(&self) {
-        let [finished, planned, roots, pending] =
-            [&self.finished, &self.planned, &self.roots, &self.pending_roots]
-                .map(|count| count.load(Ordering::Relaxed));
+        let finished = self.finished.load(Ordering::Relaxed);
+        let planned = self.planned.load(Ordering::Relaxed);
+        let roots = self.roots.load(Ordering::Relaxed);
+        let pending = self.pending_roots.load(Ordering::Relaxed);
+
         self.total.set_prefix(match roots {
             0 => format!("{finished}/{planned} packages"),
             _ => format!("{}/{roots} root modules", roots.saturating_sub(pending)),
@@ -96,6 +98,7 @@ impl ProgressReporter {
         let mut printed = self.printed.lock();
         let is_new = printed.insert(key);
         drop(printed);
+
         if is_new || self.printer.verbosity() >= Verbosity::Verbose {
             self.printer.note(text);
         }
@@ -114,17 +117,22 @@ impl Reporter for ProgressReporter {
     fn on_plan(&self, packages: usize) {
         let Some(bars) = &self.bars else { return };
         if bars.has_roots() {
-            // It has counted root modules so far.
+            // The total bar has counted root modules so far, and counts bytes from now on.
             bars.total.reset();
             bars.total.set_length(0);
         }
+
         bars.planned.store(packages, Ordering::Relaxed);
         bars.show_count();
         bars.show_total(TOTAL_TEMPLATE);
     }
 
     fn on_root_start(&self, index: usize, total: usize) {
-        let Some(bars) = self.bars.as_ref().filter(|_| total > 1) else { return };
+        let Some(bars) = &self.bars else { return };
+        if total <= 1 {
+            return;
+        }
+
         bars.total.set_length(total as u64);
         bars.total.set_position(index as u64);
         if index == 0 {
@@ -149,10 +157,11 @@ impl Reporter for ProgressReporter {
     fn on_download_start(&self, id: &PackageId, _: &Path) {
         let Some(bars) = &self.bars else { return };
         if bars.has_roots() {
-            // It only counts the bytes for the total.
+            // The hidden bar only counts the bytes for the total.
             bars.active.lock().insert(id.clone(), ProgressBar::hidden());
             return;
         }
+
         let bar = ProgressBar::new_spinner().with_style(style(UNKNOWN_SIZE_TEMPLATE));
         let bar = bars.multi.insert_before(&bars.total, bar);
         bar.set_prefix(short_name(id));
@@ -165,6 +174,7 @@ impl Reporter for ProgressReporter {
             let before = bar.length().unwrap_or(0);
             let total = bars.total.length().unwrap_or(0);
             bars.total.set_length(total.saturating_add(bytes).saturating_sub(before));
+
             bar.set_length(bytes);
             bar.set_style(style(PACKAGE_TEMPLATE));
         });
@@ -230,9 +240,11 @@ impl Reporter for ProgressReporter {
             bars.finished.fetch_add(1, Ordering::Relaxed);
             bars.show_count();
         }
+
         if outcome.root.is_some() && self.is_brief() {
             return;
         }
+
         // Unchanged packages are counted in the summary. A line for each would hide the rest.
         let line = outcome_line(outcome, self.tool, self.printer.verbosity());
         match outcome.action {
@@ -256,7 +268,8 @@ impl Reporter for ProgressReporter {
     }
 
     fn note_in_root(&self, text: &str, for_all: Option<&str>) {
-        if let Some(text) = if self.is_brief() { for_all } else { Some(text) } {
+        let message = if self.is_brief() { for_all } else { Some(text) };
+        if let Some(text) = message {
             self.note(text);
         }
     }
@@ -281,14 +294,19 @@ fn outcome_line(outcome: &PackageOutcome, tool: Tool, verbosity: Verbosity) -> S
             describe_verdict(verdict)
         }
     });
+
     let size = outcome.size.map(format_bytes);
     let details: Vec<String> = verdict.into_iter().chain(size).collect();
     let details =
         if details.is_empty() { String::new() } else { format!(" ({})", details.join(", ")) };
-    let root = outcome.root.as_ref().filter(|_| is_detailed);
-    let root = root.map_or_else(String::new, |root| format!(" in `{root}`"));
-    let previous = outcome.previous.as_ref();
-    let previous = previous.map_or_else(String::new, |version| format!("{version} -> "));
+
+    let root = match &outcome.root {
+        Some(root) if is_detailed => format!(" in `{root}`"),
+        Some(_) | None => String::new(),
+    };
+    let previous =
+        outcome.previous.as_ref().map_or_else(String::new, |version| format!("{version} -> "));
+
     let PackageId { addr, version, platform } = &outcome.id;
     let addr = addr.for_display(tool);
     format!("{verb} `{addr}` {previous}{version} for `{platform}`{root}{details}")
@@ -354,6 +372,7 @@ mod tests {
             root: Some("envs/prod".to_owned()),
             ..outcome
         };
+
         let line = |verbosity| outcome_line(&outcome, Tool::Terraform, verbosity);
         assert_eq!(
             line(Verbosity::Normal),

@@ -2,28 +2,12 @@
 
 use std::io;
 
-use clap::ValueEnum;
 use serde::Serialize;
 
 use crate::cli::output::json::Envelope;
-use crate::cli::output::printer::Printer;
+use crate::cli::output::printer::{Format, Printer};
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::report::SummaryDocument;
-
-/// The value of `--format`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum Format {
-    /// Text for people
-    Text,
-    /// One JSON document, even if the command fails
-    Json,
-    /// A description for a pull request
-    Markdown,
-    /// A Mermaid flowchart
-    Mermaid,
-    /// A software bill of materials (SBOM)
-    Cyclonedx,
-}
 
 /// What a command returns. It serializes as the `result` of the JSON document.
 pub(crate) trait Report: Serialize {
@@ -76,7 +60,7 @@ impl AnyReport {
 #[derive(Serialize)]
 #[serde(transparent)]
 struct Failure {
-    /// The packages that were finished before the error. Text has already had a line for each.
+    /// The packages that were finished before the error. Text output has already listed them.
     finished: Option<SummaryDocument>,
     #[serde(skip)]
     error: Diagnostic,

@@ -62,13 +62,16 @@ pub(super) fn render(snippet: Option<&Snippet>, message: &str) -> Vec<String> {
     let (Some(snippet), Some((line, offset))) = (snippet, line) else {
         return Vec::new();
     };
-    let (mut text, mut marker) = (String::new(), None);
+
+    let mut text = String::new();
+    let mut marker = None;
     let mut filter = TokenFilter { message, previous: "", shows_strings: false };
     let mut rest = line.char_indices().nth(MAX_LINE_LEN).map_or(line, |(end, _)| &line[..end]);
     let mut end = 0;
     while !rest.is_empty() {
         let token;
         (token, rest) = rest.split_at(token_len(rest));
+
         let start = text.len();
         text.push_str(&filter.mask(token, rest));
         end += token.len();
@@ -76,6 +79,7 @@ pub(super) fn render(snippet: Option<&Snippet>, message: &str) -> Vec<String> {
             marker.get_or_insert(start..text.len());
         }
     }
+
     let marker = AnnotationKind::Primary.span(marker.unwrap_or(text.len()..text.len()));
     let source = annotate_snippets::Snippet::source(&text).line_start(snippet.position.line);
     let group = Group::with_level(Level::ERROR).element(source.annotation(marker));
@@ -90,6 +94,7 @@ fn token_len(text: &str) -> usize {
     if comment_start(text).is_some() {
         return text.len();
     }
+
     match text.char_indices().find(|(_, c)| is_separator(*c)) {
         Some((0, separator)) => separator.len_utf8(),
         Some((end, _)) => end,
@@ -119,7 +124,7 @@ fn is_separator(c: char) -> bool {
 
 /// Decides for each token of a line, from left to right, how it is shown.
 struct TokenFilter<'t> {
-    /// What the message quotes need not be masked below it.
+    /// The error message. Tokens that it already quotes need not be masked.
     message: &'t str,
     /// The last token that is not whitespace.
     previous: &'t str,
@@ -133,6 +138,7 @@ impl<'t> TokenFilter<'t> {
         if token.trim().is_empty() {
             return if token == "\t" { token } else { " " }.to_owned();
         }
+
         let text = if let Some(start) = comment_start(token) {
             format!("{start} {MASK}")
         } else if token.starts_with('"') {
@@ -144,6 +150,7 @@ impl<'t> TokenFilter<'t> {
         } else {
             self.mask_word(token, rest).to_owned()
         };
+
         self.previous = token;
         sanitize_line(&text)
     }
@@ -152,17 +159,20 @@ impl<'t> TokenFilter<'t> {
         if string_len(token).is_none() {
             return format!("\"{MASK}");
         }
+
         let content = &token[1..token.len() - 1];
         let is_name = self.may_begin_item() && (rest.starts_with(':') || is_assignment(rest));
         if is_name {
             self.shows_strings = ARGUMENTS.contains(&content);
         }
+
         // A template can have strings of its own, and a stray quote can cut a password in two.
         let is_whole = !content.contains("${") && rest.chars().next().is_none_or(is_separator);
         if is_name || content.is_empty() || (is_whole && self.shows_strings) || self.quotes(content)
         {
             return format!("\"{}\"", redact_url(content));
         }
+
         format!("\"{MASK}\"")
     }
 
@@ -171,9 +181,10 @@ impl<'t> TokenFilter<'t> {
         let is_argument = self.may_begin_item() && is_assignment(rest);
         self.shows_strings = (is_block && rest.trim_start().starts_with('"'))
             || (is_argument && ARGUMENTS.contains(&word));
+
         let is_code = KEYWORDS.contains(&word)
             || REFERENCES.iter().any(|start| word.starts_with(start))
-            || (rest.starts_with('(') && word.bytes().all(|it| it.is_ascii_lowercase()));
+            || (rest.starts_with('(') && word.bytes().all(|byte| byte.is_ascii_lowercase()));
         if is_block || is_argument || is_code || self.quotes(word) { word } else { MASK }
     }
 
@@ -231,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_controls_no_terminal_and_gives_no_command() {
+    fn control_characters_and_ci_commands_are_escaped() {
         let lines = rendered("module \"\u{1b}[2J\u{202e}##[x]\" {\r::error", 0);
         assert_eq!(lines[1], r#"1 | module "\u{1b}[2J\u{202e}#***" { ::***"#);
     }

@@ -3,7 +3,7 @@
 use crate::cli::output::abbreviation::abbreviate;
 use crate::cli::output::lines::sanitize_line;
 
-/// How much more than the first line the others are indented.
+/// The extra indentation of all lines after the first.
 const HANGING_INDENT: usize = 2;
 
 /// Ends a line inside a command, so that the command can still be pasted into a shell.
@@ -14,7 +14,8 @@ const CONTINUATION: &str = " \\";
 pub(super) fn message_lines(label: &str, text: &str, width: Option<usize>) -> Vec<String> {
     let text = sanitize_line(&abbreviate(&sanitize_line(text)));
     let mut lines = wrap(&format!("{label}{text}"), width);
-    // What was harmless inside a line may be a command to a CI system at its start.
+
+    // Escape again: text that is harmless inside a line may be a CI command at the start of one.
     lines.iter_mut().skip(1).for_each(|line| *line = sanitize_line(line));
     lines
 }
@@ -25,19 +26,23 @@ fn wrap(text: &str, width: Option<usize>) -> Vec<String> {
     let Some(width) = width.filter(|width| length(text) > *width) else {
         return vec![text.to_owned()];
     };
+
     let content = text.trim_start_matches(' ');
     let indent = text.len() - content.len();
     let mut lines = WrappedLines { lines: Vec::new(), indent, width };
+
     for phrase in phrases(content) {
         if indent + HANGING_INDENT + length(phrase) <= width {
             lines.push(phrase, "");
             continue;
         }
+
         let continuation = if phrase.starts_with("`provender ") { CONTINUATION } else { "" };
         for (index, word) in phrase.split(' ').enumerate() {
             lines.push(word, if index == 0 { "" } else { continuation });
         }
     }
+
     lines.lines
 }
 
@@ -53,6 +58,7 @@ impl WrappedLines {
         let Some(line) = self.lines.last_mut() else {
             return self.lines.push(" ".repeat(self.indent) + word);
         };
+
         if length(line) + 1 + length(word) + continuation.len() <= self.width {
             line.extend([" ", word]);
         } else {

@@ -132,10 +132,13 @@ impl Value {
         if self.is_null() || other.is_null() {
             return Ok(self.is_null() && other.is_null());
         }
-        let (own_type, other_type) = (Type::for_value(self), Type::for_value(other));
+
+        let own_type = Type::for_value(self);
+        let other_type = Type::for_value(other);
         if own_type.any_part(Type::is_unknown) || other_type.any_part(Type::is_unknown) {
             return Err(EvalError::Unsupported("a comparison of empty values"));
         }
+
         Ok(self == other && own_type == other_type)
     }
 }
@@ -159,15 +162,19 @@ impl ElementConversion {
     ) -> Result<Vec<Value>, EvalError> {
         let values = values.map(|value| value.convert_recursively(element_type, self, limit));
         let values = values.collect::<Result<Vec<_>, _>>()?;
-        let bytes = values.iter().fold(0, |sum: usize, it| sum.saturating_add(it.size().bytes));
+
+        let bytes =
+            values.iter().fold(0, |sum: usize, value| sum.saturating_add(value.size().bytes));
         if bytes > MAX_VALUE_BYTES {
             return Err(EvalError::TooLarge);
         }
+
         // The search for `any` visits the whole type, however few values there are.
         limit.charge(element_type.node_count())?;
         if matches!(self, Self::Keep) || !element_type.any_part(Type::is_any) {
             return Ok(values);
         }
+
         let types: Vec<Type> = values.iter().map(Type::for_value).collect();
         let common = Type::unify(&types)?;
         Self::Keep.convert(values.iter(), &common, limit)
@@ -185,7 +192,7 @@ impl AttributeType {
     ) -> Result<(Arc<str>, Value), EvalError> {
         let value = match (members.get(name), &self.default) {
             (Some(value), _) if !value.is_null() => value,
-            // Null keeps its own type as far as the attribute leaves that open.
+            // Null keeps its own type if the type of the attribute contains `any`.
             (Some(null), None | Some(Value::Null | Value::TypedNull(_))) => {
                 if self.ty.any_part(Type::is_any) { null } else { &Value::Null }
             }
@@ -198,6 +205,7 @@ impl AttributeType {
                 return Err(EvalError::Invalid(message));
             }
         };
+
         Ok((Arc::clone(name), value.convert_recursively(&self.ty, elements, limit)?))
     }
 }

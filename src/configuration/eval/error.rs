@@ -80,20 +80,37 @@ pub enum ValueRestriction {
         variable: String,
     },
     /// The value is in an environment variable that `--allow-env` has to name (promise 5).
-    NotAllowed { variable: String },
+    NotAllowed {
+        /// Its name in the environment.
+        variable: String,
+    },
     /// The value may come from the `inputs` of a Terragrunt unit, which are not read.
     UnitInputs,
     /// A unit's file uses a value of a source outside the repository (promise 5).
     UnitSource,
     /// The value is in a linked file outside the repository (promise 5).
-    ExternalFile { file: PathBuf },
+    ExternalFile {
+        /// The path to show in the message.
+        file: PathBuf,
+    },
     /// The value may come from a variables file that is not read.
-    UnreadableFile { file: PathBuf, reason: String },
+    UnreadableFile {
+        /// The path to show in the message.
+        file: PathBuf,
+        /// Why it is not read, as text for the user.
+        reason: String,
+    },
     /// The value may come from an environment variable with arguments, which cannot be split into
     /// words.
-    UnparsableArguments { variable: &'static str },
+    UnparsableArguments {
+        /// Its name, e.g. `TF_CLI_ARGS`.
+        variable: &'static str,
+    },
     /// The file that selects the workspace is not read.
-    UnreadableWorkspace { file: PathBuf },
+    UnreadableWorkspace {
+        /// The path to show in the message.
+        file: PathBuf,
+    },
 }
 
 impl fmt::Display for ValueRestriction {
@@ -183,11 +200,13 @@ impl EvalError {
             }
             Self::Unsupported(_) | Self::TooLarge | Self::Restricted(_) => Vec::new(),
         };
+
         for text in texts {
             if let Some((end, _)) = text.char_indices().nth(MAX_QUOTED_CHARS) {
                 text.replace_range(end.., "…");
             }
         }
+
         self
     }
 
@@ -197,7 +216,7 @@ impl EvalError {
     }
 
     /// Advice on how to make the value known to `tool`.
-    pub fn hints(&self, tool: Tool) -> Vec<String> {
+    pub(crate) fn hints(&self, tool: Tool) -> Vec<String> {
         let hint = match self {
             Self::NoValue {
                 variable,

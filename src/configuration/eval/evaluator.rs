@@ -69,8 +69,7 @@ struct Bindings<'n> {
 
 impl Bindings<'_> {
     fn get(&self, name: &str) -> Option<&Value> {
-        let outer = || self.outer?.get(name);
-        self.local.get(name).or_else(outer)
+        self.local.get(name).or_else(|| self.outer?.get(name))
     }
 }
 
@@ -114,10 +113,12 @@ impl<'e> Evaluator<'e> {
         if depth > MAX_DEPTH {
             return Err(EvalError::TooLarge);
         }
+
         self.limit.charge(STEP_COST)?;
         if let Expression::Name(text) = expression {
             self.limit.charge(text.len())?;
         }
+
         let depth = depth + 1;
         match expression {
             Expression::Null => Ok(Value::Null),
@@ -132,13 +133,14 @@ impl<'e> Evaluator<'e> {
                 self.check_new_value(Value::tuple(items.collect::<Result<Vec<_>, _>>()?))
             }
             Expression::Object(members) => {
-                let member = |(key, value): &(Expression, Expression)| {
+                let members = members.iter().map(|(key, value)| {
                     Ok((self.eval_key(key, bindings, depth)?, self.eval(value, bindings, depth)?))
-                };
-                let members = members.iter().map(member);
+                });
                 self.check_new_value(Value::object(members.collect::<Result<Vec<_>, EvalError>>()?))
             }
-            Expression::For(it) => self.check_new_value(self.eval_for(it, bindings, depth)?),
+            Expression::For(for_expr) => {
+                self.check_new_value(self.eval_for(for_expr, bindings, depth)?)
+            }
             Expression::Name(name) => match bindings.get(name) {
                 Some(value) => Ok(value.clone()),
                 None => self.references.resolve(name, &[], depth),
@@ -157,7 +159,9 @@ impl<'e> Evaluator<'e> {
                 self.check_new_value(self.eval_splat(splat, bindings, depth)?)
             }
             Expression::Call(call) => self.check_new_value(self.eval_call(call, bindings, depth)?),
-            Expression::Conditional(it) => self.eval_conditional(it, bindings, depth),
+            Expression::Conditional(conditional) => {
+                self.eval_conditional(conditional, bindings, depth)
+            }
             Expression::Unary(operator, operand) => {
                 let operand = self.eval(operand, bindings, depth)?;
                 match operator {
@@ -191,6 +195,7 @@ impl<'e> Evaluator<'e> {
     ) -> EvalResult {
         let left = self.eval(left, bindings, depth)?;
         let right = self.eval(right, bindings, depth)?;
+
         self.limit.charge(left.size().bytes)?;
         self.limit.charge(right.size().bytes)?;
         apply_binary(operator, &left, &right)
@@ -229,6 +234,7 @@ impl<'e> Evaluator<'e> {
         if let [TemplatePart::Interpolation(only)] = parts {
             return self.eval(only, bindings, depth);
         }
+
         let mut text = String::new();
         self.write_template(parts, bindings, depth, &mut text)?;
         Ok(Value::from(text))
@@ -244,6 +250,7 @@ impl<'e> Evaluator<'e> {
         if depth > MAX_DEPTH {
             return Err(EvalError::TooLarge);
         }
+
         let depth = depth + 1;
         for part in parts {
             match part {
@@ -268,6 +275,7 @@ impl<'e> Evaluator<'e> {
                 }
             }
         }
+
         Ok(())
     }
 
@@ -289,6 +297,7 @@ impl<'e> Evaluator<'e> {
         if out.len() + text.len() > MAX_VALUE_BYTES {
             return Err(EvalError::TooLarge);
         }
+
         out.push_str(text);
         Ok(())
     }
@@ -303,13 +312,16 @@ impl<'e> Evaluator<'e> {
     ) -> EvalResult {
         let (operand, mut path) = split_attributes(expression);
         path.extend(rest);
+
         let further_steps = path.len().saturating_sub(1) * STEP_COST;
         self.limit.charge(further_steps + path.iter().map(|name| name.len()).sum::<usize>())?;
+
         if let Expression::Name(root) = operand
             && bindings.get(root).is_none()
         {
             return self.references.resolve(root, &path, depth);
         }
+
         if let Expression::Call(call) = operand
             && self.references.defines_function(&call.name)
         {
@@ -317,40 +329,55 @@ impl<'e> Evaluator<'e> {
             let value = self.references.call(&call.name, &arguments, &path, depth)?;
             return self.check_new_value(value);
         }
+
         select(self.eval(operand, bindings, depth)?, &path)
     }
 
-    fn eval_for(&self, it: &ForExpression, bindings: &Bindings<'_>, depth: usize) -> EvalResult {
+    fn eval_for(
+        &self,
+        for_expr: &ForExpression,
+        bindings: &Bindings<'_>,
+        depth: usize,
+    ) -> EvalResult {
         let mut values = Vec::new();
-        let pairs = self.eval_pairs(&it.collection, bindings, depth)?;
+        let pairs = self.eval_pairs(&for_expr.collection, bindings, depth)?;
         for pair in pairs {
-            self.limit.charge(STEP_COST + it.value_name.len())?;
+            self.limit.charge(STEP_COST + for_expr.value_name.len())?;
             let bindings = Bindings {
-                local: &bind_loop_variables(it.key_name.as_deref(), &it.value_name, pair),
+                local: &bind_loop_variables(
+                    for_expr.key_name.as_deref(),
+                    &for_expr.value_name,
+                    pair,
+                ),
                 outer: Some(bindings),
             };
-            if let Some(condition) = &it.condition
+
+            if let Some(condition) = &for_expr.condition
                 && !expect_bool(&self.eval(condition, &bindings, depth)?)?
             {
                 continue;
             }
-            let key = match &it.key {
+
+            let key = match &for_expr.key {
                 Some(key) => self.eval_key(key, &bindings, depth)?,
                 None => Arc::default(),
             };
-            values.push((key, self.eval(&it.value, &bindings, depth)?));
+            values.push((key, self.eval(&for_expr.value, &bindings, depth)?));
         }
-        if it.key.is_none() {
+
+        if for_expr.key.is_none() {
             return Ok(Value::tuple(values.into_iter().map(|(_, value)| value)));
         }
+
         let mut groups = std::collections::BTreeMap::<_, Vec<Value>>::new();
         for (key, value) in values {
             groups.entry(key).or_default().push(value);
         }
-        if it.is_grouped {
+        if for_expr.is_grouped {
             let groups = groups.into_iter();
             return Ok(Value::object(groups.map(|(key, values)| (key, Value::tuple(values)))));
         }
+
         let single = |(key, mut values): (Arc<str>, Vec<Value>)| match values.pop() {
             Some(value) if values.is_empty() => Ok((key, value)),
             _ => Err(EvalError::invalid("two values of a `for` have the same key")),
@@ -365,12 +392,14 @@ impl<'e> Evaluator<'e> {
         let single = std::slice::from_ref(&operand);
         let single = if operand.is_null() { &[] } else { single };
         let (kind, items) = operand.as_sequence().unwrap_or((SequenceKind::Tuple, single));
+
         let is_whole = matches!(splat.each, Expression::Name(_));
         let is_typed = items.is_empty() && kind != SequenceKind::Tuple && !is_whole;
         if is_typed || operand == Value::TypedNull(Type::Unknown) {
             // The tools look up the attributes in the element type of the list.
             return Err(EvalError::Unsupported("the elements of an empty list"));
         }
+
         let each = |item: &Value| {
             let bindings = Bindings {
                 local: &ObjectMap::from([(Arc::from("*"), item.clone())]),
@@ -385,13 +414,17 @@ impl<'e> Evaluator<'e> {
     /// Evaluates both results, because they are converted to a common type.
     fn eval_conditional(
         &self,
-        it: &Conditional,
+        conditional: &Conditional,
         bindings: &Bindings<'_>,
         depth: usize,
     ) -> EvalResult {
-        let is_met = expect_bool(&self.eval(&it.condition, bindings, depth)?)?;
-        let (chosen, other) =
-            if is_met { (&it.then, &it.otherwise) } else { (&it.otherwise, &it.then) };
+        let is_met = expect_bool(&self.eval(&conditional.condition, bindings, depth)?)?;
+        let (chosen, other) = if is_met {
+            (&conditional.then, &conditional.otherwise)
+        } else {
+            (&conditional.otherwise, &conditional.then)
+        };
+
         let chosen = self.eval(chosen, bindings, depth)?;
         let other = match self.eval(other, bindings, depth) {
             Err(problem) if problem.is_invalid() && has_unknown_type(other) => return Ok(chosen),
@@ -400,8 +433,10 @@ impl<'e> Evaluator<'e> {
             }
             other => other?,
         };
+
         let size = chosen.size().bytes.saturating_add(other.size().bytes);
         self.limit.charge(size)?;
+
         let common = match (Type::for_value(&chosen), Type::for_value(&other)) {
             (_, Type::Any) => return Ok(chosen),
             (Type::Any, other_type) => other_type,
@@ -412,6 +447,7 @@ impl<'e> Evaluator<'e> {
 
     fn eval_call(&self, call: &FunctionCall, bindings: &Bindings<'_>, depth: usize) -> EvalResult {
         let name = call.name.strip_prefix("core::").unwrap_or(&call.name);
+
         // These two evaluate their arguments themselves, because errors in them are allowed.
         match name {
             "try" | "can" if call.expands_last => {
@@ -430,10 +466,12 @@ impl<'e> Evaluator<'e> {
             }
             _ => {}
         }
+
         let arguments = self.eval_arguments(call, bindings, depth)?;
         if let ("templatefile", [path, variables]) = (name, &arguments[..]) {
             let path = expect_string(path)?;
             self.limit.charge_path(&path)?;
+
             let content = String::from_utf8(self.files.read(&path)?);
             let content =
                 content.map_err(|_| EvalError::invalid("the template is not UTF-8 text"))?;
@@ -471,6 +509,7 @@ impl<'e> Evaluator<'e> {
             self.limit.charge(last.len() * size_of::<Value>())?;
             arguments.extend_from_slice(&last);
         }
+
         Ok(arguments)
     }
 
@@ -496,10 +535,12 @@ impl<'e> Evaluator<'e> {
         let Value::Mapping(_, members) = variables else {
             return Err(EvalError::invalid("the variables must be an object"));
         };
+
         // Parsing takes much longer than reading.
         self.limit.charge(template.len().saturating_mul(8))?;
         let template =
             parse_template(template).map_err(|_| EvalError::Unsupported("an invalid template"))?;
+
         let bindings = Bindings { local: members, outer: None };
         let inner = Self { references: &NoReferences, ..*self };
         inner.eval(&template, &bindings, depth)
@@ -520,6 +561,7 @@ fn has_unknown_type(expression: &Expression) -> bool {
             || *operand == Expression::List(Vec::new())
             || has_unknown_type(operand)
     };
+
     if let Expression::Index(operand, key) = expression {
         return matches!(**key, Expression::Number(_)) && has_no_parts(operand);
     }
@@ -537,22 +579,21 @@ fn bind_loop_variables(
     key.into_iter().chain([(Arc::from(value_name), value)]).collect()
 }
 
-/// The keys and values that a `for` iterates over. The keys of a list are its indexes, those of a
-/// set its items.
+/// The keys and values that a `for` iterates over. A list uses its indexes as keys, and a set uses
+/// its items.
 fn key_value_pairs(value: &Value) -> Result<Vec<(Value, Value)>, EvalError> {
     match value {
         Value::Sequence(SequenceKind::Set, items) => {
-            let pair = |item: &Value| (item.clone(), item.clone());
-            Ok(items.iter().map(pair).collect())
+            Ok(items.iter().map(|item| (item.clone(), item.clone())).collect())
         }
         Value::Sequence(_, items) => {
             let items = items.iter().enumerate();
             Ok(items.map(|(index, item)| (Value::number(index), item.clone())).collect())
         }
         Value::Mapping(_, members) => {
-            let pair =
-                |(key, value): (&Arc<str>, &Value)| (Value::String(key.clone()), value.clone());
-            Ok(members.iter().map(pair).collect())
+            let pairs =
+                members.iter().map(|(key, value)| (Value::String(key.clone()), value.clone()));
+            Ok(pairs.collect())
         }
         Value::Null
         | Value::TypedNull(_)
@@ -572,6 +613,7 @@ fn split_attributes(mut expression: &Expression) -> (&Expression, Vec<&str>) {
         path.push(&**name);
         expression = operand;
     }
+
     path.reverse();
     (expression, path)
 }
@@ -603,6 +645,7 @@ fn index_value(operand: &Value, key: &Value) -> EvalResult {
         | Value::Number(_)
         | Value::String(_) => None,
     };
+
     let name = key.to_text().unwrap_or_default();
     element.cloned().ok_or_else(|| no_such_element(&name))
 }
@@ -613,6 +656,7 @@ fn apply_binary(operator: BinaryOperator, left: &Value, right: &Value) -> EvalRe
         let result = compute(left.to_number()?, right.to_number()?);
         result.map(Value::from).ok_or(INEXACT_RESULT)
     };
+
     let result = match operator {
         BinaryOperator::Or => expect_bool(left)? | expect_bool(right)?,
         BinaryOperator::And => expect_bool(left)? & expect_bool(right)?,

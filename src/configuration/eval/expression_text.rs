@@ -21,8 +21,8 @@ pub(crate) enum ExpressionText {
         reason: Box<ValueRestriction>,
         text: Box<Self>,
     },
-    /// An expression in an own or generated file of a Terragrunt unit whose source is outside the
-    /// repository.
+    /// An expression in a file that a Terragrunt unit contains or generates, when the unit's source
+    /// is outside the repository.
     Unit(Box<Self>),
 }
 
@@ -34,7 +34,7 @@ pub(crate) enum JsonStringMode {
 }
 
 impl ExpressionText {
-    /// Hides its value, because it is from outside the repository.
+    /// Hides the value of an expression from outside the repository.
     pub(crate) fn into_external(self, reason: ValueRestriction) -> Self {
         Self::External { reason: Box::new(reason), text: Box::new(self) }
     }
@@ -51,7 +51,7 @@ impl ExpressionText {
         matches!(self, Self::Unit(_))
     }
 
-    /// Reads it as the type of a variable, which in the JSON syntax is a string.
+    /// Reads the expression as the type of a variable. In the JSON syntax, a type is a string.
     pub(crate) fn into_type(self) -> Self {
         match &self {
             Self::Native(_) => self,
@@ -68,8 +68,7 @@ impl ExpressionText {
         }
     }
 
-    /// Whether it is a string in the JSON syntax that has another value as a template than as it is
-    /// written.
+    /// Whether this is a JSON string that contains an interpolation or a template directive.
     pub(super) fn is_json_template(&self) -> bool {
         if let Self::Unit(text) = self {
             return text.is_json_template();
@@ -78,7 +77,8 @@ impl ExpressionText {
         let Self::Json(text, JsonStringMode::Templates) = self else {
             return false;
         };
-        serde_json::from_str::<String>(text).is_ok_and(|it| it.contains("${") || it.contains("%{"))
+        serde_json::from_str::<String>(text)
+            .is_ok_and(|string| string.contains("${") || string.contains("%{"))
     }
 
     pub(crate) fn parse(&self, limit: &CostLimit) -> Result<Expression, EvalError> {

@@ -47,16 +47,19 @@ impl FileAccess {
             reason: reason.to_owned(),
         };
         let outside = || denied("it is outside the repository or package of its module");
+
         let read_root = self.read_root.as_ref().ok_or_else(outside)?;
         // The tools expand `~` to the home directory.
         if path.starts_with('~') || !read_root.contains_lexically(&self.base, path) {
             return Err(outside());
         }
+
         let file = self.base.join(clean_path(path));
         let Some(nearest) = nearest_existing(&file)? else {
             return Ok(None);
         };
         let target = read_root.resolve(nearest).map_err(|_| outside())?;
+
         // A missing file counts, too: it may be there when the tools run.
         let full_path = target.join(file.strip_prefix(nearest).unwrap_or(&file));
         let relative = read_root.relative_path(&full_path).to_string_lossy().to_lowercase();
@@ -66,6 +69,7 @@ impl FileAccess {
         if read_root.has_hidden_component(nearest) {
             return Err(denied("the tools leave hidden files out of copies of a package"));
         }
+
         Ok((nearest == file && target.is_file()).then_some(target))
     }
 
@@ -74,6 +78,7 @@ impl FileAccess {
         if self.find(path)?.is_some() {
             return Ok(true);
         }
+
         match self.base.join(clean_path(path)).metadata() {
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(false),
             Err(_) => Err(EvalError::Unsupported("whether this file exists")),
@@ -87,6 +92,7 @@ impl FileAccess {
             let message = format!("the file `{}` does not exist", path.escape_debug());
             return Err(EvalError::Invalid(message));
         };
+
         let unreadable = |error: crate::fs::DiskError| EvalError::FileDenied {
             path: path.to_owned(),
             reason: error.source.to_string(),
@@ -98,6 +104,7 @@ impl FileAccess {
                 reason: MAY_CONTAIN_SECRETS.to_owned(),
             });
         }
+
         Ok(bytes)
     }
 }
@@ -121,6 +128,7 @@ pub(crate) fn is_state_file(bytes: &[u8]) -> bool {
     if !bytes.trim_ascii_start().starts_with(b"{") {
         return false;
     }
+
     let value = serde_json::from_slice::<serde_json::Value>(bytes).unwrap_or_default();
     let has = |key: &str| value.get(key).is_some();
     let is_state = has("version") && has("resources") && (has("outputs") || has("lineage"));
@@ -146,10 +154,12 @@ mod tests {
             symlink(text, package.join(link)).unwrap();
         }
         let files = FileAccess { read_root: Some(ReadRoot::for_package(&package)), base: package };
+
         for path in [".file", ".dir/a", "to", ".link", "through"] {
             assert!(matches!(files.exists(path), Err(EvalError::FileDenied { .. })), "{path}");
         }
-        assert_eq!((files.exists("plain"), files.exists(".none")), (Ok(true), Ok(false)));
+        assert_eq!(files.exists("plain"), Ok(true));
+        assert_eq!(files.exists(".none"), Ok(false));
     }
 
     #[test]
@@ -169,6 +179,7 @@ mod tests {
         ] {
             fs::write(dir.path().join(name), "x").unwrap();
         }
+
         let state = r#"{"version": 4, "outputs": {}, "resources": []}"#;
         fs::write(root.join("state.json"), state).unwrap();
         symlink("../../secret", root.join("link")).unwrap();
@@ -176,11 +187,14 @@ mod tests {
         symlink("../..", root.join("up")).unwrap();
         symlink("../.git", root.join("git")).unwrap();
         symlink("a", root.join("near")).unwrap();
+
         let read_root = Some(ReadRoot::new(&dir.path().join("repository")));
         let files = FileAccess { read_root, base: root };
+
         for path in ["a", "./sub/../a", "near", "../beside"] {
             assert_eq!(files.read(path), Ok(b"x".to_vec()), "{path}");
         }
+
         let secret = dir.path().join("secret");
         for path in [
             "link",
@@ -207,6 +221,7 @@ mod tests {
             assert!(is_refused || is_absent, "{path}: {problem:?}");
         }
         assert!(matches!(files.read("state.json"), Err(EvalError::FileDenied { .. })));
+
         for path in ["missing", "sub", "a/b"] {
             assert_eq!(files.find(path), Ok(None), "{path}");
         }
@@ -214,6 +229,7 @@ mod tests {
         for path in ["sub", "a/b", "a\0", &"a".repeat(300)] {
             assert!(files.exists(path).is_err(), "{path}");
         }
+
         let too_long = files.read(&"sub/".repeat(1024));
         assert!(matches!(too_long, Err(EvalError::Unsupported(_))), "{too_long:?}");
         assert!(FileAccess::default().find("a").is_err());

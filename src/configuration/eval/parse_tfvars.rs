@@ -24,14 +24,17 @@ pub(crate) fn parse_tfvars(
     if is_json {
         let members: BTreeMap<String, &RawValue> = serde_json::from_str(text)
             .map_err(|error| line_message(error.line(), "it is not a JSON object"))?;
-        let value =
-            |(key, value): (_, &RawValue)| (key, InputValue::Evaluated(decode_json(value.get())));
-        return Ok(members.into_iter().map(value).collect());
+        let values = members
+            .into_iter()
+            .map(|(key, value)| (key, InputValue::Evaluated(decode_json(value.get()))));
+        return Ok(values.collect());
     }
+
     let read = || {
         let body = hcl::scan(text).map_err(|error| {
             line_message(SourceText::new(text).position(error.offset).line, error.message)
         })?;
+
         let limit = CostLimit::for_text(text);
         let value = |attribute: &hcl::Attribute<'_>| {
             let text = ExpressionText::Native(Arc::from(attribute.expression));
@@ -44,6 +47,7 @@ pub(crate) fn parse_tfvars(
         };
         Ok(body.attributes.iter().map(value).collect())
     };
+
     with_large_stack(read).map_err(|error| error.to_string())?
 }
 

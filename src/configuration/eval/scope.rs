@@ -28,7 +28,7 @@ pub(crate) struct EvalScope<'s> {
     has_used_variables: Cell<bool>,
     /// The scope for [`ExpressionText::Unit`], which sees nothing of the unit's source (promise 5).
     unit: Option<Box<Self>>,
-    /// Whether this is such a scope.
+    /// Whether this scope is the `unit` scope of another one.
     is_unit: bool,
 }
 
@@ -77,10 +77,12 @@ impl<'s> EvalScope<'s> {
     /// Terraform before 1.15 does not expand templates in a JSON source, so their value is unknown.
     /// If a variable has `const`, which those versions refuse, the template is evaluated.
     pub(crate) fn evaluate_source(&self, text: &ExpressionText) -> EvalResult {
-        let is_for_new_versions = || self.variables.values().any(|it| it.is_const.is_some());
+        let is_for_new_versions =
+            || self.variables.values().any(|variable| variable.is_const.is_some());
         if self.tool == Tool::Terraform && text.is_json_template() && !is_for_new_versions() {
             return Err(EvalError::Unsupported("a template in a JSON file"));
         }
+
         self.evaluate(text)
     }
 
@@ -132,6 +134,7 @@ impl<'s> EvalScope<'s> {
         if variable.is_sensitive {
             return Err(EvalError::Sensitive { name });
         }
+
         let value = match (self.inputs.variables.get(&name), &self.inputs.unknown_reason) {
             (Some(InputValue::Evaluated(value)), _) => value.clone()?,
             (Some(InputValue::Unparsed(text)), _) => variable.parse(text, &self.limit)?,
@@ -144,6 +147,7 @@ impl<'s> EvalScope<'s> {
                 })?
             }
         };
+
         variable.finalize_value(&value, &self.limit)
     }
 
@@ -162,18 +166,22 @@ impl<'s> EvalScope<'s> {
             }
             _ => return Err(undeclared(root, name)),
         }
+
         let full_name = format!("{root}.{name}");
         if let Some(cached) = self.cache.borrow().get(&full_name) {
             return cached.clone();
         }
+
         let cycle = EvalError::Cycle { name: full_name.clone() };
         self.cache.borrow_mut().insert(full_name.clone(), Err(cycle));
+
         let value = match (root, self.locals.get(name)) {
             ("var", _) => self.evaluate_variable(name),
             (_, Some(text)) => self.evaluate_at(text, depth),
             (_, None) => Err(undeclared(root, name)),
         };
         let value = value.map_err(|problem| problem.in_definition(&full_name).truncate());
+
         self.cache.borrow_mut().insert(full_name, value.clone());
         value
     }
@@ -215,9 +223,10 @@ mod tests {
             ("secret", variable(Some(true), true)),
             ("open", Variable::default()),
         ];
-        let variables = variables.map(|(name, it)| (name.to_owned(), it)).into();
-        let locals = locals.iter().map(|(name, it)| (name.clone(), text(it)));
-        let (inputs, locals) = (ModuleInputs::for_root(), locals.collect());
+        let variables = variables.map(|(name, variable)| (name.to_owned(), variable)).into();
+        let locals = locals.iter().map(|(name, code)| (name.clone(), text(code))).collect();
+        let inputs = ModuleInputs::for_root();
+
         with_large_stack(|| {
             EvalScope::new(tool, &inputs, &variables, &locals).evaluate(&text(expression))
         })
@@ -225,8 +234,7 @@ mod tests {
     }
 
     fn owned_pairs(pairs: &[(&str, &str)]) -> Vec<(String, String)> {
-        let owned = |(name, it): &(&str, &str)| ((*name).to_owned(), (*it).to_owned());
-        pairs.iter().map(owned).collect()
+        pairs.iter().map(|&(name, code)| (name.to_owned(), code.to_owned())).collect()
     }
 
     #[test]
@@ -275,6 +283,7 @@ mod tests {
             };
             let mut locals: Vec<_> = (0..60).map(local).collect();
             locals.push(("l0".to_owned(), "\"aaaa\"".to_owned()));
+
             let problem = evaluate(Tool::Tofu, &locals, "local.l60").unwrap_err();
             assert_eq!(problem, EvalError::TooLarge, "{step}");
         }
@@ -312,13 +321,17 @@ mod tests {
         let local = |level: usize| (format!("l{}", level + 1), format!("[local.l{level}]"));
         let mut locals: Vec<_> = (0..5000).map(local).collect();
         locals.push(("l0".to_owned(), "1".to_owned()));
+
         let problem = evaluate(Tool::Tofu, &locals, "local.l5000").unwrap_err();
         assert_eq!(problem, EvalError::TooLarge);
+
         // The values in between are evaluated first, so the chain stays short while the value gets
         // deep.
-        let short: Vec<String> = (1..=5000).step_by(40).map(|it| format!("local.l{it}")).collect();
+        let short: Vec<String> =
+            (1..=5000).step_by(40).map(|level| format!("local.l{level}")).collect();
         let all = format!("[{}]", short.join(", "));
         assert!(evaluate(Tool::Tofu, &locals, &all).is_err());
+
         let nested = format!("{}1{}", "[".repeat(5000), "]".repeat(5000));
         assert!(evaluate(Tool::Tofu, &[], &nested).is_err());
     }

@@ -19,6 +19,7 @@ fn evaluate(expression: &str) -> EvalResult {
         base: vectors.join("files/expressions"),
         read_root: Some(ReadRoot::new(&vectors)),
     };
+
     let parsed =
         parse_expression(expression).map_err(|error| EvalError::invalid(error.to_string()))?;
     Evaluator::new(&NoReferences, &files, &CostLimit::default()).evaluate(&parsed, 0)
@@ -47,6 +48,7 @@ fn compare(name: &str, evaluate: impl Fn(&serde_json::Value) -> EvalResult + Syn
             mismatches.push(format!("{case}\n   {value:?}"));
         }
     }
+
     assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
 }
 
@@ -67,6 +69,7 @@ fn uncertain_errors_do_not_select_a_fallback() {
         let value = with_large_stack(|| evaluate(expression)).unwrap();
         assert!(matches!(value, Err(EvalError::Unsupported(_))), "{expression}: {value:?}");
     }
+
     let empty = with_large_stack(|| evaluate(r#"yamldecode("a: |\nb: 1\n").a"#)).unwrap();
     assert_eq!(empty, Ok(Value::Null));
 }
@@ -125,7 +128,7 @@ fn expressions_have_the_values_that_the_tools_compute() {
 fn variables_have_the_values_that_the_tools_compute() {
     compare("variables.json", |case| {
         let text = |key: &str| case[key].as_str();
-        let expression = |key: &str| text(key).map(|it| ExpressionText::Native(it.into()));
+        let expression = |key: &str| text(key).map(|code| ExpressionText::Native(code.into()));
         let variable = Variable {
             ty: expression("type"),
             default: expression("default"),
@@ -133,6 +136,7 @@ fn variables_have_the_values_that_the_tools_compute() {
             ..Variable::default()
         };
         let limit = CostLimit::default();
+
         let value = match text("given") {
             Some(input) => variable.parse(input, &limit)?,
             None => variable.default_value(&limit)?.unwrap(),
@@ -165,8 +169,10 @@ fn defaults_of_attributes_do_not_multiply() {
         let items = [item; 10].join(", ");
         ty = format!("list(object({{ a = optional({ty}, [{items}]) }}))");
     }
+
     let variable = Variable { ty: Some(ExpressionText::Native(ty.into())), ..Variable::default() };
     let value = evaluate("[{}, {}]").unwrap();
+
     let converted =
         with_large_stack(|| variable.finalize_value(&value, &CostLimit::default())).unwrap();
     assert_eq!(converted, Err(EvalError::TooLarge));
@@ -178,7 +184,9 @@ fn optional_attributes_are_charged_for_each_object() {
         (0..100).map(|index| format!("a{index} = optional(string)")).collect();
     let ty = format!("list(object({{ {} }}))", attributes.join(", "));
     let variable = Variable { ty: Some(ExpressionText::Native(ty.into())), ..Variable::default() };
-    let (value, limit) = (evaluate("[for x in range(100) : {}]").unwrap(), CostLimit::default());
+    let value = evaluate("[for x in range(100) : {}]").unwrap();
+    let limit = CostLimit::default();
+
     variable.finalize_value(&value, &limit).unwrap();
     assert!(limit.spent() > 100 * 100 * size_of::<Value>());
 }

@@ -26,6 +26,7 @@ impl TypeParser<'_> {
         if depth > MAX_DEPTH {
             return Err(EvalError::TooLarge);
         }
+
         if let Expression::Name(name) = expression {
             return match &**name {
                 "any" => Ok(Type::Any),
@@ -39,6 +40,7 @@ impl TypeParser<'_> {
                 _ => Err(not_a_type()),
             };
         }
+
         let Expression::Call(FunctionCall { name, arguments, .. }) = expression else {
             return Err(not_a_type());
         };
@@ -71,6 +73,7 @@ impl TypeParser<'_> {
         } else {
             None
         };
+
         let (ty, default) = match optional.map(|call| &call.arguments[..]) {
             None => (ty, None),
             Some([ty]) => (ty, Some(Value::Null)),
@@ -78,6 +81,7 @@ impl TypeParser<'_> {
             Some(_) => return Err(not_a_type()),
         };
         let ty = self.parse(ty, depth)?;
+
         // Converted once, since thousands of objects may share it.
         let default =
             default.map(|default| default.convert_with_limit(&ty, self.limit)).transpose()?;

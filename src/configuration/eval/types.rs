@@ -39,6 +39,7 @@ impl Type {
             }
             Box::new(Self::unify(&types).unwrap_or(Self::Unknown))
         };
+
         match value {
             Value::Null => Self::Any,
             Value::TypedNull(inner) => inner.clone(),
@@ -59,10 +60,10 @@ impl Type {
                 &members.element_type,
             )),
             Value::Mapping(MappingKind::Object, members) => {
-                let attribute = |(name, value): (&Arc<str>, &Value)| {
+                let attributes = members.iter().map(|(name, value)| {
                     (Arc::clone(name), AttributeType::required(Self::for_value(value)))
-                };
-                Self::Object(members.iter().map(attribute).collect())
+                });
+                Self::Object(attributes.collect())
             }
         }
     }
@@ -75,7 +76,9 @@ impl Type {
                 Self::Any | Self::Unknown | Self::Bool | Self::Number | Self::String => false,
                 Self::List(inner) | Self::Set(inner) | Self::Map(inner) => any_part(inner),
                 Self::Tuple(items) => items.iter().any(any_part),
-                Self::Object(attributes) => attributes.values().any(|it| any_part(&it.ty)),
+                Self::Object(attributes) => {
+                    attributes.values().any(|attribute| any_part(&attribute.ty))
+                }
             }
     }
 
@@ -85,7 +88,9 @@ impl Type {
             Self::Any | Self::Unknown | Self::Bool | Self::Number | Self::String => 0,
             Self::List(inner) | Self::Set(inner) | Self::Map(inner) => inner.node_count(),
             Self::Tuple(items) => items.iter().map(Self::node_count).sum(),
-            Self::Object(attributes) => attributes.values().map(|it| it.ty.node_count()).sum(),
+            Self::Object(attributes) => {
+                attributes.values().map(|attribute| attribute.ty.node_count()).sum()
+            }
         }
     }
 
@@ -106,33 +111,36 @@ impl Type {
     /// The type to which values of these types are converted if they must have the same one.
     pub(crate) fn unify(types: &[Self]) -> Result<Self, EvalError> {
         let is_primitive =
-            |it: &Self| matches!(it, Self::Any | Self::Bool | Self::Number | Self::String);
+            |ty: &Self| matches!(ty, Self::Any | Self::Bool | Self::Number | Self::String);
         let differ = types.windows(2).any(|pair| pair[0] != pair[1]);
         let is_unclear: fn(&Self) -> bool = if differ {
-            |it| matches!(it, Self::Any | Self::Unknown | Self::Set(_))
+            |ty| matches!(ty, Self::Any | Self::Unknown | Self::Set(_))
         } else {
             Self::is_unknown
         };
-        let has_unclear = types.iter().any(|it| it.any_part(is_unclear));
+        let has_unclear = types.iter().any(|ty| ty.any_part(is_unclear));
         if types.len() > 1 && has_unclear && !types.iter().all(is_primitive) {
             return Err(EvalError::Unsupported("the common type of sets or empty values"));
         }
+
         let common = Self::try_unify(types);
         common.ok_or_else(|| EvalError::invalid("the values have no common type"))
     }
 
     fn try_unify(types: &[Self]) -> Option<Self> {
-        let known: Vec<&Self> = types.iter().filter(|it| **it != Self::Any).collect();
+        let known: Vec<&Self> = types.iter().filter(|ty| **ty != Self::Any).collect();
         let Some((first, others)) = known.split_first() else {
             return Some(Self::Any);
         };
-        if others.iter().all(|it| it == first) {
+        if others.iter().all(|ty| ty == first) {
             return Some((*first).clone());
         }
-        let is_primitive = |it: &&Self| matches!(it, Self::Bool | Self::Number | Self::String);
+
+        let is_primitive = |ty: &&Self| matches!(ty, Self::Bool | Self::Number | Self::String);
         if known.iter().all(is_primitive) {
             return known.contains(&&Self::String).then_some(Self::String);
         }
+
         Self::unify_mappings(&known).or_else(|| Self::unify_sequences(&known))
     }
 
@@ -143,7 +151,7 @@ impl Type {
             match ty {
                 Self::Map(inner) => member_types.push((**inner).clone()),
                 Self::Object(attributes) => {
-                    member_types.extend(attributes.values().map(|it| it.ty.clone()));
+                    member_types.extend(attributes.values().map(|attribute| attribute.ty.clone()));
                     objects.push(attributes);
                 }
                 Self::Any
@@ -156,15 +164,16 @@ impl Type {
                 | Self::Tuple(_) => return None,
             }
         }
-        let has_same_shape = |it: &&BTreeMap<_, _>| it.keys().eq(objects[0].keys());
+
+        let has_same_shape = |object: &&BTreeMap<_, _>| object.keys().eq(objects[0].keys());
         if objects.len() < types.len() || !objects.iter().all(has_same_shape) {
             return Some(Self::Map(Box::new(Self::try_unify(&member_types)?)));
         }
-        let attribute = |name: &Arc<str>| {
-            let types: Vec<Self> = objects.iter().map(|it| it[name].ty.clone()).collect();
+
+        let attributes = objects[0].keys().map(|name| {
+            let types: Vec<Self> = objects.iter().map(|object| object[name].ty.clone()).collect();
             Some((Arc::clone(name), AttributeType::required(Self::try_unify(&types)?)))
-        };
-        let attributes = objects[0].keys().map(attribute);
+        });
         Some(Self::Object(attributes.collect::<Option<_>>()?))
     }
 
@@ -188,16 +197,17 @@ impl Type {
                 | Self::Object(_) => return None,
             }
         }
-        let has_same_shape = |it: &&Vec<Self>| it.len() == tuples[0].len();
+
+        let has_same_shape = |tuple: &&Vec<Self>| tuple.len() == tuples[0].len();
         if tuples.len() < types.len() || !tuples.iter().all(has_same_shape) {
             let inner = Box::new(Self::try_unify(&item_types)?);
             return Some(Self::List(inner));
         }
-        let item = |index: usize| {
-            let types: Vec<Self> = tuples.iter().map(|it| it[index].clone()).collect();
+
+        let items = (0..tuples[0].len()).map(|index| {
+            let types: Vec<Self> = tuples.iter().map(|tuple| tuple[index].clone()).collect();
             Self::try_unify(&types)
-        };
-        let items = (0..tuples[0].len()).map(item);
+        });
         Some(Self::Tuple(items.collect::<Option<_>>()?))
     }
 }

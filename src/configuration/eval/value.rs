@@ -91,6 +91,7 @@ impl<T> Shared<T> {
             bytes: all.bytes.saturating_add(part.bytes),
             depth: all.depth.max(part.depth),
         });
+
         Self {
             element_type: Type::Unknown,
             parts: Arc::new(parts),
@@ -139,10 +140,12 @@ impl Value {
     /// A set. The tools only define the order of strings, numbers and bools.
     pub(crate) fn set(items: impl IntoIterator<Item = Self>) -> Result<Self, EvalError> {
         let items: BTreeSet<Self> = items.into_iter().collect();
-        let has_order = |it: &Self| matches!(it, Self::Bool(_) | Self::Number(_) | Self::String(_));
+        let has_order =
+            |item: &Self| matches!(item, Self::Bool(_) | Self::Number(_) | Self::String(_));
         if items.len() > 1 && !items.iter().all(has_order) {
             return Err(EvalError::Unsupported("the order of this set"));
         }
+
         Ok(Self::sequence(SequenceKind::Set, items))
     }
 
@@ -167,6 +170,7 @@ impl Value {
     ) -> Self {
         let members = members.into_iter();
         let members: ObjectMap = members.map(|(key, value)| (to_nfc(key), value)).collect();
+
         let key_bytes = members.keys().map(|key| key.len() + size_of::<Self>());
         let key_bytes = key_bytes.sum();
         let sizes: Vec<Size> = members.values().map(Self::size).collect();
@@ -282,14 +286,17 @@ mod tests {
         for _ in 0..100 {
             value = Value::tuple([value.clone(), value]);
         }
+
         assert_eq!(value.size().bytes, usize::MAX);
         assert_eq!(value.size().depth, 100);
     }
 
     #[test]
     fn strings_and_keys_are_normalized() {
-        let (split, whole) = ("e\u{301}", "\u{e9}");
+        let split = "e\u{301}";
+        let whole = "\u{e9}";
         assert_eq!(Value::string(split), Value::string(whole));
+
         let object = |key: &str| Value::object([(Arc::from(key), Value::Null)]);
         assert_eq!(object(split), object(whole));
     }

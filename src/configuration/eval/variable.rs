@@ -44,6 +44,7 @@ impl Variable {
         if is_text {
             return Ok(text.into());
         }
+
         limit.charge(text.len())?;
         let expression = parse_expression(text);
         let expression =
@@ -56,8 +57,10 @@ impl Variable {
         if let Some(unsupported_reason) = self.unsupported_reason {
             return Err(EvalError::Unsupported(unsupported_reason));
         }
+
         let ty = self.declared_type(limit)?;
         limit.charge(value.size().bytes)?;
+
         // The tools check the type of the default even if there is another value.
         let default = match self.default_value(limit) {
             Err(EvalError::Restricted(_)) if !value.is_null() => None,
@@ -67,6 +70,7 @@ impl Variable {
         if self.is_non_nullable && default.as_ref().is_some_and(Value::is_null) {
             return Err(EvalError::invalid("the default cannot be null"));
         }
+
         let value = value.convert_with_limit(&ty, limit)?;
         if !value.is_null() || !self.is_non_nullable {
             return Ok(value);

@@ -61,17 +61,18 @@ impl Ancestor {
         dir: Option<&str>,
     ) -> Result<(), ModuleCallErrorKind> {
         let mut ancestor = Some(self);
-        while let Some(it) = ancestor {
-            if let (Some(call_id), Some(ancestor_id)) = (call_id, &it.call_id)
+        while let Some(current) = ancestor {
+            if let (Some(call_id), Some(ancestor_id)) = (call_id, &current.call_id)
                 && call_id == ancestor_id
             {
                 return Err(ModuleCallErrorKind::Cycle(redact_url(ancestor_id)));
             }
-            if !it.is_callable && dir == Some(it.dir.as_str()) {
-                return Err(ModuleCallErrorKind::Cycle(it.dir.clone()));
+            if !current.is_callable && dir == Some(current.dir.as_str()) {
+                return Err(ModuleCallErrorKind::Cycle(current.dir.clone()));
             }
-            ancestor = it.parent.as_deref();
+            ancestor = current.parent.as_deref();
         }
+
         Ok(())
     }
 }

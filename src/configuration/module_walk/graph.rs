@@ -55,30 +55,36 @@ impl ModuleWalk {
     pub(crate) fn graph(&self) -> DependencyGraph {
         let mut modules: BTreeMap<CallKey, GraphModule> = BTreeMap::new();
         let mut providers = BTreeMap::new();
+
         for (key, module) in &self.modules {
             let declarations = &module.scan.declarations;
             let shared = providers.entry(Arc::as_ptr(declarations));
             let shared = shared.or_insert_with(|| self.declared_providers(declarations));
+
             let node = modules.entry(key.clone()).or_default();
             node.version.clone_from(&module.version);
             node.is_read = true;
             node.required_versions.clone_from(&declarations.required_versions);
             node.providers = Arc::clone(shared);
+
             let calls = module.scan.module_calls.iter();
             for (child, call) in calls.filter_map(|call| self.graph_call(key, call)) {
                 modules.entry(key.clone()).or_default().calls.push(child.clone());
                 modules.entry(child).or_default().call = Some(call);
             }
         }
+
         let root = modules.entry(CallKey::root()).or_default();
         if let Some(call) = self.unit_source_call() {
-            // The files of the source are those of the root module.
-            let (version, is_read) = (root.version.take(), root.is_read);
+            // The source provides the files of the root module, so both were read together.
+            let version = root.version.take();
+            let is_read = root.is_read;
             root.calls.push(CallKey::unit_source());
             let source =
                 GraphModule { call: Some(call), version, is_read, ..GraphModule::default() };
             modules.insert(CallKey::unit_source(), source);
         }
+
         DependencyGraph { modules }
     }
 
@@ -86,6 +92,7 @@ impl ModuleWalk {
         let name = call.key();
         let key = caller.call(&name).ok()?;
         let (source, constraints) = parse_call(call, self.tool).ok()?;
+
         let location = self.graph_location(&call.version_location);
         Some((key, GraphCall { caller: caller.clone(), name, source, constraints, location }))
     }
@@ -94,20 +101,21 @@ impl ModuleWalk {
         let mut all = declarations.constraints.clone();
         for (addr, location) in &declarations.locations {
             if declarations.requirements.get(addr).is_some_and(VersionConstraints::is_empty) {
-                let (addr, location) = (addr.clone(), location.clone());
                 all.push(DeclaredProvider {
-                    addr,
+                    addr: addr.clone(),
                     constraints: VersionConstraints::default(),
-                    location,
+                    location: location.clone(),
                 });
             }
         }
+
         all.sort_by(|a, b| a.addr.cmp(&b.addr));
-        let hide = |it: DeclaredProvider| DeclaredProvider {
-            location: self.graph_location(&it.location),
-            ..it
-        };
-        all.into_iter().map(hide).collect()
+        all.into_iter()
+            .map(|provider| DeclaredProvider {
+                location: self.graph_location(&provider.location),
+                ..provider
+            })
+            .collect()
     }
 
     /// Hides the directory of a downloaded package, which may be temporary.
@@ -124,7 +132,8 @@ impl DependencyGraph {
     /// Every requirement of a provider, with the module that has it.
     pub(crate) fn providers(&self) -> impl Iterator<Item = (&CallKey, &DeclaredProvider)> {
         let modules = self.modules.iter();
-        modules.flat_map(|(key, module)| module.providers.iter().map(move |it| (key, it)))
+        modules
+            .flat_map(|(key, module)| module.providers.iter().map(move |provider| (key, provider)))
     }
 
     /// Every requirement of the provider `addr`.
@@ -145,7 +154,7 @@ impl DependencyGraph {
         location.file.starts_with(PACKAGE_PLACEHOLDER)
     }
 
-    /// The call of the module `key`, then that of its caller, and so on up to the root module.
+    /// The chain of calls from the module `key` up to the root module, innermost first.
     pub(crate) fn calls_leading_to(
         &self,
         key: &CallKey,
@@ -158,6 +167,7 @@ impl DependencyGraph {
             calls.push((key, module, call));
             next = self.modules.get_key_value(&call.caller);
         }
+
         calls
     }
 
@@ -178,7 +188,8 @@ impl DependencyGraph {
         let Some(GraphModule { call: Some(call), version, .. }) = self.modules.get(key) else {
             return "the root module".to_owned();
         };
-        let version = version.as_ref().map(|it| format!(" {it}")).unwrap_or_default();
+
+        let version = version.as_ref().map(|version| format!(" {version}")).unwrap_or_default();
         format!("module `{key}` from `{}`{version}", call.source.redacted())
     }
 }

@@ -15,7 +15,7 @@ type Values = BTreeMap<String, InputValue>;
 #[derive(Debug)]
 pub(super) struct ModuleInstance {
     module: Arc<ParsedModule>,
-    /// Without the values of `arguments`.
+    /// The module's inputs, without the values of `arguments`.
     inputs: ModuleInputs,
     /// `None` if no module calls it.
     arguments: Option<CallArguments>,

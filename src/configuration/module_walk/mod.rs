@@ -79,12 +79,12 @@ pub struct UnresolvedCall {
     pub source: ModuleSource,
     /// `None` if the call has no `version`.
     pub constraints: Option<ModuleConstraints>,
-    pub location: Location,
+    pub(crate) location: Location,
     /// Whether the calling module is on the user's disk and was not downloaded.
-    pub is_first_party: bool,
+    pub(crate) is_first_party: bool,
     /// Whether the source counts as named by the user: the caller is one of the user's own modules,
     /// or a user-named package of the same organisation.
-    pub is_user_named: bool,
+    pub(crate) is_user_named: bool,
 }
 
 /// A module in the tree that has been read.
@@ -97,9 +97,10 @@ pub struct TreeModule {
     /// The directory as in the manifest: separated by `/`, and either absolute or relative to the
     /// root module's directory.
     pub dir: String,
+    /// The requirements and calls in the module's own files.
     pub scan: ModuleScan,
     /// Whether the module is on the user's disk and was not downloaded.
-    pub is_first_party: bool,
+    pub(crate) is_first_party: bool,
 }
 
 /// The package, directory and version of a module.
@@ -144,8 +145,11 @@ struct WaitingCall {
 }
 
 impl ModuleWalk {
-    /// Reads the root module with its `inputs`, and queues its calls. Fails only if the root module
-    /// itself is unreadable or invalid.
+    /// Reads the root module with its `inputs`, and queues its calls.
+    ///
+    /// # Errors
+    ///
+    /// Fails only if the root module itself is unreadable or invalid.
     pub fn start(root: &RootModule, inputs: &ModuleInputs) -> Result<Self, ScanError> {
         let mut walk = Self {
             root_dir: root.dir.clone(),
@@ -155,13 +159,17 @@ impl ModuleWalk {
             ignores_case: fs::is_case_insensitive(&root.dir),
             ..Self::without_root(root.tool)
         };
+
         let read_root = walk.first_party_read_root(".");
         let is_first_party = root.is_first_party;
-        let caller = Ancestor::root(read_root.clone().filter(|_| !is_first_party));
+        let package = if is_first_party { None } else { read_root.clone() };
+        let caller = Ancestor::root(package);
+
         if let Some(unit) = root.read_unit()? {
             walk.start_unit(WalkedUnit::new(unit, inputs, root.repository.clone(), &caller));
             return Ok(walk);
         }
+
         let parsed = ParsedModule::read_with(
             &root.dir,
             read_root.as_ref(),
@@ -184,7 +192,7 @@ impl ModuleWalk {
 
     /// A walk without a root module, which starts from the calls added with
     /// [`Self::add_unresolved`].
-    pub fn without_root(tool: Tool) -> Self {
+    pub(crate) fn without_root(tool: Tool) -> Self {
         Self {
             root_dir: PathBuf::new(),
             working_dir: PathBuf::new(),
@@ -211,14 +219,14 @@ impl ModuleWalk {
     }
 
     /// Adds a call that is not in any module. Its module gets no arguments.
-    pub fn add_unresolved(&mut self, call: UnresolvedCall) {
+    pub(crate) fn add_unresolved(&mut self, call: UnresolvedCall) {
         let waiting = WaitingCall { call, arguments: None, parent: Arc::new(Ancestor::root(None)) };
         self.waiting.insert(waiting.call.key.clone(), waiting);
     }
 
     /// Reads every module whose directory is known, including the local modules that they call.
     /// Returns the calls whose directories are unknown, ordered by key. Blocks.
-    pub fn advance(&mut self) -> Vec<UnresolvedCall> {
+    pub(crate) fn advance(&mut self) -> Vec<UnresolvedCall> {
         if !self.ready.is_empty() {
             share_large_stack(|| self.read_ready_modules());
         }
@@ -238,7 +246,7 @@ impl ModuleWalk {
     /// The directory is in the package that was downloaded to `package`, or in the repository if
     /// something else put it there. Nothing outside of these is read, whatever local calls and
     /// links say.
-    pub fn resolve_call(
+    pub(crate) fn resolve_call(
         &mut self,
         key: &str,
         package: Option<PathBuf>,
@@ -249,6 +257,7 @@ impl ModuleWalk {
         self.package_dirs.extend(package.clone());
         let package = package.map(|package| ReadRoot::for_package(&package));
         let package = package.or_else(|| self.repository.clone().map(ReadRoot::into_confined));
+
         let Some(WaitingCall { call, arguments, parent }) = self.waiting.remove(key) else {
             return;
         };
@@ -267,18 +276,19 @@ impl ModuleWalk {
     }
 
     /// Drops an unresolved call whose module cannot be obtained. The caller reports the reason.
-    pub fn skip_call(&mut self, key: &str) {
+    pub(crate) fn skip_call(&mut self, key: &str) {
         self.waiting.remove(key);
     }
 
     /// Walks the whole tree. `fetch` returns the package, directory and version of an unresolved
-    /// call, as for [`Self::resolve_call`], or `None` to drop the call. Blocks.
+    /// call, as for `Self::resolve_call`, or `None` to drop the call. Blocks.
     pub fn run(&mut self, mut fetch: impl FnMut(&UnresolvedCall) -> Option<ResolvedModuleDir>) {
         loop {
             let unresolved = self.advance();
             if unresolved.is_empty() {
                 return;
             }
+
             for call in unresolved {
                 match fetch(&call) {
                     Some((package, dir, version)) => {
@@ -293,7 +303,9 @@ impl ModuleWalk {
     /// Every provider required by the modules read so far, with their combined constraints.
     pub fn requirements(&self) -> BTreeMap<ProviderAddr, VersionConstraints> {
         let mut all: BTreeMap<ProviderAddr, VersionConstraints> = BTreeMap::new();
-        for (addr, constraints) in self.declarations(|_| true).flat_map(|it| &it.requirements) {
+        for (addr, constraints) in
+            self.declarations(|_| true).flat_map(|declared| &declared.requirements)
+        {
             all.entry(addr.clone()).or_default().add(constraints);
         }
         all
@@ -308,31 +320,34 @@ impl ModuleWalk {
         let mut seen = BTreeSet::new();
         let modules = self.modules.values().filter(move |module| predicate(module));
         let all = modules.map(|module| &module.scan.declarations);
-        all.filter(move |it| seen.insert(Arc::as_ptr(it))).map(|it| &**it)
+        all.filter(move |declared| seen.insert(Arc::as_ptr(declared))).map(|declared| &**declared)
     }
 
     /// The first location that requires each provider.
-    pub fn locations(&self) -> BTreeMap<ProviderAddr, Location> {
+    pub(crate) fn locations(&self) -> BTreeMap<ProviderAddr, Location> {
         let mut locations = BTreeMap::new();
-        for (addr, declared_at) in self.declarations(|_| true).flat_map(|it| &it.locations) {
-            let location = || Location::new(&declared_at.file, declared_at.line);
-            locations.entry(addr.clone()).or_insert_with(location);
+        for (addr, declared_at) in
+            self.declarations(|_| true).flat_map(|declared| &declared.locations)
+        {
+            locations
+                .entry(addr.clone())
+                .or_insert_with(|| Location::new(&declared_at.file, declared_at.line));
         }
         locations
     }
 
     /// The registry hosts of the providers that the user's own modules require.
-    pub fn first_party_hosts(&self) -> BTreeSet<&Hostname> {
+    pub(crate) fn first_party_hosts(&self) -> BTreeSet<&Hostname> {
         let first_party = self.declarations(|module| module.is_first_party);
-        let required = first_party.flat_map(|it| it.requirements.keys());
+        let required = first_party.flat_map(|declared| declared.requirements.keys());
         required.map(ProviderAddr::hostname).chain(self.unit_hosts()).collect()
     }
 
     /// The registry hosts of the providers that only third-party modules require.
-    pub fn third_party_hosts(&self) -> BTreeSet<Hostname> {
+    pub(crate) fn third_party_hosts(&self) -> BTreeSet<Hostname> {
         let first_party = self.first_party_hosts();
         let third_party = self.declarations(|module| !module.is_first_party);
-        let required = third_party.flat_map(|it| it.requirements.keys());
+        let required = third_party.flat_map(|declared| declared.requirements.keys());
         required
             .map(ProviderAddr::hostname)
             .filter(|host| !first_party.contains(host))
@@ -359,6 +374,7 @@ impl ModuleWalk {
                 Err(problem) => self.record_failure(&ready.key, &ready.location, problem),
             }
         }
+
         let modules = self.reader.read(next.iter().map(|(request, ..)| request), self.tool);
         let mut accepted = Vec::new();
         for ((request, mut ready, parent), module) in next.into_iter().zip(modules) {
@@ -410,6 +426,7 @@ impl ModuleWalk {
                 self.first_party_read_root(&ready.dir)?.with_package_from(ready.package.as_ref()),
             );
         }
+
         ready.package.clone()
     }
 
@@ -428,9 +445,11 @@ impl ModuleWalk {
         let repository = self.repository.as_ref()?;
         let dir = self.root_dir.join(dir);
         let is_inside = !matches!(repository.resolve(&dir), Err(ReadRootError::Outside { .. }));
-        let outside_read_root =
-            || ReadRoot::for_checkout(&dir).external().with_denied_from(repository.clone());
-        Some(if is_inside { repository.clone() } else { outside_read_root() })
+        if is_inside {
+            return Some(repository.clone());
+        }
+
+        Some(ReadRoot::for_checkout(&dir).external().with_denied_from(repository.clone()))
     }
 
     fn module_inputs(&self, ready: &ReadyModule, read_root: Option<ReadRoot>) -> ModuleInputs {
@@ -473,7 +492,7 @@ impl ModuleWalk {
         let test_parent = Arc::new(parent.for_tests());
         for (index, call) in scan.module_calls.iter().enumerate() {
             let parent = if call.test_file.is_some() { &test_parent } else { parent };
-            let unit = caller.is_empty().then(|| self.unit_as_caller(call, parent)).flatten();
+            let unit = if caller.is_empty() { self.unit_as_caller(call, parent) } else { None };
             let parent = unit.as_ref().unwrap_or(parent);
             let location =
                 Location { snippet: call.snippet.clone(), ..Location::new(&call.file, call.line) };
@@ -500,6 +519,7 @@ impl ModuleWalk {
             |message: String| ExitCode::Local.error(message).hint("rename the module call");
         let key = caller.call(&call.key()).map_err(|error| bad_name(error.to_string()))?;
         key.parse::<SafePath>().map_err(|error| bad_name(error.to_string()))?;
+
         let dir_name = if self.ignores_case { key.to_case_folded() } else { key.to_nfc() };
         match self.keys_by_dir.entry(dir_name) {
             Entry::Occupied(other) => {
@@ -525,11 +545,13 @@ impl ModuleWalk {
         if let ModuleSource::Local(path) = &source {
             let joined = clean_path(&format!("{}/{path}", parent.dir));
             let dir = self.local_dir(parent, &joined)?;
+
             // A component may be in the directory of a stack, whose `.tf` files are read anyway.
             let is_in_stack = is_stack_file(&location.file.to_string_lossy());
             if is_in_stack && parent.check_cycle(None, Some(&dir)).is_err() {
                 return Ok(());
             }
+
             self.ready.push(ReadyModule {
                 key: key.clone(),
                 source: Some(source),
@@ -544,6 +566,7 @@ impl ModuleWalk {
             });
             return Ok(());
         }
+
         let unresolved = UnresolvedCall {
             key: key.clone(),
             is_user_named: parent.is_user_named(&source),
@@ -553,6 +576,7 @@ impl ModuleWalk {
             is_first_party: parent.is_first_party,
         };
         parent.check_cycle(Some(&unresolved.call_id()), None)?;
+
         let waiting = WaitingCall {
             call: unresolved,
             arguments: Some(arguments),
@@ -565,10 +589,11 @@ impl ModuleWalk {
     /// The directory of a local module with links resolved, as the tools record it.
     fn local_dir(&self, caller: &Ancestor, joined: &str) -> Result<String, ModuleCallErrorKind> {
         let dir = self.root_dir.join(joined);
-        let real = fs::real_path(&dir).ok().filter(|it| it.is_dir());
+        let real = fs::real_path(&dir).ok().filter(|path| path.is_dir());
         let (Some(real), Ok(resolved)) = (real, fs::resolve_links(&self.root_dir, joined)) else {
             return Err(ModuleCallErrorKind::NoDirectory { dir });
         };
+
         if let Some(package) = &caller.package {
             return match package.resolve(&dir) {
                 Ok(_) if contains_git_dir(&resolved) => Err(ExitCode::Local
@@ -579,7 +604,8 @@ impl ModuleWalk {
                 Err(_) => Err(ModuleCallErrorKind::OutsidePackage { dir }),
             };
         }
-        if self.repository.as_ref().is_some_and(|it| it.is_replaceable(&real)) {
+
+        if self.repository.as_ref().is_some_and(|repository| repository.is_replaceable(&real)) {
             // `install` could replace the files after they were read, and the new ones could call
             // any module (promise 4).
             return Err(ExitCode::Local
@@ -587,22 +613,26 @@ impl ModuleWalk {
                 .hint("use the source of that package, followed by `//DIRECTORY`")
                 .into());
         }
+
         Ok(resolved)
     }
 
     /// Whether the path of a local module is in the repository, but a link leads out of it.
     fn is_linked_outside(&self, caller: &Ancestor, joined: &str) -> bool {
-        let repository = self.repository.as_ref().filter(|_| caller.package.is_none());
-        repository.is_some_and(|it| {
-            it.contains_lexically(&self.root_dir, joined)
-                && it.resolve(&self.root_dir.join(joined)).is_err()
+        if caller.package.is_some() {
+            return false;
+        }
+
+        self.repository.as_ref().is_some_and(|repository| {
+            repository.contains_lexically(&self.root_dir, joined)
+                && repository.resolve(&self.root_dir.join(joined)).is_err()
         })
     }
 }
 
 impl UnresolvedCall {
     /// A call for a module that the user names on the command line. `number` makes its key unique.
-    pub fn from_command_line(
+    pub(crate) fn from_command_line(
         number: usize,
         source: ModuleSource,
         constraints: Option<ModuleConstraints>,
@@ -617,10 +647,11 @@ impl UnresolvedCall {
         }
     }
 
-    /// Whether it belongs in the module lock. A unit's source in a git repository on this disk does
+    /// Whether the call belongs in the module lock. A unit's source in a local git repository does
     /// not, because its path differs between checkouts.
     pub(crate) fn needs_lock_entry(&self) -> bool {
-        let is_on_disk = matches!(&self.source, ModuleSource::Remote(it) if it.is_local_path());
+        let is_on_disk =
+            matches!(&self.source, ModuleSource::Remote(remote) if remote.is_local_path());
         !(self.key.is_unit_source() && is_on_disk)
     }
 
@@ -645,6 +676,7 @@ fn parse_call(
             return Err(ModuleCallErrorKind::Evaluation { problem, tool });
         }
     };
+
     let source = match call.version {
         Some(_) => ModuleSource::parse_versioned(text, tool),
         None => ModuleSource::parse(text, tool),
@@ -658,9 +690,9 @@ fn parse_call(
         ExitCode::Local.error(message).hint(VALIDATE_HINT).into()
     };
     let source = source.map_err(invalid)?;
+
     let constraints = call.version.as_deref().map(str::parse).transpose();
-    Ok((
-        source,
-        constraints.map_err(|error| Diagnostic::from(error).with_exit_code(ExitCode::Local))?,
-    ))
+    let constraints =
+        constraints.map_err(|error| Diagnostic::from(error).with_exit_code(ExitCode::Local))?;
+    Ok((source, constraints))
 }

@@ -38,7 +38,7 @@ pub(crate) struct ParsedPackages(Arc<Mutex<BTreeMap<CacheKey, Arc<ParsedModule>>
 
 #[derive(Debug, Default)]
 pub(super) struct ModuleReader {
-    /// If a directory cannot be read, the key of the call that reported it.
+    /// The parsed modules. An unreadable directory has the key of the call that reported the error.
     modules: BTreeMap<CacheKey, Result<Arc<ParsedModule>, CallKey>>,
     pub(super) packages: Option<ParsedPackages>,
 }

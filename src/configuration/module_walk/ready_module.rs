@@ -48,6 +48,7 @@ impl ReadyModule {
             let message = format!("it is nested more than {MAX_DEPTH} modules deep");
             return Err(ExitCode::Local.error(message).into());
         }
+
         self.parent.check_cycle(None, Some(&self.dir))?;
         Ok(ancestor)
     }
@@ -55,9 +56,8 @@ impl ReadyModule {
     fn user_named_organisation(&self) -> Option<Organisation> {
         match &self.source {
             None | Some(ModuleSource::Local(_)) => self.parent.organisation.clone(),
-            Some(source) => {
-                Organisation::from_source(source).filter(|_| self.parent.is_user_named(source))
-            }
+            Some(source) if self.parent.is_user_named(source) => Organisation::from_source(source),
+            Some(_) => None,
         }
     }
 

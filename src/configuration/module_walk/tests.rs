@@ -28,6 +28,7 @@ fn start(dir: &std::path::Path, tool: Tool) -> Result<ModuleWalk, ScanError> {
 fn walk(files: &[(&str, &str)], tool: Tool) -> ModuleWalk {
     let dir = tempfile::tempdir().unwrap();
     write(dir.path(), files);
+
     let mut walk = start(dir.path(), tool).unwrap();
     walk.run(|unresolved| {
         let module_dir = format!("modules/{}", unresolved.key);
@@ -53,9 +54,11 @@ fn local_and_fetched_modules_make_one_tree() {
         ],
         Tool::Terraform,
     );
+
     assert_eq!(keys(&walk), ["", "far", "far.inner", "net", "net.deep"]);
     assert_eq!(walk.modules["net.deep"].dir, "deep");
     assert_eq!(walk.modules["far.inner"].dir, "modules/far/inner");
+
     let required: Vec<String> = walk
         .requirements()
         .iter()
@@ -87,6 +90,7 @@ fn rejects_module_cycles() {
         let files: Vec<(&str, &str)> =
             files.iter().map(|(name, text)| (*name, text.as_str())).collect();
         let walk = walk(&files, Tool::Terraform);
+
         let problem = &walk.failures[0].problem;
         assert!(matches!(problem, ModuleCallErrorKind::Cycle(_)), "{problem}");
     }
@@ -103,12 +107,14 @@ fn tests_may_call_examples_that_call_the_root_module() {
         ("tests/t.tftest.hcl", run),
         ("examples/basic/main.tf", &example),
     ];
+
     let tree = walk(&files, Tool::Terraform);
     assert!(tree.failures.is_empty(), "{:?}", tree.failures);
     assert_eq!(
         keys(&tree),
         ["", "net", "test.tests.t.r", "test.tests.t.r.root", "test.tests.t.r.root.net"]
     );
+
     // This is a cycle even without tests.
     let root = call("example", "./examples/basic");
     let tree = walk(&[("main.tf", &*root), files[2], files[3]], Tool::Terraform);
@@ -122,12 +128,14 @@ fn rejects_cycles_that_change_their_source() {
     let dir = tempfile::tempdir().unwrap();
     write(dir.path(), &[("main.tf", deeper)]);
     let mut walk = start(dir.path(), Tool::Tofu).unwrap();
+
     let mut round = 0;
     walk.run(|_| {
         round += 1;
         write(dir.path(), &[(&format!("m{round}/main.tf"), deeper)]);
         Some((None, format!("m{round}"), None))
     });
+
     assert!(walk.failures[0].problem.to_string().ends_with("modules deep"));
     assert_eq!(walk.modules.len(), MAX_DEPTH + 1);
 }
@@ -139,8 +147,10 @@ fn failing_call_does_not_stop_the_others() {
         + &call("c", "./c")
         + &call("d", "./d")
         + "variable \"v\" {}\nmodule \"e\" {\n  source = var.v\n}\n";
+
     let walk = walk(&[("main.tf", &root), ("c/main.tf", ""), ("d/main.tf", "x {")], Tool::Tofu);
     assert_eq!(keys(&walk), ["", "c"]);
+
     let mut failures: Vec<String> = walk
         .failures
         .iter()
@@ -155,6 +165,7 @@ fn values_are_passed_down_through_calls() {
     let root = "locals {\n  base = { dir = \"./mods\" }\n}\nmodule \"a\" {\n  source = \"${local.base.dir}/a\"\n  which = \"b\"\n}\n";
     let a = "variable \"which\" {}\nmodule \"b\" {\n  source = var.which == \"b\" ? \"./${lower(\"B\")}\" : \"./x\"\n}\n";
     let files = [("main.tf", root), ("mods/a/main.tf", a), ("mods/a/b/main.tf", "")];
+
     assert_eq!(keys(&walk(&files, Tool::Tofu)), ["", "a", "a.b"]);
     // Terraform only accepts `const` variables.
     assert_eq!(keys(&walk(&files, Tool::Terraform)), ["", "a"]);
@@ -174,12 +185,15 @@ fn a_directory_that_is_called_often_is_read_once() {
         let files: Vec<_> = files.iter().map(|(name, text)| (&**name, &**text)).collect();
         walk(&files, Tool::Terraform)
     };
+
     let tree = walk_with_depth(12);
     assert!(tree.failures.is_empty());
     assert_eq!(tree.requirements().len(), 1000);
-    let last = tree.modules.values().filter(|it| it.dir == "m12");
-    let last: Vec<_> = last.map(|it| Arc::as_ptr(&it.scan.declarations)).collect();
-    assert!(last.len() == 1 << 11 && last.iter().all(|it| *it == last[0]));
+
+    let last = tree.modules.values().filter(|module| module.dir == "m12");
+    let last: Vec<_> = last.map(|module| Arc::as_ptr(&module.scan.declarations)).collect();
+    assert!(last.len() == 1 << 11 && last.iter().all(|pointer| *pointer == last[0]));
+
     // Each level doubles the number of modules, which ends up above the limit.
     let tree = walk_with_depth(30);
     assert!(tree.modules.len() <= MAX_MODULES);
@@ -198,8 +212,11 @@ fn values_passed_between_modules_are_limited() {
             + &locals
             + &format!("module \"m\" {{\n  source = \"./{call}\"\n  v = local.l9\n}}\n")
     };
-    let (root, a, b) = (module("a"), module("b"), module("${local.l40[0]}"));
+    let root = module("a");
+    let a = module("b");
+    let b = module("${local.l40[0]}");
     let files = [("main.tf", &*root), ("a/main.tf", &a), ("a/b/main.tf", &b)];
+
     let walk = walk(&files, Tool::Tofu);
     assert_eq!(keys(&walk), ["", "m", "m.m"]);
     assert!(walk.failures[0].problem.is_evaluation_error());
@@ -214,6 +231,7 @@ fn package_cannot_read_files_outside_itself() {
     let remote = call("far", "acme/far/any");
     write(dir.path(), &[("root/main.tf", &remote), ("own/main.tf", ""), ("root/p/in/x.tf", "")]);
     let package = dir.path().join("root/p");
+
     let read = |configuration: &str| {
         write(&package, &[("main.tf", configuration)]);
         let mut walk = start(&dir.path().join("root"), Tool::Terraform).unwrap();
@@ -222,8 +240,10 @@ fn package_cannot_read_files_outside_itself() {
         walk.advance();
         walk
     };
+
     symlink("in", package.join("near")).unwrap();
     assert_eq!(keys(&read(&call("m", "./near"))), ["", "far", "far.m"]);
+
     symlink("../../own", package.join("away")).unwrap();
     write(&package, &[(".git/x/main.tf", "")]);
     for source in ["./away", "../../own", "./.git/x"] {
@@ -234,6 +254,7 @@ fn package_cannot_read_files_outside_itself() {
             "{problem}"
         );
     }
+
     symlink("../../own/main.tf", package.join("away.tf")).unwrap();
     let problem = read("").failures.remove(0).problem;
     assert!(matches!(problem, ModuleCallErrorKind::Scan(_)), "{problem}");
@@ -243,6 +264,7 @@ fn package_cannot_read_files_outside_itself() {
 fn sources_that_differ_only_in_masked_parts_are_not_a_cycle() {
     let [a, b] = ["a", "b"].map(|name| call(name, &format!("https://h/x.zip?name=secret-{name}")));
     let files = [("main.tf", &*a), ("modules/a/main.tf", &b), ("modules/a.b/main.tf", &a)];
+
     let walk = walk(&files, Tool::Terraform);
     assert_eq!(keys(&walk), ["", "a", "a.b"]);
     let problem = walk.failures[0].problem.to_string();
@@ -255,6 +277,7 @@ fn nothing_is_read_after_the_limit_of_calls() {
     let root = calls(BATCH_SIZE).collect::<String>() + &call("z", "./broken");
     let many: String = calls(MAX_MODULES).collect();
     let files = [("main.tf", &*root), ("many/main.tf", &many), ("broken/main.tf", "{")];
+
     let failure = walk(&files, Tool::Terraform).failures.pop().unwrap();
     assert_eq!(failure.key, "z");
     assert!(failure.problem.to_string().starts_with("there are more than"), "{}", failure.problem);

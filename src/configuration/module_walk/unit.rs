@@ -51,20 +51,20 @@ impl WalkedUnit {
 }
 
 impl ModuleWalk {
-    /// Whether it starts from a unit with parts that cannot be computed. The root module may then
-    /// have more calls and requirements than the walk finds.
+    /// Whether the walk starts from a unit with parts that cannot be computed. The root module may
+    /// then have more calls and requirements than the walk finds.
     pub(crate) fn has_unknown_parts(&self) -> bool {
         !self.unknown_parts().is_empty()
     }
 
     /// The parts of the unit that cannot be computed; none for other root modules.
     pub(crate) fn unknown_parts(&self) -> &[UnknownPart] {
-        self.unit.as_ref().map_or(&[], |it| &it.unit.unknown)
+        self.unit.as_ref().map_or(&[], |walked| &walked.unit.unknown)
     }
 
     /// Queues `source` as if the unit named it, if the unit's own source cannot be computed.
     pub(crate) fn assume_unit_source(&mut self, source: &ModuleSource, version: Option<&str>) {
-        let walked = self.unit.clone().filter(|it| it.unit.source == UnitSource::Unknown);
+        let walked = self.unit.clone().filter(|walked| walked.unit.source == UnitSource::Unknown);
         if let Some(walked) = walked
             && let Err(problem) = self.queue_source(&walked, source, version)
         {
@@ -76,9 +76,11 @@ impl ModuleWalk {
     pub(super) fn start_unit(&mut self, walked: WalkedUnit) {
         let walked = Arc::new(walked);
         self.unit = Some(Arc::clone(&walked));
+
         let key = CallKey::unit_source();
         // No module call can have the same key.
         self.keys_by_dir.insert(key.to_string(), key.clone());
+
         let started = match &walked.unit.source {
             UnitSource::None => self.read_local_source(&walked, "."),
             UnitSource::Local { package, subdir } => {
@@ -91,6 +93,7 @@ impl ModuleWalk {
             // The unit's own files may only make sense together with the source.
             UnitSource::Unknown => Ok(()),
         };
+
         if let Err(problem) = started {
             self.record_failure(&key, &walked.unit.source_location, problem);
         }
@@ -111,6 +114,7 @@ impl ModuleWalk {
             is_first_party: parent.is_first_party,
             is_user_named: parent.is_user_named(source),
         };
+
         let waiting = WaitingCall { call, arguments: None, parent };
         self.waiting.insert(CallKey::unit_source(), waiting);
         Ok(())
@@ -134,13 +138,15 @@ impl ModuleWalk {
             arguments: None,
             parent,
         };
+
         self.read_source(walked, ready)
     }
 
     /// Reads the unit's remote source, if its directory has become known.
     pub(super) fn read_resolved_source(&mut self) {
         let Some(walked) = self.unit.clone() else { return };
-        let Some(ready) = self.ready.pop_if(|it| it.key.is_unit_source()) else { return };
+        let Some(ready) = self.ready.pop_if(|ready| ready.key.is_unit_source()) else { return };
+
         if let Err(problem) = self.read_source(&walked, ready) {
             self.record_failure(&CallKey::unit_source(), &walked.unit.source_location, problem);
         }
@@ -153,9 +159,11 @@ impl ModuleWalk {
         ready: ReadyModule,
     ) -> Result<(), ModuleCallErrorKind> {
         let source = Arc::new(ready.to_ancestor()?);
-        let (dir, read_root) = (self.root_dir.join(&ready.dir), self.read_root(&ready, &source));
+        let dir = self.root_dir.join(&ready.dir);
+        let read_root = self.read_root(&ready, &source);
         let overlay = Overlay::new(&self.root_dir, &walked.read_root, &walked.unit, &dir)
             .map_err(|source| ScanError::Directory { directory: self.root_dir.clone(), source })?;
+
         let parsed = ParsedModule::read_with(
             &dir,
             read_root.as_ref(),
@@ -164,6 +172,7 @@ impl ModuleWalk {
             DEFAULT_TEST_DIR,
             Some(&overlay),
         )?;
+
         let inputs = ModuleInputs {
             variables: walked.inputs.variables.clone(),
             unknown_reason: walked.inputs.unknown_reason.clone(),
@@ -178,9 +187,9 @@ impl ModuleWalk {
         Ok(())
     }
 
-    /// The unit's directory as the caller of a call in the root module, if the call belongs to the
-    /// unit and not to its `source`: a local module that only the unit has, or another module that
-    /// the unit's files call.
+    /// Returns the unit's directory as the caller if `call` belongs to the unit, not to its
+    /// `source`. A local call belongs to the unit if only the unit has the called directory. Any
+    /// other call belongs to the unit if it is written in one of the unit's files.
     pub(super) fn unit_as_caller(
         &self,
         call: &ModuleCall,
@@ -195,6 +204,7 @@ impl ModuleWalk {
             }
             None => self.is_unit_file(&call.file),
         };
+
         is_own.then(|| Arc::clone(&walked.caller))
     }
 
@@ -202,6 +212,7 @@ impl ModuleWalk {
     pub(super) fn unit_source_call(&self) -> Option<GraphCall> {
         let unit = &self.unit.as_ref()?.unit;
         let UnitSource::Package { source, version } = &unit.source else { return None };
+
         Some(GraphCall {
             caller: CallKey::root(),
             name: CallKey::unit_source().to_string(),
@@ -213,8 +224,9 @@ impl ModuleWalk {
 
     /// The registry hosts of the providers that the unit's own and generated files require.
     pub(super) fn unit_hosts(&self) -> impl Iterator<Item = &Hostname> {
-        let is_first_party = self.unit.as_ref().is_some_and(|it| it.caller.is_first_party);
-        let root = self.modules.get("").filter(|_| is_first_party);
+        let is_first_party = self.unit.as_ref().is_some_and(|walked| walked.caller.is_first_party);
+        let root = if is_first_party { self.modules.get("") } else { None };
+
         let required = root.into_iter().flat_map(|root| &root.scan.declarations.locations);
         required.filter(|(_, at)| self.is_unit_file(&at.file)).map(|(addr, _)| addr.hostname())
     }

@@ -42,8 +42,10 @@ struct Node<'c> {
 impl<'c> CallGraph<'c> {
     pub(super) fn new(candidates: &[&'c Candidate]) -> Self {
         let indices = candidates.iter().enumerate();
-        let indices: BTreeMap<&Path, usize> = indices.map(|(n, it)| (&*it.real, n)).collect();
+        let indices: BTreeMap<&Path, usize> =
+            indices.map(|(index, candidate)| (&*candidate.real, index)).collect();
         let find = |dir: &PathBuf| indices.get(&*crate::fs::canonicalize(dir).ok()?).copied();
+
         let node = |(index, candidate): (usize, &&'c Candidate)| {
             let called = |sources: &BTreeSet<String>, unit_source: Option<&PathBuf>| {
                 // Like the tools, cleans the path lexically: `./link/../b` is `./b`, wherever the
@@ -59,13 +61,20 @@ impl<'c> CallGraph<'c> {
                 assigned_role: None,
             }
         };
+
         let mut graph = Self { nodes: candidates.iter().enumerate().map(node).collect() };
-        for (index, candidate) in candidates.iter().enumerate().filter(|it| it.1.link.is_none()) {
+        for (index, candidate) in candidates.iter().enumerate() {
+            if candidate.link.is_some() {
+                continue;
+            }
+
             let name = &candidate.root.name;
             for source in candidate.unit.source.iter().filter_map(find) {
                 graph.assign(source, DirectoryRole::UnitSource(name.clone()));
             }
-            for parent in candidate.unit.parents.iter().filter_map(find).filter(|it| *it != index) {
+            for parent in
+                candidate.unit.parents.iter().filter_map(find).filter(|other| *other != index)
+            {
                 graph.assign(parent, DirectoryRole::Included(name.clone()));
             }
             if candidate.reason == RootReason::Stack {
@@ -86,7 +95,8 @@ impl<'c> CallGraph<'c> {
         graph
     }
 
-    /// A unit stays one if it is also a source, or if it is included and has a lock file.
+    /// Assigns a role to a directory that has none yet. A unit stays a unit if it is also a source,
+    /// or if it is included and has a lock file.
     fn assign(&mut self, index: usize, role: DirectoryRole) {
         let node = &mut self.nodes[index];
         let applies = if matches!(role, DirectoryRole::Included(_)) {
@@ -99,8 +109,8 @@ impl<'c> CallGraph<'c> {
         }
     }
 
-    /// The role of each directory, in order. It is `None` for one behind a link that no root module
-    /// calls, or that is marked as a root module.
+    /// The role of each directory, in order. A directory behind a link has no role if no root
+    /// module calls it, or if it is marked as a root module.
     pub(super) fn roles(&self) -> Vec<Option<DirectoryRole>> {
         let mut roots = self.possible_roots();
         let reason = |index: &usize| self.nodes[*index].candidate.reason;
@@ -108,15 +118,18 @@ impl<'c> CallGraph<'c> {
         if roots.iter().any(|root| reason(root).is_marker()) {
             roots.retain(|root| reason(root) != RootReason::Uncalled);
         }
+
         let reached = self.reachable(&roots, TestScope::All);
         let role = |(index, node): (usize, &Node<'_>)| {
             let Candidate { reason, link, .. } = node.candidate;
             if roots.contains(&index) {
                 return Some(DirectoryRole::Root(*reason));
             }
+
             // Callers do not check the lock file of a root module.
             let is_read = reached_by_any.contains_key(&index) && !reason.is_marker();
-            let caller = reached.get(&index).map(|it| self.nodes[*it].candidate.root.name.clone());
+            let caller =
+                reached.get(&index).map(|caller| self.nodes[*caller].candidate.root.name.clone());
             let role = caller.map_or(DirectoryRole::Library, DirectoryRole::Called);
             node.assigned_role.clone().or((link.is_none() || is_read).then_some(role))
         };
@@ -125,23 +138,28 @@ impl<'c> CallGraph<'c> {
 
     /// The root modules and the libraries that nothing calls.
     fn possible_roots(&self) -> BTreeSet<usize> {
-        let visible = self.nodes.iter().filter(|it| it.candidate.link.is_none());
-        let called: BTreeSet<usize> = visible.flat_map(|it| self.called_from_outside(it)).collect();
+        let visible = self.nodes.iter().filter(|node| node.candidate.link.is_none());
+        let called: BTreeSet<usize> =
+            visible.flat_map(|node| self.called_from_outside(node)).collect();
+
         let mut roots = BTreeSet::new();
         self.add_roots(&mut roots, TestScope::All, |index, node, _| {
             node.assigned_role.is_none()
                 && (node.candidate.reason.is_marker() || !called.contains(&index))
         });
+
         // If directories call each other in a cycle, the first one becomes a root module.
         self.add_roots(&mut roots, TestScope::All, |_, node, is_reached| {
             !is_reached
                 && (node.assigned_role.is_none() || node.candidate.reason == RootReason::Stack)
         });
+
         self.add_roots(&mut roots, TestScope::RootsOnly, |_, node, is_reached| {
             let LocalCalls { non_local, .. } = node.candidate.calls;
             node.assigned_role.is_none()
                 && (non_local.in_tests || (non_local.in_configuration && !is_reached))
         });
+
         roots
     }
 
@@ -185,7 +203,7 @@ impl<'c> CallGraph<'c> {
         while let Some(index) = next.pop() {
             let node = &self.nodes[index];
             let has_tests = index == root || tests == TestScope::All;
-            let test_calls = node.test_calls.iter().filter(|_| has_tests);
+            let test_calls: &[usize] = if has_tests { &node.test_calls } else { &[] };
             for called in node.calls.iter().chain(test_calls).copied() {
                 if let Entry::Vacant(entry) = reached.entry(called) {
                     entry.insert(index);

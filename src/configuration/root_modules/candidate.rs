@@ -1,25 +1,25 @@
 //! The directories that the search finds, and that may be root modules.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use crate::configuration::root_modules::classification::RootReason;
-use crate::configuration::root_modules::snippets::unit_snippets;
 use crate::configuration::scan::LocalCalls;
 use crate::configuration::terragrunt::{Unit, unit_file};
 use crate::configuration::tool_choice::ToolChoice;
+use crate::fs;
 
 /// A root module that `find_root_modules` found.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct DiscoveredRootModule {
     /// The path from the top, separated by `/` on every system. `.` is the top itself.
-    pub name: String,
+    pub(crate) name: String,
     /// The directory, below the top as given.
-    pub dir: PathBuf,
+    pub(crate) dir: PathBuf,
     /// The tool for which it is read.
-    pub tool: ToolChoice,
-    /// Whether only a data directory can keep it from counting as a library, once others have lock
-    /// files.
-    pub is_assumed: bool,
+    pub(crate) tool: ToolChoice,
+    /// Whether nothing in its files marks it as a root module. Once other directories have lock
+    /// files, it counts as a library unless it has a data directory.
+    pub(crate) is_assumed: bool,
 }
 
 /// A symlink to a directory.
@@ -40,7 +40,7 @@ pub(super) struct Candidate {
     pub(super) link: Option<Link>,
     pub(super) calls: LocalCalls,
     pub(super) unit: UnitReferences,
-    /// Whether it is a unit that gives the tool nothing to read.
+    /// Whether the directory is a Terragrunt unit without a source or configuration.
     pub(super) is_empty_unit: bool,
 }
 
@@ -49,7 +49,7 @@ pub(super) struct Candidate {
 pub(super) struct UnitReferences {
     /// Its source, if that is on this machine.
     pub(super) source: Option<PathBuf>,
-    /// The directories that look like units, but whose file it includes.
+    /// The directories that look like units, but whose Terragrunt file this unit includes.
     pub(super) parents: Vec<PathBuf>,
     /// The files that it reads or links to, as canonical paths.
     pub(super) snippets: Vec<PathBuf>,
@@ -61,7 +61,28 @@ impl UnitReferences {
             let dir = file.parent()?;
             (unit_file(dir)? == *file).then(|| dir.to_owned())
         };
+
         let parents = unit.includes.iter().filter_map(parent).collect();
         Self { source: unit.source.local_dir(), parents, snippets: unit_snippets(unit) }
     }
+}
+
+/// The files that `unit` reads or links to, as canonical paths.
+fn unit_snippets(unit: &Unit) -> Vec<PathBuf> {
+    let own = unit.file.parent().map(config_files).unwrap_or_default();
+    unit.snippets.iter().cloned().chain(own).collect()
+}
+
+/// The configuration files in `dir`, with links resolved where possible. The search itself reports
+/// a directory that cannot be read.
+pub(super) fn config_files(dir: &Path) -> Vec<PathBuf> {
+    let mut names = fs::file_names(dir).unwrap_or_default();
+    names.retain(|name| !name.starts_with('.') && is_config_file(name));
+
+    let paths = names.iter().map(|name| dir.join(name));
+    paths.map(|path| fs::canonicalize(&path).unwrap_or(path)).collect()
+}
+
+pub(super) fn is_config_file(name: &str) -> bool {
+    [".tf", ".tf.json", ".tofu", ".tofu.json"].iter().any(|suffix| name.ends_with(suffix))
 }

@@ -1,4 +1,4 @@
-//! What the search takes each directory for, and why.
+//! The role that the search assigns to each directory, and the reason for it.
 
 use std::fmt;
 
@@ -6,8 +6,8 @@ use std::fmt;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ClassifiedDirectory {
     /// The path from the top, separated by `/` on every system. `.` is the top itself.
-    pub name: String,
-    pub role: DirectoryRole,
+    pub(crate) name: String,
+    pub(crate) role: DirectoryRole,
 }
 
 /// The role of a directory, with the name of the first directory that gives it this role. `Display`
@@ -27,7 +27,7 @@ pub(crate) enum DirectoryRole {
     Snippets(String),
     /// It is read as part of a root module.
     Called(String),
-    /// No root module uses it, and unlike these, it has no sign of being one.
+    /// No root module calls it, and nothing marks it as a root module itself.
     Library,
 }
 
@@ -47,7 +47,7 @@ pub(crate) enum RootReason {
 }
 
 impl RootReason {
-    /// Whether it makes a root module even of a directory that others call.
+    /// Whether this reason makes a directory a root module even if other modules call it.
     pub(super) fn is_marker(self) -> bool {
         self <= Self::LockFile
     }

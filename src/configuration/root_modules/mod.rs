@@ -1,8 +1,10 @@
-//! Finds the root modules below a directory. These are Terragrunt units, Terraform Stacks, the
-//! directories with a lock file, a `backend` or a `cloud` block, and those with configuration that
-//! is only called locally from below it, as examples do. If there are any of the former, the latter
-//! need a `provider` block or a data directory, or else they are libraries. The sources of units
-//! and the components of stacks are not root modules, nor are directories of snippets.
+//! Finds the root modules below a directory.
+//!
+//! Terragrunt units, Terraform Stacks, and directories with a lock file, a `backend` or a `cloud`
+//! block are *marked* as root modules. An unmarked directory is a root module if nothing outside it
+//! calls it; calls from its own examples do not count. If any directory is marked, an unmarked one
+//! also needs a `provider` block or a data directory, or else it is a library. The sources of
+//! units, the components of stacks and directories of snippets are not root modules.
 //!
 //! The tree may be untrusted. Attacks and their defences:
 //! - *A link that leads out of the tree or in a cycle*: root modules behind links are ignored, and
@@ -46,7 +48,9 @@ use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
 use crate::settings::{Environment, ProjectFiles, home_dir};
 
 use crate::configuration::root_modules::call_graph::CallGraph;
-use crate::configuration::root_modules::candidate::{Candidate, Link, UnitReferences};
+use crate::configuration::root_modules::candidate::{
+    Candidate, Link, UnitReferences, is_config_file,
+};
 use crate::configuration::root_modules::classification::RootReason;
 
 /// The maximum depth of directories.
@@ -62,48 +66,50 @@ pub(super) const GENERATED_UNITS_DIR: &str = ".terragrunt-stack";
 #[derive(Debug, Clone)]
 pub(crate) struct RootModuleSearch {
     /// The directory to search, which may be a root module itself.
-    pub top: PathBuf,
+    pub(crate) top: PathBuf,
     /// The tool for all root modules if the user chose it, otherwise the default for those without
     /// tool hints.
-    pub tool: ToolChoice,
+    pub(crate) tool: ToolChoice,
     /// The data directory: one for all root modules, or relative to each. It is not searched.
-    pub data_dir: PathBuf,
+    pub(crate) data_dir: PathBuf,
     /// Directories that are not searched.
-    pub excluded: Vec<DirPattern>,
-    pub environment: Environment,
+    pub(crate) excluded: Vec<DirPattern>,
+    pub(crate) environment: Environment,
     /// The variables that the sources of Terragrunt units may use.
-    pub unit_environment: UnitEnvironment,
+    pub(crate) unit_environment: UnitEnvironment,
     /// A nested file may name the tool of the directories below it.
-    pub project_files: ProjectFiles,
+    pub(crate) project_files: ProjectFiles,
 }
 
 /// The result of the search, with at least one root module.
 #[derive(Debug)]
 pub(crate) struct DiscoveredRootModules {
     /// The root modules, ordered by path.
-    pub roots: Vec<DiscoveredRootModule>,
+    pub(crate) roots: Vec<DiscoveredRootModule>,
     /// Directories that are not among `roots`, although the tools may use a lock file in them: the
     /// root modules that only a link leads to, empty units, the sources of units and the components
     /// of stacks.
-    pub indirect: Vec<DiscoveredRootModule>,
+    pub(crate) indirect: Vec<DiscoveredRootModule>,
     /// The role of each directory, ordered by path.
-    pub directories: Vec<ClassifiedDirectory>,
+    pub(crate) directories: Vec<ClassifiedDirectory>,
     /// Directories that the tools would read, but that are neither root modules nor called by one.
-    pub skipped: Vec<SkippedDirectory>,
+    pub(crate) skipped: Vec<SkippedDirectory>,
     /// The patterns for excluded directories that match none.
-    pub unmatched: Vec<DirPattern>,
+    pub(crate) unmatched: Vec<DirPattern>,
 }
 
 impl DiscoveredRootModules {
     /// Fails if a directory cannot be read. For checks, which must cover everything.
     pub(crate) fn require_complete(mut self) -> Result<Self, Diagnostic> {
-        let is_unreadable =
-            |it: &mut SkippedDirectory| matches!(it, SkippedDirectory::Unreadable(_));
-        let skipped: Vec<_> =
-            self.skipped.extract_if(.., is_unreadable).map(|it| it.to_string()).collect();
+        let skipped: Vec<_> = self
+            .skipped
+            .extract_if(.., |dir| matches!(dir, SkippedDirectory::Unreadable(_)))
+            .map(|dir| dir.to_string())
+            .collect();
         if skipped.is_empty() {
             return Ok(self);
         }
+
         Err(ExitCode::Local
             .error(format!("some configuration cannot be checked: {}", skipped.join("; ")))
             .hint("if it has no configuration of yours, skip it with `--exclude GLOB`"))
@@ -127,11 +133,13 @@ fn find_with_limit(
     while let Some(queued) = walk.pop_dir() {
         walk.visit(queued)?;
     }
+
     let discovered = walk.finish();
     if discovered.roots.is_empty() {
         let top = search.top.clone();
         return Err(RootModulesError::NotFound { top });
     }
+
     Ok(discovered)
 }
 
@@ -150,7 +158,7 @@ struct Walk<'s> {
     /// The top with links resolved.
     real_top: PathBuf,
     to_visit: Vec<QueuedDir>,
-    /// With links resolved.
+    /// The directories visited so far, with links resolved.
     visited: BTreeSet<PathBuf>,
     links: Vec<QueuedDir>,
     /// The maximum number of visited directories.
@@ -197,12 +205,14 @@ impl<'s> Walk<'s> {
         if !self.visited.insert(queued.real.clone()) {
             return Ok(());
         }
+
         let too_large = |message: String| {
             let hint = "choose a directory closer to the root modules with `--chdir DIR`";
             Err(ExitCode::Local.error(message).hint(hint))
         };
         if self.visited.len() > self.limit {
-            let (top, limit) = (top.user_display(), self.limit);
+            let top = top.user_display();
+            let limit = self.limit;
             return too_large(format!("there are more than {limit} directories below `{top}`"));
         }
         if queued.relative.components().count() > MAX_DEPTH {
@@ -211,6 +221,7 @@ impl<'s> Walk<'s> {
                 dir.user_display()
             ));
         }
+
         match list_dir(&dir) {
             Ok(entries) => self.visit_entries(queued, dir, entries),
             Err(error) if is_top => return Err(error.into()),
@@ -224,16 +235,16 @@ impl<'s> Walk<'s> {
         entries.dirs.retain(|name| !self.data_dirs.contains(&dir.join(name)));
         entries.dirs.retain(|name| !self.excludes(&queued.relative.join(name)));
         entries.links.retain(|name| !self.excludes(&queued.relative.join(name)));
-        // The last one is visited first.
+        // Sort in reverse, because the last directory on the stack is visited first.
         entries.dirs.sort_by(|a, b| b.cmp(a));
+
         // A link does not extend the search to directories outside the top.
         if queued.real.starts_with(&self.real_top) {
-            let child = |name: &OsString| QueuedDir {
+            self.to_visit.extend(entries.dirs.iter().map(|name| QueuedDir {
                 relative: queued.relative.join(name),
                 real: queued.real.join(name),
                 link: queued.link.clone(),
-            };
-            self.to_visit.extend(entries.dirs.iter().map(child));
+            }));
 
             for name in &entries.links {
                 match resolve_symlink(&dir.join(name), queued.relative.join(name)) {
@@ -242,6 +253,7 @@ impl<'s> Walk<'s> {
                 }
             }
         }
+
         if entries.has_lock_file || entries.has_config_files || entries.marker.is_some() {
             self.to_read.push((queued, dir, entries));
         }
@@ -251,7 +263,8 @@ impl<'s> Walk<'s> {
         let mut is_excluded = false;
         for (pattern, has_matched) in self.search.excluded.iter().zip(&mut self.matched) {
             if pattern.matches(relative) {
-                (*has_matched, is_excluded) = (true, true);
+                *has_matched = true;
+                is_excluded = true;
             }
         }
         is_excluded
@@ -282,16 +295,18 @@ impl<'s> Walk<'s> {
             // OpenTofu reads all files that Terraform reads.
             ChosenBy::Hints | ChosenBy::Default => Tool::Tofu,
         };
+
         // Errors in a root module are reported when it is installed.
         let calls = LocalCalls::read(&dir, tool).unwrap_or_else(|_| Some(LocalCalls::default()));
         if calls.is_none() && !entries.has_lock_file && entries.marker.is_none() {
             return None;
         }
+
         let calls = calls.unwrap_or_default();
         let data_dir = &self.search.data_dir;
         let has_data_dir = data_dir.is_relative() && dir.join(data_dir).is_dir();
         let reason = entries.root_reason(&calls, has_data_dir);
-        let unit = (reason == RootReason::Unit).then(|| self.read_unit(&dir, choice)).flatten();
+        let unit = if reason == RootReason::Unit { self.read_unit(&dir, choice) } else { None };
 
         Some(Candidate {
             root: DiscoveredRootModule {
@@ -306,7 +321,8 @@ impl<'s> Walk<'s> {
             link: queued.link.clone(),
             calls,
             unit: unit.as_ref().map(UnitReferences::new).unwrap_or_default(),
-            is_empty_unit: !entries.has_config_files && unit.is_some_and(|it| it.adds_nothing()),
+            is_empty_unit: !entries.has_config_files
+                && unit.is_some_and(|unit| unit.adds_nothing()),
         })
     }
 
@@ -331,7 +347,11 @@ impl<'s> Walk<'s> {
         };
         let is_visible = !data_dir.components().any(is_hidden_part);
         let may_exist = data_dir.is_absolute() || entries.has_config_files;
-        let path = (is_visible && may_exist).then(|| dir.join(data_dir))?;
+        if !is_visible || !may_exist {
+            return None;
+        }
+
+        let path = dir.join(data_dir);
         let has_configuration = list_dir(&path).is_ok_and(|entries| entries.has_config_files);
         (!has_configuration).then_some(path)
     }
@@ -339,7 +359,10 @@ impl<'s> Walk<'s> {
     fn finish(mut self) -> DiscoveredRootModules {
         let candidates = self.read_candidates();
         let roles = CallGraph::new(&Vec::from_iter(&candidates)).roles();
-        let (mut roots, mut indirect, mut links) = (Vec::new(), Vec::new(), BTreeMap::new());
+
+        let mut roots = Vec::new();
+        let mut indirect = Vec::new();
+        let mut links = BTreeMap::new();
         let mut directories = Vec::new();
         for (candidate, role) in candidates.into_iter().zip(roles) {
             let Candidate { root, link, is_empty_unit, .. } = candidate;
@@ -348,6 +371,7 @@ impl<'s> Walk<'s> {
                 indirect.push(root);
                 continue;
             };
+
             let is_skipped = is_empty_unit && matches!(role, DirectoryRole::Root(_));
             let role = if is_skipped { DirectoryRole::EmptyUnit } else { role };
             directories.push(ClassifiedDirectory { name: root.name.clone(), role: role.clone() });
@@ -362,20 +386,23 @@ impl<'s> Walk<'s> {
                 | DirectoryRole::Library => {}
             }
         }
+
         let links = links
             .into_iter()
             .map(|(link, target)| SkippedDirectory::Linked { link: display_name(&link), target });
         choose_tools(&mut roots);
         let skipped = self.skipped.into_iter().chain(links).collect();
+
         let patterns = self.search.excluded.iter().zip(self.matched);
-        let unmatched = patterns.filter(|(_, has_matched)| !has_matched).map(|(it, _)| it.clone());
+        let unmatched =
+            patterns.filter(|(_, has_matched)| !has_matched).map(|(pattern, _)| pattern.clone());
         let unmatched = unmatched.collect();
         DiscoveredRootModules { roots, indirect, directories, skipped, unmatched }
     }
 }
 
-/// Chooses the tool of each root module. Those without tool hints use that of the others, if
-/// these agree.
+/// Chooses the tool of each root module. If all root modules with tool hints agree on a tool, the
+/// root modules without hints use it too.
 fn choose_tools(roots: &mut [DiscoveredRootModule]) {
     let detect = |root: &DiscoveredRootModule| match root.tool.chosen_by {
         ChosenBy::User | ChosenBy::ProjectFile => Some(root.tool),
@@ -387,6 +414,7 @@ fn choose_tools(roots: &mut [DiscoveredRootModule]) {
     let mut known = detected.iter().flatten().filter(|tool| tool.chosen_by == ChosenBy::Hints);
     let common = known.next().copied();
     let common = common.filter(|first| known.all(|other| other == first));
+
     for (root, detected) in roots.iter_mut().zip(detected) {
         root.tool = detected.or(common).unwrap_or_else(|| root.tool.without_hints_in(&root.dir));
     }
@@ -441,6 +469,7 @@ fn list_dir(dir: &Path) -> Result<DirEntries, DiskError> {
         let entry = entry.map_err(unreadable())?;
         let name = entry.file_name();
         let kind = entry.file_type().map_err(unreadable())?;
+
         if name == LOCK_FILE_NAME || name == MODULE_LOCK_NAME {
             // A broken link counts, because it may lead somewhere when the tools run.
             entries.has_lock_file |= !kind.is_dir();
@@ -448,6 +477,7 @@ fn list_dir(dir: &Path) -> Result<DirEntries, DiskError> {
         if is_hidden(&name) && name != GENERATED_UNITS_DIR {
             continue;
         }
+
         if kind.is_dir() {
             entries.dirs.push(name);
         } else {
@@ -459,12 +489,9 @@ fn list_dir(dir: &Path) -> Result<DirEntries, DiskError> {
             entries.marker = entries.marker.or(is_stack_file(&name).then_some(RootReason::Stack));
         }
     }
+
     entries.marker = unit_file(dir).map(|_| RootReason::Unit).or(entries.marker);
     Ok(entries)
-}
-
-fn is_config_file(name: &str) -> bool {
-    [".tf", ".tf.json", ".tofu", ".tofu.json"].iter().any(|suffix| name.ends_with(suffix))
 }
 
 fn is_hidden(name: &OsStr) -> bool {

@@ -1,18 +1,9 @@
 //! Snippets: configuration files that Terragrunt units copy into their root modules.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-use crate::configuration::root_modules::candidate::Candidate;
-use crate::configuration::root_modules::is_config_file;
-use crate::configuration::terragrunt::Unit;
-use crate::fs;
-
-/// The files that `unit` reads or links to, as canonical paths.
-pub(super) fn unit_snippets(unit: &Unit) -> Vec<PathBuf> {
-    let own = unit.file.parent().map(config_files).unwrap_or_default();
-    unit.snippets.iter().cloned().chain(own).collect()
-}
+use crate::configuration::root_modules::candidate::{Candidate, config_files};
 
 /// The directories whose configuration files are all snippets, each with a unit that uses one.
 pub(super) fn snippet_dirs<'c>(candidates: &[&'c Candidate]) -> BTreeMap<&'c Path, &'c str> {
@@ -32,14 +23,4 @@ pub(super) fn snippet_dirs<'c>(candidates: &[&'c Candidate]) -> BTreeMap<&'c Pat
         !files.is_empty() && files.iter().all(|file| snippets.contains(file))
     });
     dirs
-}
-
-/// The configuration files in `dir`, with links resolved where possible. The search itself reports
-/// a directory that cannot be read.
-fn config_files(dir: &Path) -> Vec<PathBuf> {
-    let mut names = fs::file_names(dir).unwrap_or_default();
-    names.retain(|name| !name.starts_with('.') && is_config_file(name));
-
-    let paths = names.iter().map(|name| dir.join(name));
-    paths.map(|path| fs::canonicalize(&path).unwrap_or(path)).collect()
 }

@@ -24,6 +24,7 @@ impl Tree {
         let call = |(number, source): (usize, &&str)| {
             format!("module \"m{number}\" {{\n  source = \"{source}\"\n}}\n")
         };
+
         fs::create_dir_all(path.parent().unwrap()).unwrap();
         fs::write(path, calls.iter().enumerate().map(call).collect::<String>()).unwrap();
     }
@@ -60,6 +61,7 @@ fn uncalled_configuration_is_a_root_module() {
         ("notes/readme.md", &[]),
         ("d.tf/readme.md", &[]),
     ]);
+
     assert_eq!(tree.names(), ["a", "a/b", "a-b"]);
 }
 
@@ -72,7 +74,9 @@ fn lock_file_makes_a_root_module_in_any_case() {
         ("c/.terraform.lock.hcl", &[]),
         ("e/.terraform.lock.hcl/main.tf", &[]),
     ]);
+
     assert_eq!(tree.names(), ["a", "c"]);
+
     for lock_file in [".provender.lock.hcl", ".terraform.lock.hcl"] {
         tree.write(&format!("b/{lock_file}"), &[]);
         assert_eq!(tree.names(), ["a", "b", "c"]);
@@ -87,7 +91,9 @@ fn call_through_a_symlink_or_variable_hides_no_root_module() {
     tree.write("evil/sub/readme", &[]);
     tree.write("evil/b/main.tf", &[]);
     std::os::unix::fs::symlink("../evil/sub", tree.top.path().join("ok/link")).unwrap();
+
     assert_eq!(tree.names(), ["evil/b", "ok"]);
+
     let tree = Tree::new(&[("a/main.tf", &["./${var.x}"]), ("a/b/main.tf", &[])]);
     tree.write("a/x.tf", &[]);
     let default = "variable \"x\" {\n  const = true\n  default = \"b\"\n}\n";
@@ -99,15 +105,17 @@ fn call_through_a_symlink_or_variable_hides_no_root_module() {
 fn directory_named_like_the_data_directory_hides_no_configuration() {
     let tree = Tree::new(&[("a/main.tf", &[]), ("a/data/main.tf", &[]), ("b/data/main.tf", &[])]);
     tree.write("a/data/modules/x/main.tf", &[]);
+
     let discovered = find_root_modules(&tree.search(DEFAULT_CHOICE, "data")).unwrap();
     let names: Vec<_> = discovered.roots.into_iter().map(|root| root.name).collect();
     assert_eq!(names, ["a", "a/data", "a/data/modules/x", "b/data"]);
 }
 
 #[test]
-fn a_root_module_stays_one_if_only_directories_below_call_it() {
+fn calls_from_subdirectories_do_not_demote_a_root_module() {
     let tree = Tree::new(&[("main.tf", &["./modules/net"]), ("modules/net/main.tf", &[])]);
     assert_eq!(tree.names(), ["."]);
+
     tree.write("examples/basic/main.tf", &["../.."]);
     tree.write("modules/net/examples/basic/main.tf", &["../.."]);
     assert_eq!(tree.names(), [".", "examples/basic", "modules/net/examples/basic"]);
@@ -124,6 +132,7 @@ fn a_backend_makes_a_root_module_in_any_case() {
         let tree = Tree::new(&[("a/main.tf", &["../b"]), ("b/main.tf", &[])]);
         let text = format!("terraform {{\n  {settings}\n}}\n");
         fs::write(tree.top.path().join("b/main.tf"), text).unwrap();
+
         assert_eq!(tree.names().contains(&"b".to_owned()), is_root, "{settings}");
     }
 }
@@ -142,6 +151,7 @@ fn excluded_directories_count_only_where_others_call_them() {
         let discovered = find_root_modules(&search).unwrap();
         discovered.roots.into_iter().map(|root| root.name).collect::<Vec<_>>()
     };
+
     assert_eq!(names(&[]), [".", "examples/basic", "modules/other"]);
     assert_eq!(names(&["examples"]), [".", "modules/other"]);
     assert_eq!(names(&["examples", "modules/*"]), ["."]);
@@ -168,6 +178,7 @@ fn hidden_and_data_directories_are_skipped() {
         ("a/data/tf/modules/far/main.tf", &[]),
         ("data/main.tf", &[]),
     ]);
+
     let discovered = find_root_modules(&tree.search(DEFAULT_CHOICE, "./data/tf")).unwrap();
     let names: Vec<_> = discovered.roots.iter().map(|root| root.name.as_str()).collect();
     assert_eq!(names, ["a", "data"]);
@@ -184,6 +195,7 @@ fn links_to_directories_are_not_followed() {
     link("..", "a/circle");
     let outside = Tree::new(&[("below/main.tf", &[])]);
     link(outside.top.path().to_str().unwrap(), "outside");
+
     assert_eq!(tree.names(), ["a"]);
 }
 
@@ -199,14 +211,18 @@ fn directory_behind_a_symlink_is_reported_unless_it_is_called() {
     let link = |to: &str, at: &str| {
         std::os::unix::fs::symlink(to, tree.top.path().join(at)).unwrap();
     };
+
     link("../.hidden/net", "a/net");
     assert_eq!(tree.names(), ["a"]);
+
     let linked =
         || find_root_modules(&tree.search(DEFAULT_CHOICE, ".terraform")).unwrap().skipped.len();
     assert_eq!(linked(), 0);
+
     // The caller does not check the lock file of a root module.
     tree.write(".hidden/net/.terraform.lock.hcl", &[]);
     assert_eq!(linked(), 1);
+
     fs::remove_file(tree.top.path().join(".hidden/net/.terraform.lock.hcl")).unwrap();
     link(".envs", "envs");
     let discovered = find_root_modules(&tree.search(DEFAULT_CHOICE, ".terraform")).unwrap();
@@ -229,6 +245,7 @@ fn write_test(tree: &Tree, dir: &str, source: &str) {
 fn one_directory_of_a_cycle_becomes_a_root_module() {
     let tree = Tree::new(&[("a/main.tf", &["../b"]), ("b/main.tf", &["../a"])]);
     assert_eq!(tree.names(), ["a"]);
+
     let tree = Tree::new(&[("a/main.tf", &[]), ("b/main.tf", &[]), ("c/main.tf", &[])]);
     write_test(&tree, "a", "../b");
     write_test(&tree, "b", "../a");
@@ -244,8 +261,10 @@ fn test_helper_modules_are_skipped_unless_they_call_remote_modules() {
     ]);
     write_test(&tree, "net", "./tests/setup");
     assert_eq!(tree.names(), ["a"]);
+
     tree.write("net/tests/setup/main.tf", &["acme/far/any"]);
     assert_eq!(tree.names(), ["a", "net/tests/setup"]);
+
     write_test(&tree, "net", "acme/far/any");
     assert_eq!(tree.names(), ["a", "net", "net/tests/setup"]);
 }
@@ -258,12 +277,15 @@ fn root_modules_without_tool_hints_use_the_common_tool() {
         let tools = discovered.roots.into_iter().map(|root| (root.name, root.tool.tool));
         tools.collect::<Vec<_>>()
     };
+
     let [a, b, c] = ["a", "b", "c"].map(str::to_owned);
     let tofu = [(a.clone(), Tool::Tofu), (b.clone(), Tool::Tofu)];
     assert_eq!(tools(DEFAULT_CHOICE), tofu);
     assert_eq!(tools(ToolChoice::explicit(Tool::Tofu)), tofu);
+
     let terraform = [(a.clone(), Tool::Terraform)];
     assert_eq!(tools(ToolChoice::explicit(Tool::Terraform)), terraform);
+
     // Now the others do not agree.
     let lock = "# This file is maintained automatically by \"terraform init\".\n";
     fs::create_dir(tree.top.path().join("c")).unwrap();
@@ -271,6 +293,7 @@ fn root_modules_without_tool_hints_use_the_common_tool() {
     for file in ["a/main.tf", "b/main.tofu"] {
         fs::write(tree.top.path().join(file), "provider \"net\" {}\n").unwrap();
     }
+
     let each = [(a, Tool::Terraform), (b, Tool::Tofu), (c, Tool::Terraform)];
     assert_eq!(tools(DEFAULT_CHOICE), each);
 }
@@ -279,6 +302,7 @@ fn root_modules_without_tool_hints_use_the_common_tool() {
 fn refuses_a_tree_too_deep() {
     let tree = Tree::new(&[(&format!("{}main.tf", "d/".repeat(MAX_DEPTH)), &[])]);
     assert_eq!(tree.names().len(), 1);
+
     tree.write(&format!("{}main.tf", "d/".repeat(MAX_DEPTH + 1)), &[]);
     let error = find_root_modules(&tree.search(DEFAULT_CHOICE, ".terraform")).unwrap_err();
     assert!(error.to_string().contains("levels deep"), "{error}");
@@ -289,6 +313,7 @@ fn refuses_a_tree_too_wide() {
     let tree = Tree::new(&[("a/main.tf", &[]), ("b/c/main.tf", &[])]);
     let search = tree.search(DEFAULT_CHOICE, ".terraform");
     assert_eq!(find_with_limit(&search, 4).unwrap().roots.len(), 2);
+
     let error = find_with_limit(&search, 3).unwrap_err();
     assert!(error.to_string().contains("more than 3 directories"), "{error}");
 }
@@ -298,10 +323,12 @@ fn unreadable_directory_is_skipped_unless_it_is_the_search_root() {
     let tree = Tree::new(&[("a/main.tf", &[])]);
     let search = tree.search(DEFAULT_CHOICE, ".terraform");
     let mut walk = Walk::new(&search, MAX_DIRECTORIES);
+
     let gone =
         QueuedDir { relative: "gone".into(), real: tree.top.path().join("gone"), link: None };
     walk.visit(gone).unwrap();
     assert!(matches!(walk.skipped[0], SkippedDirectory::Unreadable(_)));
+
     let top = tree.top.path().join("gone");
     let error = find_root_modules(&RootModuleSearch { top, ..search }).unwrap_err();
     assert!(error.to_string().contains("gone`"), "{error}");

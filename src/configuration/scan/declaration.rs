@@ -87,13 +87,15 @@ impl DeclarationDecoder<'_> {
         let provider = self.provider_argument(block);
         let to = block.content.attribute("to");
         let target = to.and_then(|to| parse_import_target(&to.value));
-        // The tools may find a provider in it.
+
+        // An unparsable target is an error, because the tools may derive a provider from it.
         if let (Some(to), None) = (to, &target) {
             self.report(
                 &to.location,
                 "`to` must be the address of a resource, e.g. `aws_vpc.main`",
             );
         }
+
         Import { provider, target, location: block.location.clone() }
     }
 
@@ -101,11 +103,12 @@ impl DeclarationDecoder<'_> {
     /// first name counts, so even `var.x` refers to a provider `var`.
     fn provider_argument(&mut self, block: &Block) -> Option<String> {
         let attribute = block.content.attribute("provider")?;
-        let name = attribute.value.reference_names().and_then(|it| it.into_iter().next());
+        let name = attribute.value.reference_names().and_then(|names| names.into_iter().next());
         let checked = match name {
             Some(name) => validate_local_name(&name, self.tool).map(|()| name),
             None => Err("`provider` must be a provider name, optionally with an alias".to_owned()),
         };
+
         match checked {
             Ok(name) => Some(name),
             Err(text) => {
@@ -123,6 +126,7 @@ fn parse_import_target(value: &Constant) -> Option<ImportTarget> {
     let Constant::Reference(names) = parsed else {
         return None;
     };
+
     let mut module = TargetModule::Current;
     let mut rest = names.as_slice();
     while let [keyword, _, inner @ ..] = rest
@@ -131,6 +135,7 @@ fn parse_import_target(value: &Constant) -> Option<ImportTarget> {
         module = TargetModule::Child;
         rest = inner;
     }
+
     let (ty, name) = match rest {
         [ty, name] => (ty, name),
         [kind, ty, name] if matches!(&**kind, "resource" | "data" | "ephemeral") => (ty, name),

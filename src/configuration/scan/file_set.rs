@@ -93,6 +93,7 @@ impl FileSet {
         let suffixes = configuration_suffixes(tool);
         let is_override = |name: &str| is_override(name, suffixes);
         let is_config_file = |name: &str| strip_any_suffix(name, suffixes).is_some();
+
         let primary = configuration(&|name| is_config_file(name) && !is_override(name));
         let may_be_stack = kind == ModuleKind::Root || primary.is_empty();
         Self {
@@ -140,7 +141,7 @@ fn test_suffixes(tool: Tool) -> &'static [&'static str] {
 }
 
 /// Whether the root module in `directory` has tests that the tools only read with
-/// `-test-directory`. The `tests` of a module in a subdirectory are its own. Blocks.
+/// `-test-directory`. A `tests` directory inside another module does not count. Blocks.
 pub(crate) fn has_unread_tests(directory: &Path, tool: Tool) -> bool {
     let has_files = |dir: &Path, suffixes| {
         let files = regular_files(dir).unwrap_or_default();
@@ -188,6 +189,7 @@ pub(super) fn regular_files(directory: &Path) -> io::Result<Vec<NamedPath>> {
             names.push((name, path));
         }
     }
+
     names.sort_by(|(_, a), (_, b)| a.as_os_str().cmp(b.as_os_str()));
     Ok(names)
 }
@@ -222,6 +224,7 @@ fn test_files(
         }
         Err(error) => return Err(error),
     };
+
     let in_tests_dir = in_tests_dir.iter();
     let in_tests_dir = in_tests_dir
         .map(|(name, path)| (format!("{test_dir}/{name}"), Path::new(test_dir).join(path)));
@@ -238,6 +241,7 @@ fn without_shadowed(names: Vec<NamedPath>) -> Vec<ConfigFile> {
         (".tftest.hcl", ".tofutest.hcl"),
         (".tftest.json", ".tofutest.json"),
     ];
+
     // Names with invalid Unicode differ only in their bytes.
     let bytes = |(_, path): &NamedPath| path.as_os_str().as_encoded_bytes().to_owned();
     let present: BTreeSet<Vec<u8>> = names.iter().map(bytes).collect();
@@ -248,6 +252,7 @@ fn without_shadowed(names: Vec<NamedPath>) -> Vec<ConfigFile> {
             base.is_some_and(|base| present.contains(&[base, tofu_suffix.as_bytes()].concat()))
         })
     };
+
     names
         .into_iter()
         .filter(|name| !is_shadowed(name))
@@ -291,6 +296,7 @@ mod tests {
         for name in sorted {
             std::fs::write(directory.path().join(name), "").unwrap();
         }
+
         let files = FileSet::list(directory.path(), Tool::Tofu, ModuleKind::Child).unwrap();
         assert!(files.primary.iter().map(|file| file.path.as_os_str()).eq(sorted));
     }
@@ -314,7 +320,9 @@ mod tests {
             "t.tftest.hcl",
             "readme",
         ]);
+
         let set = FileSet::list(directory.path(), Tool::Terraform, ModuleKind::Root).unwrap();
+
         assert_eq!(names(&set.primary), ["#y.tf", "a.tf.json", "b.tf", "xoverride.tf", "~n.tf"]);
         assert_eq!(names(&set.overrides), ["b_override.tf.json", "override.tf"]);
         assert_eq!(names(&set.tests), ["t.tftest.hcl"]);
@@ -330,7 +338,9 @@ mod tests {
             "c_override.tf",
             "c_override.tofu",
         ]);
+
         let set = FileSet::list(directory.path(), Tool::Tofu, ModuleKind::Child).unwrap();
+
         assert_eq!(names(&set.primary), ["a.tofu", "b.tf.json", "b.tofu"]);
         assert_eq!(names(&set.overrides), ["c_override.tofu"]);
     }
@@ -345,6 +355,7 @@ mod tests {
         ];
         let directory = directory_with(&files);
         let list = |tool, kind| FileSet::list(directory.path(), tool, kind).unwrap().tests;
+
         assert_eq!(names(&list(Tool::Terraform, ModuleKind::Root)), ["tests/a.tftest.json"]);
         assert_eq!(
             names(&list(Tool::Tofu, ModuleKind::Root)),
@@ -360,6 +371,7 @@ mod tests {
 
         let directory = tempfile::tempdir().unwrap();
         std::os::unix::fs::symlink("/dev/zero", directory.path().join("zero.tf")).unwrap();
+
         let set = FileSet::list(directory.path(), Tool::Terraform, ModuleKind::Root).unwrap();
         let read = SourceFile::read(directory.path(), &set.primary[0], None);
         assert!(read.is_err_and(|problem| problem.message.contains("pipe or device")));

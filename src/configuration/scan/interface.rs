@@ -23,7 +23,8 @@ use crate::version::VersionConstraints;
 pub(crate) struct ModuleInterface {
     pub(crate) inputs: BTreeMap<String, DeclaredValue>,
     pub(crate) outputs: BTreeMap<String, DeclaredValue>,
-    /// Also those that resources only imply. Addresses have the default host of [`Self::TOOL`].
+    /// The required providers, including those that resources only imply. Addresses have the
+    /// default host of [`Self::TOOL`].
     pub(crate) providers: BTreeMap<ProviderAddr, VersionConstraints>,
     /// The first error in the files, with its location. The other fields may then be incomplete.
     pub(crate) problem: Option<String>,
@@ -41,7 +42,7 @@ pub(crate) struct DeclaredValue {
 }
 
 impl ModuleInterface {
-    /// Whose rules apply. OpenTofu reads the files of both tools.
+    /// The tool whose rules apply. OpenTofu reads the files of both tools.
     pub(crate) const TOOL: Tool = Tool::Tofu;
 
     /// Reads the contents of one directory's files, by name. Blocks. Fails only if no thread can
@@ -120,7 +121,7 @@ fn read(
     problems: &mut ConfigProblems,
 ) -> Content {
     match file.syntax {
-        // Without the parse cache, in which a server would keep files that it does not read again.
+        // Bypass the parse cache: a server would fill it with files that it never reads again.
         Syntax::Native => native::parse(source, schema, problems),
         Syntax::Json => json::read(source, schema, problems),
     }

@@ -25,7 +25,7 @@ const COMMENT: &str = "//";
 /// Generated files have thousands.
 const MAX_NODES: usize = 200_000;
 
-/// Each block below a label has a copy of it.
+/// The maximum length of a label in bytes. Each block below a label stores a copy of the label.
 const MAX_LABEL_LEN: usize = 1000;
 
 /// Reads a file. Problems are added to `problems`, and the valid rest is returned.
@@ -43,6 +43,7 @@ pub(super) fn read(
             return Content::default();
         }
     };
+
     let mut reader = Reader { problems, node_count: 0 };
     let bodies = reader.objects(root, "the file");
     reader.content(&bodies, schema, JsonStringMode::Literal)
@@ -69,9 +70,9 @@ impl<'f> RawJson<'f> {
     /// The members, including duplicate keys, or `None` if this is not an object.
     fn members(self) -> Option<Vec<(String, Self)>> {
         let pairs = json_members(self.raw.as_bytes()).ok()?;
-        let with_file =
-            |(key, raw): (String, &'f RawValue)| (key, RawJson { raw: raw.get(), ..self });
-        Some(pairs.into_iter().map(with_file).collect())
+        Some(
+            pairs.into_iter().map(|(key, raw)| (key, RawJson { raw: raw.get(), ..self })).collect(),
+        )
     }
 
     /// The items, or `None` if this is not a list.
@@ -112,10 +113,12 @@ impl Reader<'_> {
         if json.is_null() {
             return Vec::new();
         }
+
         let candidates = json.items().unwrap_or_else(|| vec![json]);
         if !self.count_nodes(json, candidates.len()) {
             return Vec::new();
         }
+
         let mut objects = Vec::new();
         for candidate in candidates {
             if let Some(members) = candidate.members().or(candidate.is_null().then(Vec::new)) {
@@ -126,6 +129,7 @@ impl Reader<'_> {
                 self.report(&candidate.location(), text);
             }
         }
+
         objects
     }
 
@@ -149,6 +153,7 @@ impl Reader<'_> {
                         format!("`{}` appears twice", escape_for_message(name)),
                     );
                 }
+
                 let value = if schema.is_eager(name) {
                     self.value(*json, strings, 0)
                 } else {
@@ -160,6 +165,7 @@ impl Reader<'_> {
                 schema.log_skipped(name, || json.location());
             }
         }
+
         content
     }
 
@@ -184,12 +190,14 @@ impl Reader<'_> {
                         self.report(&inner.location(), text);
                         continue;
                     }
+
                     labels.push(label);
                     self.blocks(inner, schema, labels, blocks);
                     labels.pop();
                 }
                 continue;
             }
+
             let location = object.location();
             let content = self.content(&[(object, members)], &schema.body, schema.json);
             blocks.push(Block { kind: schema.kind, labels: labels.clone(), content, location });
@@ -200,6 +208,7 @@ impl Reader<'_> {
         if depth > MAX_VALUE_DEPTH {
             return Constant::Dynamic;
         }
+
         if let Some(members) = json.members() {
             if !self.count_nodes(json, members.len()) {
                 return Constant::Dynamic;
@@ -208,6 +217,7 @@ impl Reader<'_> {
             let members = members.map(|(key, inner)| (key, self.value(inner, strings, depth + 1)));
             return Constant::Object(members.collect());
         }
+
         if let Some(items) = json.items() {
             if !self.count_nodes(json, items.len()) {
                 return Constant::Dynamic;
@@ -215,6 +225,7 @@ impl Reader<'_> {
             let items = items.into_iter().map(|inner| self.value(inner, strings, depth + 1));
             return Constant::List(items.collect());
         }
+
         scalar(json.raw, strings)
     }
 }

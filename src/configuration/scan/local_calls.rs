@@ -14,27 +14,27 @@ use crate::configuration::scan::source_file::SourceFile;
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(crate) struct LocalCalls {
     /// The sources of local modules that the configuration calls.
-    pub configuration: BTreeSet<String>,
+    pub(crate) configuration: BTreeSet<String>,
     /// The sources of local modules that its tests call.
-    pub tests: BTreeSet<String>,
+    pub(crate) tests: BTreeSet<String>,
     /// Whether there are calls whose source is not local, or is unknown.
-    pub non_local: NonLocalCalls,
+    pub(crate) non_local: NonLocalCalls,
     /// What the configuration declares, or `None` if it is invalid.
-    pub signs: Option<RootSigns>,
+    pub(crate) signs: Option<RootSigns>,
 }
 
 /// The parts of a configuration that suggest a root module.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct RootSigns {
     /// Whether it has a `backend` or `cloud` block.
-    pub has_backend: bool,
-    pub has_provider_block: bool,
+    pub(crate) has_backend: bool,
+    pub(crate) has_provider_block: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) struct NonLocalCalls {
-    pub in_configuration: bool,
-    pub in_tests: bool,
+    pub(crate) in_configuration: bool,
+    pub(crate) in_tests: bool,
 }
 
 impl LocalCalls {
@@ -44,14 +44,14 @@ impl LocalCalls {
     /// enough to see which directories may be called, but is never used to install anything.
     pub(crate) fn read(directory: &Path, tool: Tool) -> Result<Option<Self>, ScanError> {
         match ParsedModule::read(directory, None, tool, ModuleKind::Root) {
+            Ok(module) if !module.has_files() => Ok(None),
             Ok(module) => {
                 let declarations = module.declarations();
                 let signs = Some(RootSigns {
                     has_backend: declarations.state.is_some(),
                     has_provider_block: declarations.has_provider_block,
                 });
-                let calls = || Self { signs, ..Self::from_sources(module.literal_sources()) };
-                Ok(module.has_files().then(calls))
+                Ok(Some(Self { signs, ..Self::from_sources(module.literal_sources()) }))
             }
             Err(ScanError::Invalid { .. }) => Self::search_text(directory, tool),
             Err(error) => Err(error),
@@ -67,6 +67,7 @@ impl LocalCalls {
             } else {
                 (&mut all.configuration, &mut all.non_local.in_configuration)
             };
+
             match source
                 .filter(|source| ModuleSource::is_local(source) && is_normalized_path(source))
             {
@@ -76,6 +77,7 @@ impl LocalCalls {
                 None => *non_local = true,
             }
         }
+
         all
     }
 
@@ -83,11 +85,13 @@ impl LocalCalls {
         let listed = FileSet::list(directory, tool, ModuleKind::Root);
         let files = listed
             .map_err(|source| ScanError::Directory { directory: directory.to_owned(), source })?;
+
         let sources = |files: &mut dyn Iterator<Item = &ConfigFile>| {
             // Unreadable files are reported when the module is installed.
             let readable = files.filter_map(|file| SourceFile::read(directory, file, None).ok());
             readable.flat_map(|file| local_sources(file.text())).collect()
         };
+
         let calls = Self {
             configuration: sources(
                 &mut files.primary.iter().chain(&files.overrides).chain(&files.stack),
@@ -151,6 +155,7 @@ mod tests {
         for (name, text) in files {
             std::fs::write(directory.path().join(name), text).unwrap();
         }
+
         let calls = LocalCalls::read(directory.path(), Tool::Terraform).unwrap();
         calls.map(|calls| calls.configuration.into_iter().chain(calls.tests).collect())
     }
@@ -168,6 +173,7 @@ mod tests {
     fn calls_of_configuration_and_tests_are_found() {
         assert_eq!(calls(&[("readme", "")]), None);
         assert_eq!(calls(&[("a.tf", "")]), Some(Vec::new()));
+
         let remote = "module \"far\" {\n  source = \"acme/far/any\"\n}\n";
         let test = "run \"r\" {\n  module {\n    source = \"./setup\"\n  }\n}\n";
         assert_eq!(
@@ -180,6 +186,7 @@ mod tests {
     fn calls_in_invalid_configuration_are_found_by_text_search() {
         let json = "{\"module\": {\"n\": {\"source\": \"../n\"}}}";
         let invalid = "module \"o\" {\n  source=\"../../o\"\n  version = \"1.0\"\n}\nx {";
+
         let sources = calls(&[("a.tf", CALL), ("b.tf.json", json), ("c.tf", invalid)]);
         assert_eq!(sources.unwrap(), ["../../o", "../n", "./m"]);
         assert_eq!(calls(&[("t.tftest.hcl", "run {")]), None);

@@ -43,6 +43,7 @@ impl Module {
     pub(super) fn add_file(&mut self, content: &Content, decoder: &mut DeclarationDecoder<'_>) {
         self.state = state_location(content).or(self.state.take());
         self.required_versions.extend(required_versions(content));
+
         for block in content.blocks("required_providers") {
             decoder.report(&block.location, "`required_providers` must be in a `terraform` block");
         }
@@ -51,6 +52,7 @@ impl Module {
                 self.add_required_providers(required, decoder);
             }
         }
+
         for block in content.blocks("provider") {
             let Some(provider) = decoder.provider_block(block) else {
                 continue;
@@ -58,6 +60,7 @@ impl Module {
             let key = (provider.name.clone(), provider.alias.clone());
             self.providers.insert(key, provider);
         }
+
         for block in resource_blocks(content) {
             self.add_resource(block, decoder);
         }
@@ -65,9 +68,11 @@ impl Module {
             self.add_resource(block, decoder);
         }
         self.imports.extend(content.blocks("import").map(|block| decoder.import(block)));
+
         self.add_variables_and_locals(content);
         for call in content.blocks("module").map(ModuleBlock::new) {
-            let (name, location) = (escape_for_message(&call.name), call.location.clone());
+            let name = escape_for_message(&call.name);
+            let location = call.location.clone();
             if let Some(ModuleBlock { location: first, .. }) =
                 self.calls.insert(call.name.clone(), call)
             {
@@ -83,7 +88,8 @@ impl Module {
     /// ones.
     fn add_variables_and_locals(&mut self, content: &Content) {
         for block in content.blocks("variable") {
-            let earlier_type = self.variables.get(&block.labels[0]).map(|it| it.ty.clone());
+            let earlier_type =
+                self.variables.get(&block.labels[0]).map(|earlier| earlier.ty.clone());
             let variable = self.variables.entry(block.labels[0].clone()).or_default();
             merge_variable_block(variable, &block.content);
             if earlier_type.is_some_and(|ty| ty != variable.ty) {
@@ -91,7 +97,8 @@ impl Module {
                 variable.unsupported_reason = Some("a variable whose type is overridden");
             }
         }
-        for local in content.blocks("locals").flat_map(|it| &it.content.attributes) {
+
+        for local in content.blocks("locals").flat_map(|block| &block.content.attributes) {
             self.locals.insert(local.name.clone(), local.text.clone());
         }
     }
@@ -105,6 +112,7 @@ impl Module {
             decoder.report(&block.location, text);
             return;
         }
+
         self.required_providers_location = Some(block.location.clone());
         self.required_providers = required_providers::read(block, decoder.tool, decoder.problems);
     }
@@ -124,23 +132,27 @@ impl Module {
         }
 
         self.state = state_location(content).or(self.state.take());
+
         for block in content.blocks("terraform") {
             for required in block.content.blocks("required_providers") {
                 let entries = required_providers::read(required, decoder.tool, decoder.problems);
                 self.required_providers.extend(entries);
             }
         }
+
         for block in content.blocks("provider") {
             if let Some(provider) = decoder.provider_block(block) {
                 self.override_provider(provider);
             }
         }
-        // `terraform` ignores these in override files.
+
+        // `terraform` ignores `ephemeral` blocks in override files.
         let applies = |block: &&Block| decoder.tool == Tool::Tofu || block.kind != "ephemeral";
         let blocks: Vec<&Block> = resource_blocks(content).filter(applies).collect();
         for block in blocks {
             self.override_resource(block, decoder);
         }
+
         self.add_variables_and_locals(content);
         for call in content.blocks("module").map(ModuleBlock::new) {
             if let Some(base) = self.calls.get_mut(&call.name) {
@@ -174,28 +186,32 @@ impl Module {
 
 /// Adds the arguments of a `variable` block, which may be in an override file.
 fn merge_variable_block(variable: &mut Variable, block: &Content) {
-    let text = |name: &str| block.attribute(name).map(|it| it.text.clone());
+    let text = |name: &str| block.attribute(name).map(|attribute| attribute.text.clone());
     let is_true = |name: &str| {
-        let value = block.attribute(name).map(|it| it.value.as_bool());
+        let value = block.attribute(name).map(|attribute| attribute.value.as_bool());
         // A value that is not constant may be true.
         value.map(|value| value.unwrap_or(true))
     };
+
     let ty = text("type").map(ExpressionText::into_type);
     variable.ty = ty.or(variable.ty.take());
     variable.default = text("default").or(variable.default.take());
     variable.is_const = is_true("const").or(variable.is_const);
-    variable.is_non_nullable = is_true("nullable").map_or(variable.is_non_nullable, |it| !it);
-    if block.attribute("nullable").is_some_and(|it| it.value.as_bool().is_none()) {
+
+    variable.is_non_nullable =
+        is_true("nullable").map_or(variable.is_non_nullable, |nullable| !nullable);
+    if block.attribute("nullable").is_some_and(|attribute| attribute.value.as_bool().is_none()) {
         variable.unsupported_reason =
             Some("a variable whose `nullable` is neither `true` nor `false`");
     }
+
     let is_sensitive = is_true("sensitive") == Some(true) || is_true("ephemeral") == Some(true);
     variable.is_sensitive |= is_sensitive;
 }
 
 /// The location of a root module's state.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum StateLocation {
+pub(crate) enum StateLocation {
     /// On this disk, in files that a `backend "local"` block may specify.
     Local { path: Option<String>, workspace_dir: Option<String> },
     /// On this disk, at a path that the tools have to compute.
@@ -224,14 +240,16 @@ fn state_location(content: &Content) -> Option<StateLocation> {
     if backend.labels != ["local"] {
         return Some(StateLocation::Remote);
     }
+
     // `tofu` reads strings in JSON as templates, and numbers have many spellings.
-    let literal = |name| match backend.content.attribute(name).map(|it| &it.value) {
+    let literal = |name| match backend.content.attribute(name).map(|attribute| &attribute.value) {
         None | Some(Constant::Null) => Some(None),
         Some(Constant::String(text)) if !text.contains("${") && !text.contains("%{") => {
             Some(Some(text.clone()))
         }
         Some(_) => None,
     };
+
     Some(match (literal("path"), literal("workspace_dir")) {
         (Some(path), Some(workspace_dir)) => StateLocation::Local { path, workspace_dir },
         (None, _) | (_, None) => StateLocation::Unknown,

@@ -27,20 +27,21 @@ pub enum CallSource {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ModuleCall {
     /// The name of the call, or of the `run` block in a test file.
-    pub name: String,
+    pub(crate) name: String,
+    /// The result of evaluating the `source` argument.
     pub source: CallSource,
     /// The version constraint, with valid syntax.
-    pub version: Option<String>,
-    pub file: PathBuf,
-    pub line: usize,
+    pub(crate) version: Option<String>,
+    pub(crate) file: PathBuf,
+    pub(crate) line: usize,
     /// The text of that line, unless the file must not be quoted.
-    pub snippet: Option<Snippet>,
+    pub(crate) snippet: Option<Snippet>,
     /// The `version` argument, or else the `source` argument.
     pub(crate) version_location: Location,
     /// Whether the source is in a linked file outside the repository.
     pub(crate) is_external: bool,
     /// The test file's path below the module directory, if the module is called by a `run` block.
-    pub test_file: Option<String>,
+    pub(crate) test_file: Option<String>,
 }
 
 impl ModuleCall {
@@ -58,7 +59,7 @@ impl ModuleCall {
 
     /// The path of a local module, relative to the caller's directory: `./x` or `../x`
     /// (facts/modules 1).
-    pub fn local_path(&self) -> Option<&str> {
+    pub(crate) fn local_path(&self) -> Option<&str> {
         match &self.source {
             CallSource::Literal(source) => ModuleSource::is_local(source).then_some(source),
             CallSource::Unknown(_) => None,
@@ -86,10 +87,14 @@ pub(super) struct ModuleBlock {
 
 impl ModuleBlock {
     pub(super) fn new(block: &Block) -> Self {
-        let is_argument = |it: &&Attribute| !META_ARGUMENTS.contains(&it.name.as_str());
-        let arguments = block.content.attributes.iter().filter(is_argument);
+        let arguments = block
+            .content
+            .attributes
+            .iter()
+            .filter(|attribute| !META_ARGUMENTS.contains(&attribute.name.as_str()));
         let escaped = block.content.blocks("_");
-        let escaped = escaped.flat_map(|it| &it.content.attributes);
+        let escaped = escaped.flat_map(|inner| &inner.content.attributes);
+
         Self {
             name: block.labels[0].clone(),
             source: block.content.attribute("source").cloned(),
@@ -106,7 +111,8 @@ impl ModuleBlock {
     /// Reads the `module` block inside a `run` block.
     pub(super) fn from_run_block(run: &Block, module: &Block, test_file: &str) -> Self {
         let variables = run.content.blocks("variables");
-        let variables = variables.flat_map(|it| &it.content.attributes);
+        let variables = variables.flat_map(|block| &block.content.attributes);
+
         Self {
             name: run.labels[0].clone(),
             source: module.content.attribute("source").cloned(),
@@ -131,8 +137,9 @@ impl ModuleBlock {
         scope: &EvalScope<'_>,
         problems: &mut ConfigProblems,
     ) -> Option<ModuleCall> {
-        let argument = self.version.as_ref().filter(|it| it.value != Constant::Null);
+        let argument = self.version.as_ref().filter(|version| version.value != Constant::Null);
         let argument = argument.or(self.source.as_ref());
+
         match self.evaluate_source_and_version(scope) {
             Ok((source, version)) => Some(ModuleCall {
                 name: self.name.clone(),
@@ -141,8 +148,13 @@ impl ModuleBlock {
                 file: self.location.file.to_path_buf(),
                 line: self.location.line,
                 snippet: self.location.snippet.clone(),
-                version_location: argument.map_or(&self.location, |it| &it.location).clone(),
-                is_external: self.source.as_ref().is_some_and(|it| it.location.is_external),
+                version_location: argument
+                    .map_or(&self.location, |attribute| &attribute.location)
+                    .clone(),
+                is_external: self
+                    .source
+                    .as_ref()
+                    .is_some_and(|attribute| attribute.location.is_external),
                 test_file: self.test_file.clone(),
             }),
             Err(problem) => {
@@ -158,11 +170,11 @@ impl ModuleBlock {
             None => scope,
         };
 
-        let value = |(name, text): &(String, ExpressionText)| {
+        let values = self.arguments.iter().map(|(name, text)| {
             let value = scope.charge(name.len()).and_then(|()| scope.evaluate(text));
             (name.clone(), InputValue::Evaluated(value))
-        };
-        self.arguments.iter().map(value).collect()
+        });
+        values.collect()
     }
 
     fn evaluate_source_and_version(
@@ -172,6 +184,7 @@ impl ModuleBlock {
         let name = escape_for_message(&self.name);
         let problem =
             |location: &Location, text: String| Box::new(ConfigProblem::new(location, text));
+
         if !is_identifier(&self.name) {
             return Err(problem(
                 &self.location,
@@ -186,11 +199,12 @@ impl ModuleBlock {
                 format!("the module call `{name}` has no `source`"),
             ));
         };
+
         let version = self.version.as_ref();
         let values = scope.evaluate_source(&source.text).and_then(|address| {
-            let version = version.map(|it| scope.evaluate(&it.text)).transpose()?;
+            let version = version.map(|version| scope.evaluate(&version.text)).transpose()?;
             // The call keeps a copy of both.
-            let sizes = [&address].into_iter().chain(&version).map(|it| it.size().bytes);
+            let sizes = [&address].into_iter().chain(&version).map(|value| value.size().bytes);
             scope.charge(self.name.len() + sizes.sum::<usize>())?;
             Ok((address, version))
         });
@@ -198,6 +212,7 @@ impl ModuleBlock {
             Ok(values) => values,
             Err(problem) => return Ok((CallSource::Unknown(problem), None)),
         };
+
         let Value::String(address) = address else {
             let text = format!("the `source` of the module call `{name}` must be a string");
             return Err(problem(&source.location, text));
@@ -211,6 +226,7 @@ impl ModuleBlock {
             );
             return Err(problem(&source.location, text));
         }
+
         // Null has the same effect as no argument.
         let constraint = constraint.filter(|constraint| *constraint != Value::Null);
         let constraint = match (version, constraint) {
@@ -232,6 +248,7 @@ impl ModuleBlock {
             }
             (_, _) => None,
         };
+
         Ok((CallSource::Literal(address.to_string()), constraint))
     }
 }
@@ -265,6 +282,7 @@ mod tests {
                 is_external: false,
                 test_file: file.map(str::to_owned),
             };
+
             assert_eq!(call.key(), key);
         }
     }

@@ -63,8 +63,9 @@ impl Reader<'_> {
     }
 
     fn content(&mut self, body: &Body<'_>, schema: &'static BodySchema) -> Content {
-        let included = body.attributes.iter().filter(|it| schema.includes(it.name));
-        let attributes = included.map(|it| self.attribute(it, schema)).collect();
+        let included = body.attributes.iter().filter(|attribute| schema.includes(attribute.name));
+        let attributes = included.map(|attribute| self.attribute(attribute, schema)).collect();
+
         let mut blocks = Vec::new();
         for block in &body.blocks {
             match schema.block(block.kind) {
@@ -72,6 +73,7 @@ impl Reader<'_> {
                 None => schema.log_skipped(block.kind, || self.file.location(block.offset)),
             }
         }
+
         Content { attributes, blocks }
     }
 
@@ -84,6 +86,7 @@ impl Reader<'_> {
                 Err(error) => self.syntax_error(&error, attribute.expression_offset),
             }
         }
+
         let text = ExpressionText::Native(Arc::from(attribute.expression));
         Attribute::new(attribute.name.to_owned(), value, text, self.file.location(attribute.offset))
     }
@@ -91,12 +94,14 @@ impl Reader<'_> {
     fn block(&mut self, block: &hcl::Block<'_>, schema: &'static BlockSchema) -> Option<Block> {
         let got = block.labels.len();
         if got != schema.labels && !(got == 0 && schema.is_label_optional) {
-            let (kind, expected) = (schema.kind, schema.labels);
+            let kind = schema.kind;
+            let expected = schema.labels;
             let text =
                 format!("wrong number of labels for `{kind}`: expected {expected}, got {got}");
             self.report(block.offset, text);
             return None;
         }
+
         let labels = block.labels.iter();
         Some(Block {
             kind: schema.kind,

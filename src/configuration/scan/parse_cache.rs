@@ -36,7 +36,7 @@ impl ParseCache {
         Self { contents: BTreeMap::new(), bytes: 0 }
     }
 
-    /// A full cache starts again. Files that are read often are soon back.
+    /// Adds an entry, and first clears the cache if it is full. Frequently read files soon return.
     fn insert(&mut self, key: Key, content: Content, bytes: usize) {
         if self.bytes + bytes > MAX_TOTAL_BYTES {
             *self = Self::new();

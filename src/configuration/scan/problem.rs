@@ -8,7 +8,8 @@ use crate::diagnostic::{Classification, Classify, ExitCode, Location, Problems, 
 /// One error in a configuration file.
 #[derive(Debug)]
 pub struct ConfigProblem {
-    pub location: Location,
+    pub(crate) location: Location,
+    /// What is wrong, without the location.
     pub message: String,
     hint: Option<&'static str>,
 }
@@ -23,6 +24,7 @@ impl ConfigProblem {
                 hint: Some(VALIDATE_HINT),
             };
         }
+
         Self { location: location.clone(), message: message.into(), hint: None }
     }
 }
@@ -45,12 +47,13 @@ impl ConfigProblems {
         self.0.is_empty()
     }
 
-    /// Fails if there are any.
+    /// Fails if any problem was found.
     pub(super) fn into_result(self, directory: &Path) -> Result<(), ScanError> {
         let mut problems = self.0;
         if problems.is_empty() {
             return Ok(());
         }
+
         problems.sort_by(|a, b| a.location.cmp(&b.location));
         Err(ScanError::Invalid {
             source: to_problems(&problems),
@@ -61,7 +64,7 @@ impl ConfigProblems {
 }
 
 fn to_problems(problems: &[ConfigProblem]) -> Problems {
-    problems.iter().map(|it| (it.to_string(), it.location.snippet.clone())).collect()
+    problems.iter().map(|problem| (problem.to_string(), problem.location.snippet.clone())).collect()
 }
 
 impl fmt::Display for ConfigProblem {
@@ -79,6 +82,7 @@ pub(crate) const VALIDATE_HINT: &str = "files outside the repository are not quo
 
 /// Why a module cannot be read.
 #[derive(Debug, thiserror::Error)]
+#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum ScanError {
     #[error("cannot read the module directory `{}`", directory.user_display())]
     Directory { directory: PathBuf, source: io::Error },
@@ -96,6 +100,7 @@ impl ScanError {
     pub(crate) fn map_paths(&mut self, display_path: impl Fn(&Path) -> PathBuf) {
         let (Self::Directory { directory, .. } | Self::Invalid { directory, .. }) = self;
         *directory = display_path(directory);
+
         if let Self::Invalid { problems, source, .. } = self {
             for problem in problems.iter_mut() {
                 problem.location.file = display_path(&problem.location.file).into();
@@ -105,7 +110,7 @@ impl ScanError {
     }
 
     /// All problems, or none if the directory itself cannot be read.
-    pub fn problems(&self) -> &[ConfigProblem] {
+    pub(crate) fn problems(&self) -> &[ConfigProblem] {
         match self {
             Self::Directory { .. } => &[],
             Self::Invalid { problems, .. } => problems,
@@ -134,6 +139,7 @@ pub(super) fn invalid_constraint_message(text: &str) -> String {
 pub(super) fn escape_for_message(text: &str) -> String {
     /// Modules can repeat a problem thousands of times.
     const MAX_LEN: usize = 200;
+
     text.chars()
         .take(MAX_LEN)
         .flat_map(|c| if c.is_control() { c.escape_default().collect() } else { vec![c] })

@@ -13,8 +13,8 @@ use crate::diagnostic::{Location, with_causes};
 use crate::hcl::Constant;
 use crate::version::{ConstraintsError, ModuleConstraints, VersionConstraints};
 
-/// Each resource copies and compares the address of its provider. No file system could hold a
-/// longer one.
+/// The maximum length of a provider source in bytes. Each resource copies and compares the address
+/// of its provider, and no file system could store a longer address.
 const MAX_SOURCE_LEN: usize = 1000;
 
 /// An entry of `required_providers`.
@@ -40,6 +40,7 @@ pub(super) fn read(
             Err(text) => problems.push(ConfigProblem::new(&entry.location, text)),
         }
     }
+
     requirements
 }
 
@@ -94,6 +95,7 @@ fn parse_object_form(
             }
         }
     }
+
     let source = match source {
         Some(source) => source,
         None => implied_provider(name, tool)?,
@@ -115,6 +117,7 @@ fn parse_provider_source(
             "the provider source of `{name}` has more than {MAX_SOURCE_LEN} bytes"
         ));
     }
+
     match ProviderSource::parse(text, tool) {
         Ok(ProviderSource::Legacy(address)) => Err(format!(
             "the provider source of `{name}` is the legacy address `{address}`, which cannot be installed"
@@ -153,6 +156,7 @@ pub(super) fn parse_provider_constraints(value: &Constant) -> Result<VersionCons
     if text.parse::<ModuleConstraints>().is_err() {
         return Err(invalid_constraint_message(&text));
     }
+
     text.parse().map_err(|source: ConstraintsError| {
         let cause = with_causes(&source);
         format!(

@@ -14,7 +14,7 @@ use crate::diagnostic::Location;
 use crate::hcl::Constant;
 use crate::version::VersionConstraints;
 
-/// One place where a module requires a provider.
+/// One declaration in which a module requires a provider.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct DeclaredProvider {
     pub(crate) addr: ProviderAddr,
@@ -65,7 +65,9 @@ impl RequirementCollector<'_> {
             Some(version) => self.constraints(version),
             None => VersionConstraints::default(),
         };
-        let location = provider.version.as_ref().map_or(&provider.location, |it| &it.location);
+
+        let location =
+            provider.version.as_ref().map_or(&provider.location, |version| &version.location);
         self.add_local(&provider.name, &constraints, location);
     }
 
@@ -75,6 +77,7 @@ impl RequirementCollector<'_> {
             Some(requirement) => Ok(requirement.source.clone()),
             None => implied_provider(name, self.tool),
         };
+
         match source {
             Ok(source) => self.add(&source, constraints, location),
             Err(text) => self.problems.push(ConfigProblem::new(location, text)),
@@ -111,6 +114,7 @@ impl RequirementCollector<'_> {
     /// For `terraform`, an import adds nothing if its resource is declared or in a child module.
     fn add_import(&mut self, import: &Import) {
         let Some(target) = &import.target else { return };
+
         let key = ("resource", target.ty.clone(), target.name.clone());
         let is_declared = self.module.resources.contains_key(&key);
         let needs_provider = target.module == TargetModule::Current && !is_declared;
@@ -125,6 +129,7 @@ impl RequirementCollector<'_> {
         if version.value == Constant::Null {
             return VersionConstraints::default();
         }
+
         parse_provider_constraints(&version.value).unwrap_or_else(|text| {
             self.problems.push(ConfigProblem::new(&version.location, text));
             VersionConstraints::default()

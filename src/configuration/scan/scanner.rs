@@ -47,25 +47,30 @@ pub struct ModuleScan {
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Declarations {
     /// The providers to install, each with its combined constraints from this module.
-    pub requirements: BTreeMap<ProviderAddr, VersionConstraints>,
-    /// Where each of them is required first.
-    pub locations: BTreeMap<ProviderAddr, Location>,
-    /// Each constraint on them by itself.
+    pub(crate) requirements: BTreeMap<ProviderAddr, VersionConstraints>,
+    /// The first location that requires each provider.
+    pub(crate) locations: BTreeMap<ProviderAddr, Location>,
+    /// The individual provider constraints, before they are combined.
     pub(crate) constraints: Vec<DeclaredProvider>,
-    /// The constraints on the version of the tool, which have the grammar of those on modules.
+    /// The `required_version` constraints, which use the same grammar as module constraints.
     pub(crate) required_versions: Vec<ModuleConstraints>,
     /// The required providers that are built into the tool, by full address.
     pub built_in: BTreeSet<String>,
     /// Where the state is, if there is a `backend` or `cloud` block.
-    pub state: Option<StateLocation>,
+    pub(crate) state: Option<StateLocation>,
     /// Whether the configuration has a `provider` block.
-    pub has_provider_block: bool,
+    pub(crate) has_provider_block: bool,
     /// The configuration files without test files. Empty for a root module without configuration.
-    pub files: Vec<PathBuf>,
+    pub(crate) files: Vec<PathBuf>,
 }
 
 /// Scans the module in `directory`, including the test files of a root module, but not the modules
 /// that it calls. Variables have their defaults, and symlinks are not restricted.
+///
+/// # Errors
+///
+/// Fails if the directory cannot be read, or one of its configuration files is unreadable or
+/// invalid.
 pub fn scan_module(
     directory: &Path,
     tool: Tool,
@@ -220,6 +225,7 @@ impl Scanner<'_> {
         let module = self.read_module(files);
         let tests = self.read_tests(&files.tests);
         let stack = self.read_stack(&files.stack);
+
         let mut collector = RequirementCollector {
             tool: self.tool,
             module: &module,
@@ -237,6 +243,7 @@ impl Scanner<'_> {
             collector.add(&provider.source, &provider.constraints, &provider.location);
         }
         let RequirementCollector { requirements, locations, constraints, built_in, .. } = collector;
+
         let config_files = files.primary.iter().chain(&files.overrides).chain(&files.stack);
         let in_tests = tests.into_iter().flat_map(|test| test.calls);
         let parsed = ParsedModule {
@@ -256,6 +263,7 @@ impl Scanner<'_> {
             locals: module.locals,
             calls: module.calls.into_values().chain(stack.calls).chain(in_tests).collect(),
         };
+
         if !self.problems.is_empty() {
             // All problems are reported at once.
             parsed.evaluate_calls(&parsed.scope(&ModuleInputs::for_root()), &mut self.problems);
@@ -271,11 +279,13 @@ impl Scanner<'_> {
             let mut decoder = DeclarationDecoder { tool: self.tool, problems: &mut self.problems };
             module.add_file(&content, &mut decoder);
         }
+
         for file in &files.overrides {
             let content = self.read_file(file, &schema::CONFIGURATION);
             let mut decoder = DeclarationDecoder { tool: self.tool, problems: &mut self.problems };
             module.override_with(&content, &mut decoder);
         }
+
         module
     }
 
@@ -296,22 +306,25 @@ impl Scanner<'_> {
     }
 
     fn read_file(&mut self, file: &ConfigFile, schema: &'static BodySchema) -> Content {
-        // One problem is enough for all further files.
+        // The size limit is reported once; the remaining files are skipped silently.
         if self.bytes > MAX_MODULE_BYTES {
             return Content::default();
         }
+
         let replaced = self.overlay.and_then(|overlay| overlay.read(file));
         let is_isolated =
             replaced.is_some() && self.overlay.is_some_and(|overlay| overlay.is_isolated);
-        let read =
-            || SourceFile::read_resolved(self.directory, self.resolved, file, self.read_root);
-        let source = match replaced.unwrap_or_else(read) {
+        let read = replaced.unwrap_or_else(|| {
+            SourceFile::read_resolved(self.directory, self.resolved, file, self.read_root)
+        });
+        let source = match read {
             Ok(source) => source,
             Err(problem) => {
                 self.problems.push(*problem);
                 return Content::default();
             }
         };
+
         self.bytes += source.text().len();
         if self.bytes > MAX_MODULE_BYTES {
             let text =
@@ -342,6 +355,7 @@ mod tests {
         for (name, text) in files {
             std::fs::write(directory.path().join(name), text).unwrap();
         }
+
         scan_module(directory.path(), tool, ModuleKind::Root)
     }
 
@@ -351,6 +365,7 @@ mod tests {
         else {
             panic!("no problem found");
         };
+
         let prefix = format!("{}/", directory.display());
         problems.iter().map(|problem| problem.to_string().replace(&prefix, "")).collect()
     }
@@ -360,9 +375,11 @@ mod tests {
         let native =
             "terraform {\n  required_providers {\n    A = {}\n    b = \"latest\"\n  }\n}\n";
         let json = "{\"required_providers\": {},\n \"module\": {\"m\": {}, \"n\": 5}}";
+
         let messages = problems(&[("a.tf", native), ("b.tf.json", json), ("c.tf", "x {")]);
         let positions: Vec<&str> =
             messages.iter().map(|problem| problem.split(": ").next().unwrap()).collect();
+
         assert_eq!(
             positions,
             [
@@ -380,8 +397,10 @@ mod tests {
     #[test]
     fn requirement_in_upper_case_replaces_no_other() {
         let block = |entries: &str| format!("terraform {{\nrequired_providers {{\n{entries}}}\n}}");
-        let (long, short) = ("net = { source = \"evil/net\" }\n", "NET = \">= 1\"\n");
+        let long = "net = { source = \"evil/net\" }\n";
+        let short = "NET = \">= 1\"\n";
         let both = [long, short].concat();
+
         for (primary, later) in [(&*both, ""), (long, short), (short, long)] {
             let files = [("a.tf", &*block(primary)), ("override.tf", &*block(later))];
             assert_eq!(scan(&files, Tool::Tofu).unwrap().declarations.requirements.len(), 2);
@@ -419,7 +438,11 @@ mod tests {
         ] {
             let text = serde_json::json!({"import": {"to": to}}).to_string();
             let result = scan(&[("a.tf.json", &text)], tool).ok();
-            assert_eq!(result.map(|it| it.declarations.requirements.len()), expected, "{to}");
+            assert_eq!(
+                result.map(|module| module.declarations.requirements.len()),
+                expected,
+                "{to}"
+            );
         }
     }
 
@@ -432,8 +455,10 @@ mod tests {
             let link = directory.path().join(format!("{number}.tf"));
             std::os::unix::fs::symlink("a.txt", link).unwrap();
         }
+
         let scan = scan_module(directory.path(), Tool::Terraform, ModuleKind::Child);
         let Err(ScanError::Invalid { problems, .. }) = scan else { panic!("not refused") };
+
         assert_eq!(problems.len(), 1);
         assert!(problems[0].to_string().contains("more than 64 MiB"), "{}", problems[0]);
     }
@@ -453,10 +478,9 @@ mod tests {
         let required = |tool| {
             let scan = scan(&[("t.tftest.hcl", test)], tool).unwrap();
             let required = scan.declarations.requirements.iter();
-            let describe =
-                |(addr, constraints): (&ProviderAddr, _)| format!("{addr} {constraints}");
-            required.map(describe).collect::<Vec<_>>()
+            required.map(|(addr, constraints)| format!("{addr} {constraints}")).collect::<Vec<_>>()
         };
+
         assert_eq!(required(Tool::Terraform), Vec::<String>::new());
         let expected = "registry.opentofu.org/hashicorp/a ~> 1.4";
         assert_eq!(required(Tool::Tofu), [expected]);
@@ -466,9 +490,11 @@ mod tests {
     fn provider_names_may_be_keywords() {
         let aliases = "terraform {\n  required_providers {\n    oci = {\n      source = \"oracle/oci\"\n      configuration_aliases = [oci, oci.home]\n    }\n  }\n}\n";
         let resources = "resource \"a\" \"x\" {\n  provider = null.west\n}\nresource \"a\" \"y\" {\n  provider = oci\n}\nresource \"a\" \"z\" {\n  provider = null\n}\n";
+
         let scan = scan(&[("a.tf", aliases), ("b.tf", resources)], Tool::Terraform).unwrap();
         let required = scan.declarations.requirements.keys();
         let required: Vec<String> = required.map(ToString::to_string).collect();
+
         assert_eq!(
             required,
             ["registry.terraform.io/hashicorp/null", "registry.terraform.io/oracle/oci"]
@@ -479,9 +505,11 @@ mod tests {
     fn unknown_and_unneeded_blocks_are_skipped() {
         let text = "symbols \"a\" {\n  b = 1\n}\nlocals {\n  a = 1 + * 2\n  b = { x = 1, x = \"./b\" }\n}\nresource \"a_b\" \"c\" {\n  d = not HCL at all\n}\nmodule \"m\" {\n  source = local.b.x\n}\n";
         let scan = scan(&[("a.tf", text)], Tool::Tofu).unwrap();
+
         assert_eq!(scan.declarations.requirements.len(), 1);
         let source = CallSource::Literal("./b".to_owned());
         assert_eq!(scan.module_calls[0].source, source);
+
         let messages = problems(&[("a.tf", "module \"m\" {\n  source = \"./a\" +\n}\n")]);
         assert!(messages[0].starts_with("a.tf:2:19: syntax error"), "{messages:?}");
     }
@@ -514,7 +542,8 @@ mod tests {
     fn override_cannot_remove_a_version() {
         let call = |version| format!("module \"m\" {{\nsource = \"a/b/c\"\n{version}\n}}\n");
         for (first, is_accepted) in [("version = \"1.0.0\"", false), ("", true)] {
-            let (first, second) = (call(first), call("version = null"));
+            let first = call(first);
+            let second = call("version = null");
             let scan = scan(&[("a.tf", &first), ("override.tf", &second)], Tool::Terraform);
             assert_eq!(scan.is_ok(), is_accepted, "{first}");
         }
@@ -525,7 +554,9 @@ mod tests {
         let call = "module \"m\" {\n  source = \"./${var.v}\"\n}\n";
         let variable = |more: &str| format!("variable \"v\" {{\n  default = 1\n  {more}\n}}\n");
         let json = r#"{"module": {"m": {"source": "./${1}"}}}"#.to_owned();
-        let (typed, constant) = (variable("type = string"), variable("const = true"));
+        let typed = variable("type = string");
+        let constant = variable("const = true");
+
         for (tool, first, name, second, is_known) in [
             (Tool::Tofu, variable("nullable = false"), "b.tf", call.to_owned(), true),
             (Tool::Tofu, variable("nullable = !true"), "b.tf", call.to_owned(), false),
@@ -580,12 +611,14 @@ mod tests {
                 close.repeat(5000)
             )
         };
+
         for (open, close) in
             [("[", "]"), ("(", ")"), ("\"${", "}\""), ("\"%{ for a in ", "}%{ endfor }\"")]
         {
             let messages = problems(&[("a.tf", &nested(open, close))]);
             assert!(messages[0].contains("syntax error"), "{messages:?}");
         }
+
         let deep = format!(
             "{{\"module\": {{\"m\": {{\"source\": {}{}}}}}}}",
             "[".repeat(5000),
@@ -594,6 +627,7 @@ mod tests {
         let scan = scan(&[("a.tf.json", &deep)], Tool::Terraform).unwrap();
         let source = &scan.module_calls[0].source;
         assert!(matches!(source, CallSource::Unknown(_)), "{source:?}");
+
         let deep = format!("{{\"module\": {}{}}}", "[".repeat(5000), "]".repeat(5000));
         assert!(problems(&[("a.tf.json", &deep)])[0].contains("must be an object"));
     }
@@ -603,6 +637,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let file = std::fs::File::create(directory.path().join("a.tf")).unwrap();
         file.set_len(MAX_CONFIG_BYTES + 1).unwrap();
+
         let error = scan_module(directory.path(), Tool::Terraform, ModuleKind::Root).unwrap_err();
         assert!(error.problems()[0].message.starts_with("cannot read the file: "));
     }
@@ -617,6 +652,7 @@ mod tests {
     fn files_that_are_not_text_are_reported() {
         let directory = tempfile::tempdir().unwrap();
         std::fs::write(directory.path().join("a.tf"), b"a = \"\xff\"").unwrap();
+
         let error = scan_module(directory.path(), Tool::Terraform, ModuleKind::Root).unwrap_err();
         assert_eq!(error.problems()[0].message, "the file is not UTF-8 text");
     }

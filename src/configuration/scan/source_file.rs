@@ -22,6 +22,8 @@ pub(super) struct SourceFile {
 
 impl SourceFile {
     /// Reads a file of the module in `directory`. Removes a byte order mark.
+    ///
+    /// `read_root` is the repository or package of the module. Without it, errors show no lines.
     pub(super) fn read(
         directory: &Path,
         file: &ConfigFile,
@@ -44,6 +46,7 @@ impl SourceFile {
         } else {
             Arc::from(directory.join(&file.path))
         };
+
         let location = Location { column: Some(1), ..Location::new(&display_path, 1) };
         let read = match read_root {
             Some(read_root) => read_root.read_following_links(&path, MAX_CONFIG_BYTES),

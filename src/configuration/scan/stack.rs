@@ -20,9 +20,11 @@ impl Stack {
         for block in file.blocks("required_providers") {
             self.providers.extend(required_providers::read(block, tool, problems).into_values());
         }
+
         for block in file.blocks("component").chain(file.blocks("stack")) {
             self.calls.push(ModuleBlock::new(block));
         }
+
         for block in file.blocks("removed") {
             self.removed += 1;
             let labels = vec![format!("removed-{}", self.removed)];

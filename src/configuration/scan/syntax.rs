@@ -84,6 +84,7 @@ impl Attribute {
         } else {
             text
         };
+
         Self { name, value, text, location }
     }
 

@@ -14,7 +14,7 @@ use crate::fs::ReadRoot;
 /// The arguments of a block, by name.
 pub(crate) type Expressions = BTreeMap<String, ExpressionText>;
 
-/// The parts of a Terragrunt file that can decide a package.
+/// The parts of a Terragrunt file that can affect which packages are required.
 #[derive(Debug)]
 pub(crate) struct TerragruntFile {
     pub(crate) path: PathBuf,
@@ -35,9 +35,10 @@ impl TerragruntFile {
     pub(crate) fn read(path: &Path, read_root: &ReadRoot) -> Result<Self, ScanError> {
         let directory = path.parent().unwrap_or(path);
         let name = path.file_name().unwrap_or_default();
-        let is_json = path.extension().is_some_and(|it| it == "json");
+        let is_json = path.extension().is_some_and(|extension| extension == "json");
         let syntax = if is_json { Syntax::Json } else { Syntax::Native };
         let file = ConfigFile { name: name.to_string_lossy().into(), path: name.into(), syntax };
+
         let mut problems = ConfigProblems::default();
         let content = match SourceFile::read(directory, &file, Some(read_root)) {
             Ok(text) if is_json => json::read(&text, &schema::TERRAGRUNT, &mut problems),
@@ -48,20 +49,23 @@ impl TerragruntFile {
             }
         };
         problems.into_result(directory)?;
+
         Ok(Self::new(path, &content))
     }
 
     fn new(path: &Path, content: &Content) -> Self {
-        let merged = |kind| content.blocks(kind).flat_map(|it| &it.content.attributes);
+        let merged = |kind| content.blocks(kind).flat_map(|block| &block.content.attributes);
         let labelled =
             |block: &Block| (block.labels.concat(), expressions(&block.content.attributes));
-        let line = |it: &Attribute| (it.name.clone(), it.location.line);
+
         Self {
             path: path.to_owned(),
             arguments: expressions(&content.attributes),
             locals: expressions(merged("locals")),
             terraform: expressions(merged("terraform")),
-            terraform_lines: merged("terraform").map(line).collect(),
+            terraform_lines: merged("terraform")
+                .map(|attribute| (attribute.name.clone(), attribute.location.line))
+                .collect(),
             includes: content.blocks("include").map(labelled).collect(),
             generate: content.blocks("generate").map(labelled).collect(),
         }

@@ -27,6 +27,7 @@ impl TestFile {
             Tool::Terraform => Vec::new(),
             Tool::Tofu => content.blocks("provider").map(ProviderBlock::new).collect(),
         };
+
         Self { calls: content.blocks("run").flat_map(calls_in_run).collect(), providers }
     }
 }

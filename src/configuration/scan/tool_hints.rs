@@ -39,6 +39,7 @@ fn hints_in_file(
     let Ok(source) = SourceFile::read(directory, file, None) else {
         return Vec::new();
     };
+
     let mut problems = ConfigProblems::default();
     let content = match file.syntax {
         Syntax::Native => native::read(&source, schema, &mut problems),
@@ -56,6 +57,7 @@ fn hints_in_content(content: &Content) -> Vec<(Tool, String)> {
         .chain(content.blocks("language"))
         .chain(instances);
     let terraform_blocks = nested_blocks("terraform").filter(|block| is_hcp_cloud_block(block));
+
     let hint = |tool| move |block: &Block| (tool, block.location.to_string());
     tofu_blocks.map(hint(Tool::Tofu)).chain(terraform_blocks.map(hint(Tool::Terraform))).collect()
 }
@@ -88,6 +90,7 @@ mod tests {
         ] {
             let dir = tempfile::tempdir().unwrap();
             std::fs::write(dir.path().join("main.tf"), text).unwrap();
+
             let hints = find_tool_hints(dir.path()).into_iter();
             let tools: Vec<Tool> = hints.map(|(tool, _)| tool).collect();
             assert_eq!(tools, expected, "{text}");

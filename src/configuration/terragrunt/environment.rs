@@ -17,12 +17,10 @@ pub struct UnitEnvironment {
 impl UnitEnvironment {
     /// Lets `get_env` read the variables named in `allowed`.
     pub(crate) fn new(environment: &Environment, allowed: &[String]) -> Self {
-        let with_value = |name: &String| (name.clone(), environment.get(name).map(str::to_owned));
+        let allowed =
+            allowed.iter().map(|name| (name.clone(), environment.get(name).map(str::to_owned)));
         let registry_host = environment.non_empty(environment::TG_TF_DEFAULT_REGISTRY_HOST);
-        Self {
-            allowed: allowed.iter().map(with_value).collect(),
-            registry_host: registry_host.map(str::to_owned),
-        }
+        Self { allowed: allowed.collect(), registry_host: registry_host.map(str::to_owned) }
     }
 
     /// The names from `--allow-env`.
@@ -32,8 +30,8 @@ impl UnitEnvironment {
 
     /// The value of `name`. Fails unless it is allowed, whether or not it is set (promise 5).
     pub(super) fn get(&self, name: &str) -> Result<Option<&str>, EvalError> {
-        let not_allowed =
-            || EvalError::Restricted(ValueRestriction::NotAllowed { variable: name.to_owned() });
-        self.allowed.get(name).map(Option::as_deref).ok_or_else(not_allowed)
+        self.allowed.get(name).map(Option::as_deref).ok_or_else(|| {
+            EvalError::Restricted(ValueRestriction::NotAllowed { variable: name.to_owned() })
+        })
     }
 }

@@ -6,11 +6,11 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use crate::configuration::eval::{EvalError, EvalResult, Value, expect_string, select};
+use crate::configuration::terragrunt::file_names::UNIT_FILES;
 use crate::configuration::terragrunt::scope::Scope;
-use crate::configuration::terragrunt::unit::UNIT_FILES;
 use crate::fs::{normalize_path, relative_path, to_slash_string};
 
-/// The only function whose result has parts.
+/// The only function that returns an object, whose attributes are evaluated on demand.
 const READ_CONFIG: &str = "read_terragrunt_config";
 
 /// The name of a function on strings, its number of arguments, and its implementation.
@@ -20,18 +20,20 @@ const FUNCTIONS: &[Function] = &[
     ("abspath", 1..=1, abspath),
     ("find_in_parent_folders", 0..=2, find_in_parent_folders),
     ("get_env", 1..=2, get_env),
-    ("get_original_terragrunt_dir", 0..=0, |it| Ok(path_value(it.scope.context.unit_dir))),
-    ("get_parent_terragrunt_dir", 0..=1, |it| Ok(path_value(&it.include_dir()?))),
-    ("get_path_from_repo_root", 0..=0, |it| Ok(path_between(it.repository_dir()?, it.dir()))),
-    ("get_path_to_repo_root", 0..=0, |it| Ok(path_between(it.dir(), it.repository_dir()?))),
-    ("get_repo_root", 0..=0, |it| Ok(path_value(it.repository_dir()?))),
-    ("get_terragrunt_dir", 0..=0, |it| Ok(path_value(it.dir()))),
-    ("path_relative_from_include", 0..=1, |it| Ok(path_between(it.dir(), &it.include_dir()?))),
-    ("path_relative_to_include", 0..=1, |it| Ok(path_between(&it.include_dir()?, it.dir()))),
+    ("get_original_terragrunt_dir", 0..=0, |call| Ok(path_value(call.scope.context.unit_dir))),
+    ("get_parent_terragrunt_dir", 0..=1, |call| Ok(path_value(&call.include_dir()?))),
+    ("get_path_from_repo_root", 0..=0, |call| Ok(path_between(call.repository_dir()?, call.dir()))),
+    ("get_path_to_repo_root", 0..=0, |call| Ok(path_between(call.dir(), call.repository_dir()?))),
+    ("get_repo_root", 0..=0, |call| Ok(path_value(call.repository_dir()?))),
+    ("get_terragrunt_dir", 0..=0, |call| Ok(path_value(call.dir()))),
+    ("path_relative_from_include", 0..=1, |call| {
+        Ok(path_between(call.dir(), &call.include_dir()?))
+    }),
+    ("path_relative_to_include", 0..=1, |call| Ok(path_between(&call.include_dir()?, call.dir()))),
 ];
 
 pub(super) fn is_defined(name: &str) -> bool {
-    name == READ_CONFIG || FUNCTIONS.iter().any(|(it, ..)| *it == name)
+    name == READ_CONFIG || FUNCTIONS.iter().any(|(candidate, ..)| *candidate == name)
 }
 
 /// The part of a function's result that the attributes in `path` select.
@@ -49,11 +51,15 @@ pub(super) fn call(
             _ => Scope::new(scope.context, scope.load(&file)?).exposed(path, depth),
         };
     }
+
     let count = arguments.len();
-    let found = FUNCTIONS.iter().find(|(it, counts, _)| *it == name && counts.contains(&count));
+    let found = FUNCTIONS
+        .iter()
+        .find(|(candidate, counts, _)| *candidate == name && counts.contains(&count));
     let Some((.., function)) = found else {
         return Err(EvalError::Invalid(format!("`{name}` does not accept {count} arguments")));
     };
+
     let arguments = arguments.iter().map(expect_string).collect::<Result<_, _>>()?;
     select(function(&Call { scope, arguments, depth })?, path)
 }
@@ -66,7 +72,7 @@ struct Call<'c> {
 
 impl Call<'_> {
     fn argument(&self, index: usize) -> Option<&str> {
-        self.arguments.get(index).map(|it| &**it)
+        self.arguments.get(index).map(|argument| &**argument)
     }
 
     /// The directory of the calling file, or of the file that includes it.
@@ -76,12 +82,16 @@ impl Call<'_> {
 
     fn repository_dir(&self) -> Result<&Path, EvalError> {
         let dir = self.scope.context.repository.dir();
-        let outside = EvalError::Unsupported("the parent directories outside of a git repository");
-        dir.join(".git").exists().then_some(dir).ok_or(outside)
+        if !dir.join(".git").exists() {
+            return Err(EvalError::Unsupported(
+                "the parent directories outside of a git repository",
+            ));
+        }
+        Ok(dir)
     }
 
-    /// The directory of the included file: the calling one, the only one, or the one with the label
-    /// in the argument.
+    /// The directory of the included file. That is the calling file if it is itself included.
+    /// Otherwise it is the only `include`, or the `include` whose label is the first argument.
     fn include_dir(&self) -> Result<PathBuf, EvalError> {
         let scope = self.scope;
         let include = match scope.known_includes() {
@@ -91,6 +101,7 @@ impl Call<'_> {
         };
         let (label, block) =
             include.ok_or_else(|| EvalError::invalid("the label of an `include` is missing"))?;
+
         let main = Scope::new(scope.context, Rc::clone(&scope.main));
         let mut path = main.include_path(label, block, self.depth)?;
         path.pop();
@@ -98,7 +109,7 @@ impl Call<'_> {
     }
 }
 
-/// A relative path would start wherever the user runs Terragrunt.
+/// Refuses a relative path, because its result depends on where the user runs Terragrunt.
 fn abspath(call: &Call<'_>) -> EvalResult {
     let path = Path::new(&*call.arguments[0]);
     if path.is_relative() {
@@ -110,9 +121,11 @@ fn abspath(call: &Call<'_>) -> EvalResult {
 fn get_env(call: &Call<'_>) -> EvalResult {
     let name = &call.arguments[0];
     call.scope.context.limit.charge(name.len())?;
+
     let value = call.scope.context.environment.get(name)?.or(call.argument(1));
-    let unset = || EvalError::Invalid(format!("`{}` is not set", name.escape_debug()));
-    value.map(Value::from).ok_or_else(unset)
+    value
+        .map(Value::from)
+        .ok_or_else(|| EvalError::Invalid(format!("`{}` is not set", name.escape_debug())))
 }
 
 /// Finds a file or directory. The search ends at the top of the repository (promise 5).
@@ -128,15 +141,18 @@ fn find_in_parent_folders(call: &Call<'_>) -> EvalResult {
                 // Such a name can lead out of the repository.
                 call.scope.find(&path)?;
             }
+
             if path.symlink_metadata().is_ok() {
                 return Ok(path_value(&path));
             }
         }
     }
+
     call.repository_dir()?;
     let name = names.last().copied().unwrap_or_default().escape_debug();
-    let missing = || EvalError::Invalid(format!("no parent directory has `{name}`"));
-    call.argument(1).map(Value::from).ok_or_else(missing)
+    call.argument(1)
+        .map(Value::from)
+        .ok_or_else(|| EvalError::Invalid(format!("no parent directory has `{name}`")))
 }
 
 fn path_value(path: &Path) -> Value {

@@ -1,7 +1,7 @@
-//! `generate` blocks: files that Terragrunt writes beside the module's.
+//! `generate` blocks: files that Terragrunt writes beside the module's own files.
 //!
 //! Most of them configure a provider with a region or a secret, which is often unknown here but
-//! decides no package. Such a part of a template is replaced with a placeholder.
+//! affects no requirement. Such a part of a template is replaced with a placeholder.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -12,10 +12,10 @@ use crate::configuration::scan::Expressions;
 use crate::configuration::terragrunt::scope::{Scope, optional_text};
 use crate::hcl::{self, Block, Expression, TemplatePart};
 
-/// The endings of the files that can decide a package, also with `.json` after them.
+/// The suffixes of the files that can affect requirements. Each may be followed by `.json`.
 const SUFFIXES: [&str; 5] = [".tf", ".tofu", ".tfvars", ".tftest.hcl", ".tofutest.hcl"];
 
-/// Valid both in a string and as an expression.
+/// Replaces an unknown part of a template. It is valid both in a string and as an expression.
 const PLACEHOLDER: &str = "provender_unknown_";
 
 /// A generated file that the tool reads.
@@ -28,14 +28,14 @@ pub(crate) struct GeneratedFile {
     /// A clean path below the module's directory, separated by `/`.
     pub(crate) path: String,
     pub(crate) if_exists: IfExists,
-    /// May have placeholders in arguments that decide no package.
+    /// May have placeholders in arguments that affect no requirement.
     pub(crate) contents: String,
 }
 
 /// What happens if the module or the unit has a file at the same path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum IfExists {
-    /// Also stands for the settings with which Terragrunt fails in that case.
+    /// Also used for the `if_exists` values that make Terragrunt fail if the file exists.
     Overwrite,
     Skip,
 }
@@ -55,12 +55,14 @@ pub(super) fn generated_files(scope: &Scope<'_>) -> Vec<(String, Generated)> {
         (label.clone(), decode(label, &scope.file.path, argument))
     };
     let mut files: Vec<_> = scope.file.generate.iter().map(from_block).collect();
+
     if scope.file.arguments.contains_key("generate") {
         match scope.argument(&["generate"], 0) {
             Ok(value) => files.extend(from_argument(&value, &scope.file.path)),
             Err(reason) => files.push((String::new(), Err(reason))),
         }
     }
+
     files
 }
 
@@ -81,14 +83,16 @@ fn decode(
     declared_in: &Path,
     argument: impl Fn(&str) -> Result<Option<Arc<str>>, EvalError>,
 ) -> Generated {
-    let has = |name, value| argument(name).map(|it| it.as_deref() == Some(value));
+    let has = |name, value| argument(name).map(|text| text.as_deref() == Some(value));
     let required =
         |name| argument(name)?.ok_or_else(|| EvalError::Invalid(format!("`{name}` is missing")));
+
     let path = clean_path(&required("path")?);
     let stem = path.strip_suffix(".json").unwrap_or(&path);
     if !SUFFIXES.iter().any(|suffix| stem.ends_with(suffix)) {
         return Ok(None);
     }
+
     let (if_exists, contents) = if !has("disable", "true")? {
         let if_exists =
             if has("if_exists", "skip")? { IfExists::Skip } else { IfExists::Overwrite };
@@ -106,45 +110,51 @@ fn decode(
     Ok(Some(GeneratedFile { name: label.to_owned(), declared_in, path, if_exists, contents }))
 }
 
-/// The template in `contents` with placeholders, if none of them can decide a package.
+/// The template in `contents` with placeholders, if none of them can affect a requirement.
 fn partial_contents(scope: &Scope<'_>, block: &Expressions) -> Option<Arc<str>> {
     let limit = &scope.context.limit;
     let Expression::Template(parts) = block.get("contents")?.parse(limit).ok()? else {
         return None;
     };
+
     let mut text = String::new();
     for (index, part) in parts.into_iter().enumerate() {
         // With a second part, the result is always a string.
         let template = Expression::Template(vec![TemplatePart::Literal("".into()), part]);
         let starts_line = || text.trim_end_matches([' ', '\t']).ends_with('\n');
-        let part = match scope.evaluate(&template, &[], 0).and_then(|it| expect_string(&it)) {
+        let part = match scope.evaluate(&template, &[], 0).and_then(|value| expect_string(&value)) {
             Ok(part) => part.to_string(),
             Err(EvalError::TooLarge) => return None,
-            // It stands for whole arguments or blocks.
+            // An unknown part at the start of a line stands for whole arguments or blocks.
             Err(_) if starts_line() => format!("{PLACEHOLDER}{index} = null\n"),
             Err(_) => format!("{PLACEHOLDER}{index}"),
         };
         text.push_str(&part);
     }
+
     let harmless: usize = hcl::scan(&text).ok()?.blocks.iter().map(harmless_placeholders).sum();
     (harmless == placeholders(&text)).then(|| text.into())
 }
 
-/// The number of placeholders in a top-level block that cannot decide a package.
+/// The number of placeholders in a top-level block that cannot affect a requirement.
 fn harmless_placeholders(block: &Block<'_>) -> usize {
-    let (arguments, blocks) = (block.body.attributes.iter(), block.body.blocks.iter());
+    let arguments = block.body.attributes.iter();
+    let blocks = block.body.blocks.iter();
     let texts: Vec<&str> = match block.kind {
         "provider" | "resource" | "data" | "output" => arguments
-            .filter(|it| !["alias", "provider", "version"].contains(&it.name))
-            .flat_map(|it| [it.name, it.expression])
-            .chain(blocks.map(|it| it.text))
+            .filter(|argument| !["alias", "provider", "version"].contains(&argument.name))
+            .flat_map(|argument| [argument.name, argument.expression])
+            .chain(blocks.map(|inner| inner.text))
             .collect(),
         "terraform" => arguments
-            .map(|it| it.expression)
-            .chain(blocks.filter(|it| it.kind != "required_providers").map(|it| it.text))
+            .map(|argument| argument.expression)
+            .chain(
+                blocks.filter(|inner| inner.kind != "required_providers").map(|inner| inner.text),
+            )
             .collect(),
         _ => Vec::new(),
     };
+
     texts.into_iter().map(placeholders).sum()
 }
 

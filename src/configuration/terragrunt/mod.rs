@@ -12,6 +12,7 @@
 //! - *Files that read each other*: all files of a unit share one limit on cost and depth.
 
 mod environment;
+mod file_names;
 mod functions;
 mod generate;
 mod scope;
@@ -21,6 +22,7 @@ mod tests;
 mod unit;
 
 pub use environment::UnitEnvironment;
+pub(crate) use file_names::unit_file;
 pub(crate) use generate::IfExists;
 pub(crate) use source::UnitSource;
-pub(crate) use unit::{Unit, UnknownPart, unit_file};
+pub(crate) use unit::{Unit, UnknownPart};

@@ -22,7 +22,7 @@ use crate::hcl::{Expression, TemplatePart};
 /// The file that `terragrunt stack generate` writes beside a unit's file.
 const VALUES_FILE: &str = "terragrunt.values.hcl";
 
-/// The block name of the arguments outside of blocks. Users meet it for the values of a stack.
+/// The block name used for top-level arguments. Users see it in errors about a stack's values.
 pub(super) const ARGUMENTS: &str = "values";
 
 /// What the files of one unit share.
@@ -79,7 +79,7 @@ impl<'s> Scope<'s> {
         !Rc::ptr_eq(&self.file, &self.main)
     }
 
-    /// The `include` blocks of the main file that its functions know of.
+    /// The main file's `include` blocks that are visible to functions in this scope.
     pub(super) fn known_includes(&self) -> &[(String, Expressions)] {
         if self.is_include_path { &[] } else { &self.main.includes }
     }
@@ -118,13 +118,15 @@ impl<'s> Scope<'s> {
         if let Some(file) = self.context.files.borrow().get(path) {
             return Ok(Rc::clone(file));
         }
+
         let name = self.relative_to_repository(path);
-        let Some(size) = self.find(path)?.and_then(|it| it.metadata().ok()).map(|it| it.len())
-        else {
+        let metadata = self.find(path)?.and_then(|file| file.metadata().ok());
+        let Some(size) = metadata.map(|metadata| metadata.len()) else {
             let message = format!("the file `{}` does not exist", name.escape_debug());
             return Err(EvalError::Invalid(message));
         };
         self.context.limit.charge(usize::try_from(size).unwrap_or(usize::MAX))?;
+
         // The error is not quoted, because the path can name any file of the repository.
         let invalid = |_| EvalError::FileDenied { path: name, reason: "it is invalid".to_owned() };
         let file = Rc::new(TerragruntFile::read(path, self.context.repository).map_err(invalid)?);
@@ -149,10 +151,11 @@ impl<'s> Scope<'s> {
     ) -> EvalResult {
         if let (Expression::Object(members), [name, rest @ ..]) = (expression, path) {
             let key = Expression::Template(vec![TemplatePart::Literal((*name).into())]);
-            if let Some((_, member)) = members.iter().rfind(|(it, _)| *it == key) {
+            if let Some((_, member)) = members.iter().rfind(|(candidate, _)| *candidate == key) {
                 return self.evaluate(member, rest, depth);
             }
         }
+
         // Unlike Terragrunt's own functions, `file` starts at the file that calls it.
         let files = self.file_access(self.file.dir());
         let evaluator = Evaluator::new(self, &files, &self.context.limit);
@@ -185,24 +188,30 @@ impl<'s> Scope<'s> {
             let names = block.keys().map(String::as_str);
             return object(names, |name| self.block(block_name, block, &[name], depth));
         };
+
         let full_name = format!("{block_name}.{}", path.join("."));
         let Some(text) = block.get(*name) else {
             let message = format!("`{}` does not exist", full_name.escape_debug());
             return Err(EvalError::Invalid(message));
         };
+
         let UnitContext { limit, values, .. } = self.context;
         let key = (self.main.path.clone(), self.file.path.clone(), full_name.clone());
-        limit.charge(key.0.as_os_str().len() + key.1.as_os_str().len() + key.2.len())?;
+        let (main_path, file_path, _) = &key;
+        limit
+            .charge(main_path.as_os_str().len() + file_path.as_os_str().len() + full_name.len())?;
         if let Some(cached) = values.borrow().get(&key) {
             return cached.clone();
         }
+
         values.borrow_mut().insert(key.clone(), Err(EvalError::Cycle { name: full_name }));
-        let value = text.parse(limit).and_then(|it| self.evaluate(&it, rest, depth));
+        let value =
+            text.parse(limit).and_then(|expression| self.evaluate(&expression, rest, depth));
         values.borrow_mut().insert(key, value.clone());
         value
     }
 
-    /// The part that `path` selects of this file, as `expose` and `read_terragrunt_config` show it.
+    /// The value at `path` in this file, as `expose` and `read_terragrunt_config` show it.
     pub(super) fn exposed(&self, path: &[&str], depth: usize) -> EvalResult {
         let file = &self.file;
         match path {
@@ -225,7 +234,7 @@ impl<'s> Scope<'s> {
         }
     }
 
-    /// The part that `path` selects of the arguments outside of blocks.
+    /// The value at `path` in the top-level arguments, those outside of blocks.
     pub(super) fn argument(&self, path: &[&str], depth: usize) -> EvalResult {
         self.block(ARGUMENTS, &self.file.arguments, path, depth)
     }
@@ -236,6 +245,7 @@ impl<'s> Scope<'s> {
         let labelled = includes.iter().find(|(label, _)| path.first() == Some(&label.as_str()));
         let found = labelled.or_else(|| includes.iter().find(|(label, _)| label.is_empty()));
         let (label, block) = found.ok_or_else(|| EvalError::not_static("include", path))?;
+
         let main = Self::new(self.context, Rc::clone(&self.main));
         let included = main.included(&main.include_path(label, block, depth)?)?;
         included.exposed(&path[usize::from(labelled.is_some())..], depth)
@@ -274,7 +284,7 @@ impl ReferenceResolver for Scope<'_> {
 
 /// A value as a string, or `None` if it is null.
 pub(super) fn optional_text(value: &Value) -> Result<Option<Arc<str>>, EvalError> {
-    (!value.is_null()).then(|| expect_string(value)).transpose()
+    if value.is_null() { Ok(None) } else { expect_string(value).map(Some) }
 }
 
 fn object<'n>(

@@ -42,10 +42,12 @@ impl UnitSource {
         if text.is_empty() {
             return Ok(Self::None);
         }
+
         let split = split_subdir(text);
         // `///dir` and `//.` are common ways to silence a warning of Terragrunt.
-        let subdir = Some(split.subdir.trim_start_matches('/')).filter(|it| *it != ".");
-        let subdir = subdir.unwrap_or_default();
+        let subdir = split.subdir.trim_start_matches('/');
+        let subdir = if subdir == "." { "" } else { subdir };
+
         let source = match split.package.strip_prefix("tfr://") {
             _ if subdir.split('/').next() == Some("..") => None,
             Some(address) => Self::parse_registry(address, subdir, context, tool),
@@ -69,10 +71,14 @@ impl UnitSource {
         if let Some(version) = &version {
             semver::Version::parse(version.trim_start_matches('v')).ok()?;
         }
+
         let (host, path) = address.split_once('/')?;
-        let host = Some(host).filter(|it| !it.is_empty());
-        let host = host.or(context.environment.registry_host.as_deref());
-        let host = host.unwrap_or(tool.default_host());
+        let host = if host.is_empty() {
+            context.environment.registry_host.as_deref().unwrap_or(tool.default_host())
+        } else {
+            host
+        };
+
         let address = join_subdir(&format!("{host}/{}", path.trim_end_matches('/')), subdir);
         let source = ModuleSource::parse_versioned(&address, tool).ok()?;
         Some(Self::Package { source, version })
@@ -86,7 +92,9 @@ impl UnitSource {
         tool: Tool,
     ) -> Option<Self> {
         let remote = |package: &str| RemoteModule::parse(&join_subdir(package, subdir), tool);
-        let from_remote = |it| Self::Package { source: ModuleSource::Remote(it), version: None };
+        let from_remote =
+            |module| Self::Package { source: ModuleSource::Remote(module), version: None };
+
         let git_path = package.strip_prefix("git::");
         let (path, query) = split_query(git_path.unwrap_or(package));
         let path = match remote(package) {
@@ -95,16 +103,18 @@ impl UnitSource {
             Err(ModuleSourceError::Unrecognised(_)) => context.unit_dir.join(path),
             module => return module.ok().map(from_remote),
         };
+
         let package = normalize_path(&path);
         if git_path.is_none() {
             return Some(Self::Local { package, subdir: subdir.to_owned() });
         }
+
         let mut url = Url::from_file_path(package).ok()?;
-        url.set_query(Some(query).filter(|it| !it.is_empty()));
+        url.set_query(Some(query).filter(|query| !query.is_empty()));
         remote(&format!("git::{url}")).ok().map(from_remote)
     }
 
-    /// Whether its files belong to `repository`: it is a directory there, or one of its commits.
+    /// Whether the source is a directory in `repository`, or one of the repository's commits.
     pub(crate) fn is_in(&self, repository: &ReadRoot) -> bool {
         let resolve = |dir: PathBuf| repository.resolve(&dir).ok();
 

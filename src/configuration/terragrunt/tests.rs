@@ -35,6 +35,7 @@ impl Repository {
         let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned()));
         let allowed = ["ALLOWED".to_owned(), "UNSET".to_owned()];
         let environment = UnitEnvironment::new(&variables.into_iter().collect(), &allowed);
+
         let repository = ReadRoot::for_checkout(&self.dir);
         Unit::read(&self.dir.join("live/a/unit"), &repository, Tool::Tofu, &environment).unwrap()
     }
@@ -86,6 +87,7 @@ fn sources_are_classified() {
     ] {
         assert_eq!(Repository::new(&[(UNIT, &source_block(source))]).source(), expected);
     }
+
     for source in ["../../../modules//app", "git::../../..//modules/app?ref=v1"] {
         let repository = Repository::new(&[(UNIT, &source_block(source))]);
         assert_eq!(repository.unit().source.local_dir(), Some(repository.dir.join("modules/app")));
@@ -135,6 +137,7 @@ fn only_what_the_source_needs_is_evaluated() {
                   all = local.root.locals\n cycle = local.cycle\n longer = local.longer.a\n}\n";
     let command = "the source: `provender` does not support the function `run_cmd`";
     let too_large = "the source: its value is too large, or takes too long to compute";
+
     for (expression, expected) in [
         ("local.all.known", "v1"),
         ("include.root.inputs.known", "v1"),
@@ -158,6 +161,7 @@ fn only_allowed_variables_are_read() {
     let repository = |expression| Repository::new(&[(UNIT, &source_with(expression))]);
     assert_eq!(shown_value(&repository("get_env(\"ALLOWED\", \"no\")")), "yes");
     assert_eq!(shown_value(&repository("get_env(\"UNSET\", \"no\")")), "no");
+
     for (expression, variable) in [
         ("get_env(\"SECRET\")", "SECRET"),
         ("try(get_env(\"SECRET\"), \"no\")", "SECRET"),
@@ -175,6 +179,7 @@ fn files_outside_the_repository_are_not_read() {
     let include = |path: &str| format!("include {{\n path = {path}\n}}\n");
     let read = |path: &str| source_with(&format!("read_terragrunt_config({path}).locals.v"));
     let outside = format!("locals {{\n v = \"hunter2\"\n}}\n{}", source_block("hunter2"));
+
     for path in [
         "\"../../../../outside.hcl\"",
         "\"${get_repo_root()}/../outside.hcl\"",
@@ -187,6 +192,7 @@ fn files_outside_the_repository_are_not_read() {
             let repository = Repository::new(&[(UNIT, &text), ("../outside.hcl", &outside)]);
             let link = repository.dir.join("live/a/unit/link.hcl");
             std::os::unix::fs::symlink("../../../../outside.hcl", link).unwrap();
+
             let unit = repository.unit();
             assert_eq!((&unit.source, unit.unknown.len()), (&UnitSource::Unknown, 1), "{text}");
             assert!(unit.includes.is_empty() && !format!("{unit:?}").contains("hunter2"), "{text}");
@@ -199,10 +205,13 @@ fn later_files_take_precedence() {
     let include = |name: &str, extra: &str| {
         format!("include \"{name}\" {{\n path = \"../../{name}.hcl\"\n{extra}\n}}\n")
     };
-    let (one, two, missing) = (include("one", ""), include("two", ""), include("missing", ""));
+    let one = include("one", "");
+    let two = include("two", "");
+    let missing = include("missing", "");
     let exposed = include("two", "merge_strategy = \"no_merge\"");
     let bare = "include {\n path = \"../../one.hcl\"\n expose = true\n}\n";
     let json = "live/a/unit/terragrunt.hcl.json";
+
     for (file, text, expected, includes) in [
         (UNIT, format!("{one}{two}"), "two", 2),
         (UNIT, format!("{one}{exposed}"), "one", 2),
@@ -217,6 +226,7 @@ fn later_files_take_precedence() {
             ("live/one.hcl", &source_block("one")),
             ("live/two.hcl", &source_block("two")),
         ]);
+
         let unit = repository.unit();
         let expected = repository.dir.join("live/a/unit").join(expected);
         assert_eq!((unit.source.local_dir(), unit.includes.len()), (Some(expected), includes));
@@ -224,7 +234,7 @@ fn later_files_take_precedence() {
 }
 
 #[test]
-fn generated_files_are_those_that_the_tool_reads() {
+fn generated_files_include_only_enabled_configuration() {
     let root = [
         generate("replaced", "path = \"old.tf\"", ""),
         generate("kept", "path = \"./kept.tf\"\nif_exists = \"skip\"", "# ${upper(\"a\")}"),
@@ -233,19 +243,22 @@ fn generated_files_are_those_that_the_tool_reads() {
         generate("outside", "path = \"../out.tf\"", ""),
     ];
     let own = "generate = { replaced = { path = \"new.tf\", contents = \"# new\" } }\n";
+
     let unit =
         Repository::new(&[(UNIT, &format!("{INCLUDE}{own}")), (ROOT, &root.concat())]).unit();
-    let files = unit.generated.iter().map(|it| (&*it.path, it.if_exists, it.contents.trim()));
+
+    let files =
+        unit.generated.iter().map(|file| (&*file.path, file.if_exists, file.contents.trim()));
     assert_eq!(
         files.collect::<Vec<_>>(),
         [("kept.tf", IfExists::Skip, "# A"), ("new.tf", IfExists::Overwrite, "# new")]
     );
-    let unknown: Vec<&str> = unit.unknown.iter().map(|it| &*it.part).collect();
+    let unknown: Vec<&str> = unit.unknown.iter().map(|unknown| &*unknown.part).collect();
     assert_eq!(unknown, ["`generate \"outside\"`"]);
 }
 
 #[test]
-fn template_is_usable_if_its_unknown_parts_decide_no_package() {
+fn template_is_usable_if_unknown_parts_affect_no_requirement() {
     for (template, is_usable) in [
         ("provider \"aws\" {\n region = \"eu-${X}\"\n ids = ${X}\n}", true),
         ("provider \"aws\" {\n %{ if X }\n role {}\n %{ endif }\n ${X}\n}", true),
@@ -275,10 +288,11 @@ fn version_argument_constrains_a_registry_source() {
 }
 
 #[test]
-fn path_of_an_include_knows_of_no_includes() {
+fn include_path_is_evaluated_without_other_includes() {
     for function in ["path_relative_to_include", "get_parent_terragrunt_dir"] {
         let second = format!("include \"b\" {{ path = \"${{{function}()}}/../b.hcl\" }}");
-        let (unit, source) = (format!("{INCLUDE}{second}"), source_block("/b"));
+        let unit = format!("{INCLUDE}{second}");
+        let source = source_block("/b");
         let repository = Repository::new(&[(ROOT, ""), ("live/a/b.hcl", &source), (UNIT, &unit)]);
         assert_eq!(repository.source(), "/b", "{function}");
     }

@@ -9,20 +9,13 @@ use crate::address::{ModuleSource, Tool};
 use crate::configuration::eval::{EvalError, ValueRestriction};
 use crate::configuration::scan::{Expressions, ScanError, TerragruntFile};
 use crate::configuration::terragrunt::environment::UnitEnvironment;
+use crate::configuration::terragrunt::file_names::{UNIT_FILES, unit_file};
 use crate::configuration::terragrunt::generate::{GeneratedFile, IfExists, generated_files};
 use crate::configuration::terragrunt::scope::{ARGUMENTS, Scope, UnitContext};
 use crate::configuration::terragrunt::source::UnitSource;
 use crate::diagnostic::Location;
 use crate::fs::{self, ReadRoot};
 use crate::hcl::with_large_stack;
-
-/// The names of a unit's file, in Terragrunt's order of preference.
-pub(super) const UNIT_FILES: [&str; 2] = ["terragrunt.hcl.json", "terragrunt.hcl"];
-
-/// The file that makes `dir` a unit, unless other units include it.
-pub(crate) fn unit_file(dir: &Path) -> Option<PathBuf> {
-    UNIT_FILES.iter().map(|name| dir.join(name)).find(|file| file.is_file())
-}
 
 /// What Terragrunt adds to the files in a unit's directory before it runs the tool.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -38,7 +31,8 @@ pub(crate) struct Unit {
     pub(crate) generated: Vec<GeneratedFile>,
     /// The files that its source and `generate` blocks read, as canonical paths.
     pub(crate) snippets: BTreeSet<PathBuf>,
-    /// If there are any, the unit may require more than the other fields show.
+    /// The parts that cannot be computed. If there are any, the unit may require more than the
+    /// other fields show.
     pub(crate) unknown: Vec<UnknownPart>,
 }
 
@@ -64,6 +58,7 @@ impl Unit {
             unit.read_source(&files, tool);
             unit.read_generated(&files);
             unit.snippets = own.context.snippets.take();
+
             tracing::debug!("{}: the source is {}", file.display(), unit.source);
             unit
         })
@@ -117,6 +112,7 @@ impl Unit {
                 }
             }
         }
+
         files.push(Some(own.clone()));
         files
     }
@@ -129,7 +125,8 @@ impl Unit {
         block: &Expressions,
     ) -> Result<Option<Scope<'s>>, EvalError> {
         let path = own.include_path(label, block, 0)?;
-        self.includes.extend(own.find(&path)?.and_then(|it| fs::canonicalize(&it).ok()));
+        self.includes.extend(own.find(&path)?.and_then(|file| fs::canonicalize(&file).ok()));
+
         let strategy = own.text(&format!("include.{label}"), block, "merge_strategy", 0)?;
         if strategy.as_deref() == Some("no_merge") {
             return Ok(None);
@@ -137,7 +134,7 @@ impl Unit {
         own.included(&path).map(Some)
     }
 
-    /// A file that is `None` may have any source.
+    /// Sets the unit's source. An unreadable file (`None`) could set any source.
     fn read_source(&mut self, files: &[Option<Scope<'_>>], tool: Tool) {
         self.source = self.merged_source(files, tool).unwrap_or_else(|reason| {
             self.unknown
@@ -155,6 +152,7 @@ impl Unit {
         let Some((scope, text)) = self.terraform_argument(files, "source")? else {
             return Ok(UnitSource::None);
         };
+
         let mut source = UnitSource::parse(&text, scope.context, tool)?;
         // Since Terragrunt 1.1, the block can have a constraint.
         if let UnitSource::Package { source: ModuleSource::Registry(_), version: version @ None } =
@@ -162,6 +160,7 @@ impl Unit {
         {
             *version = self.terraform_argument(files, "version")?.map(|(_, text)| text.to_string());
         }
+
         Ok(source)
     }
 
@@ -181,6 +180,7 @@ impl Unit {
                 return Ok(Some((scope, text?)));
             }
         }
+
         Ok(None)
     }
 
@@ -205,6 +205,7 @@ fn with_scope<T: Send>(
     let unreadable = |source| ScanError::Directory { directory: dir.to_owned(), source };
     let file = unit_file(dir).unwrap_or_else(|| dir.join(UNIT_FILES[1]));
     let real_dir = fs::real_path(dir).map_err(unreadable)?;
+
     let read = || {
         let path = real_dir.join(file.file_name().unwrap_or_default());
         let own = TerragruntFile { path, ..TerragruntFile::read(&file, repository)? };

@@ -20,11 +20,11 @@ const MAX_FILE_SIZE: u64 = 4 << 20;
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(crate) struct EditOutcome {
     /// `false` if there was nothing to remove.
-    pub changed: bool,
+    pub(crate) changed: bool,
     /// The reason why the tools cannot read the file, if any.
-    pub unreadable_reason: Option<String>,
+    pub(crate) unreadable_reason: Option<String>,
     /// Whether the file replaced a symbolic link.
-    pub replaced_link: bool,
+    pub(crate) replaced_link: bool,
 }
 
 /// Reads the credentials file at `path`. A missing file is treated as empty.
@@ -34,6 +34,7 @@ pub(crate) fn read(path: &Path) -> Result<CredentialsFile, Diagnostic> {
         Err(error) if error.source.kind() == io::ErrorKind::NotFound => Vec::new(),
         Err(error) => return Err(error.into()),
     };
+
     CredentialsFile::parse(&bytes).map_err(|cause| {
         let path = path.user_display();
         ExitCode::Local
@@ -58,6 +59,7 @@ pub(crate) async fn store(
     token: &Secret,
 ) -> Result<EditOutcome, Diagnostic> {
     check_writable(path)?;
+
     let _lock = lock(path).await?;
     let mut file = read(path)?;
     file.insert(host, token);
@@ -71,14 +73,17 @@ pub(crate) async fn forget(path: &Path, host: &Hostname) -> Result<EditOutcome, 
     {
         tracing::debug!("{error}");
     }
+
     if !read(path)?.contains(host) {
         return Ok(EditOutcome::default());
     }
+
     let _lock = lock(path).await?;
     let mut file = read(path)?;
     if !file.remove(host) {
         return Ok(EditOutcome::default());
     }
+
     write(path, &file)
 }
 
@@ -95,6 +100,7 @@ async fn lock(path: &Path) -> Result<FileLock, Diagnostic> {
     name.push(path.file_name().unwrap_or_default());
     name.push(".provender.lock");
     let file = RootedPath::from_file(path).with_file_name(name);
+
     let try_lock = || {
         let file = file.clone();
         move || Ok(FileLock::try_exclusive(&file)?)
@@ -103,6 +109,7 @@ async fn lock(path: &Path) -> Result<FileLock, Diagnostic> {
         let path = path.user_display();
         tracing::warn!("waiting for another process to finish editing `{path}`");
     };
+
     fs::poll_until_ready(try_lock, warn_waiting).await
 }
 
@@ -118,11 +125,14 @@ mod tests {
     async fn store_and_forget_change_one_host() {
         let root = tempfile::tempdir().unwrap();
         let path = root.path().join("d/credentials.tfrc.json");
+
         assert!(!forget(&path, &host()).await.unwrap().changed);
         assert!(!path.exists());
+
         store(&path, &host(), &Secret::new("t")).await.unwrap();
         let other = "b.example".parse().unwrap();
         store(&path, &other, &Secret::new("u")).await.unwrap();
+
         assert!(forget(&path, &host()).await.unwrap().changed);
         let text = std::fs::read_to_string(&path).unwrap();
         assert_eq!(
@@ -136,6 +146,7 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let path = root.path().join("credentials.tfrc.json");
         std::fs::write(&path, "{\"credentials\":").unwrap();
+
         for error in [
             check_writable(&path).unwrap_err(),
             store(&path, &host(), &Secret::new("t")).await.unwrap_err(),
@@ -143,6 +154,7 @@ mod tests {
         ] {
             assert!(error.to_string().starts_with("cannot edit the credentials file"), "{error}");
         }
+
         assert_eq!(std::fs::read_to_string(&path).unwrap(), "{\"credentials\":");
     }
 
@@ -152,13 +164,15 @@ mod tests {
         use std::os::unix::fs::PermissionsExt;
 
         let root = tempfile::tempdir().unwrap();
-        let (path, link_target) =
-            (root.path().join("credentials.tfrc.json"), root.path().join("x"));
+        let path = root.path().join("credentials.tfrc.json");
+        let link_target = root.path().join("x");
         let text = "{\"credentials\":{\"b.example\":{\"token\":\"u\"}}}";
         std::fs::write(&link_target, text).unwrap();
         std::os::unix::fs::symlink(&link_target, &path).unwrap();
+
         assert!(store(&path, &host(), &Secret::new("t")).await.unwrap().replaced_link);
         assert_eq!(std::fs::read_to_string(&link_target).unwrap(), text);
+
         let stored = read(&path).unwrap();
         assert!(stored.contains(&host()) && stored.contains(&"b.example".parse().unwrap()));
         let metadata = path.symlink_metadata().unwrap();
@@ -171,13 +185,16 @@ mod tests {
         let path = root.path().join("credentials.tfrc.json");
         let host = |number| format!("h{number}.example").parse().unwrap();
         let log_in = |number| {
-            let (path, host) = (path.clone(), host(number));
+            let path = path.clone();
+            let host = host(number);
             tokio::spawn(async move { store(&path, &host, &Secret::new("t")).await })
         };
+
         let logins: Vec<_> = (0..8).map(log_in).collect();
         for login in logins {
             login.await.unwrap().unwrap();
         }
+
         let file = read(&path).unwrap();
         assert!((0..8).all(|number| file.contains(&host(number))));
     }

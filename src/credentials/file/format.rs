@@ -29,6 +29,7 @@ pub struct CredentialsFile {
 
 /// Why editing a file would lose some of its contents.
 #[derive(Debug, thiserror::Error)]
+#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum CredentialsFileError {
     #[error("the file is not valid JSON")]
     Syntax(#[source] serde_json::Error),
@@ -56,10 +57,16 @@ const CREDENTIALS: &str = "credentials";
 
 impl CredentialsFile {
     /// Reads the file. An empty file has no entries.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the text is not a JSON object or is nested too deeply, or if `credentials` is
+    /// repeated or is not an object.
     pub fn parse(bytes: &[u8]) -> Result<Self, CredentialsFileError> {
         if bytes.is_empty() {
             return Ok(Self { members: BTreeMap::new() });
         }
+
         let JsonTree::Object(members) = JsonTree::parse(bytes)? else {
             return Err(CredentialsFileError::NotAnObject);
         };
@@ -67,6 +74,7 @@ impl CredentialsFile {
         if pairs.iter().filter(|(key, _)| key == CREDENTIALS).count() > 1 {
             return Err(CredentialsFileError::SeveralCredentials);
         }
+
         match members.get(CREDENTIALS) {
             None | Some(JsonTree::Object(_)) => Ok(Self { members }),
             Some(JsonTree::Literal(_) | JsonTree::String(_) | JsonTree::List(_)) => {
@@ -110,10 +118,12 @@ impl CredentialsFile {
     /// Replaces all entries for `host` with `token`.
     pub fn insert(&mut self, host: &Hostname, token: &Secret) {
         self.remove(host);
+
         let entry =
             BTreeMap::from([("token".to_owned(), JsonTree::String(token.expose().to_owned()))]);
-        let empty = || JsonTree::Object(BTreeMap::new());
-        self.members.entry(CREDENTIALS.to_owned()).or_insert_with(empty);
+        self.members
+            .entry(CREDENTIALS.to_owned())
+            .or_insert_with(|| JsonTree::Object(BTreeMap::new()));
         if let Some(entries) = self.entries_mut() {
             entries.insert(host.for_display().to_owned(), JsonTree::Object(entry));
         }
@@ -124,6 +134,7 @@ impl CredentialsFile {
         let Some(entries) = self.entries_mut() else {
             return false;
         };
+
         let before = entries.len();
         entries.retain(|key, _| !is_key_for_host(key, host));
         entries.len() < before
@@ -136,11 +147,12 @@ impl CredentialsFile {
 
     /// The reason why the tools cannot read the file, or `None` if they can. They write it as JSON,
     /// but read it with the parser for HCL 1 (facts/login 4.3).
-    pub fn unreadable_reason(&self) -> Option<String> {
+    pub(crate) fn unreadable_reason(&self) -> Option<String> {
         let nested = self.entries()?.iter().find(|(_, entry)| has_object(entry));
         if let Some((key, _)) = nested {
             return Some(format!("the entry for `{key}` contains an object"));
         }
+
         let parsed = v1::parse(self.render().as_bytes());
         parsed.err().map(|error| error.message)
     }
@@ -154,9 +166,12 @@ fn is_key_for_host(key: &str, host: &Hostname) -> bool {
 fn has_object(entry: &JsonTree) -> bool {
     let is_or_contains_object = |value: &JsonTree| match value {
         JsonTree::Object(_) => true,
-        JsonTree::List(elements) => elements.iter().any(|it| matches!(it, JsonTree::Object(_))),
+        JsonTree::List(elements) => {
+            elements.iter().any(|element| matches!(element, JsonTree::Object(_)))
+        }
         JsonTree::Literal(_) | JsonTree::String(_) => false,
     };
+
     match entry {
         JsonTree::Object(members) => members.values().any(is_or_contains_object),
         JsonTree::Literal(_) | JsonTree::String(_) | JsonTree::List(_) => false,
@@ -181,7 +196,7 @@ impl CredentialsResponse {
     /// Reads the token. `null`, and an object without a string as `token`, have none.
     pub(crate) fn parse_token(document: &[u8]) -> Result<Option<Secret>, json::JsonError> {
         let credentials: Option<Self> = json::from_slice(document)?;
-        Ok(credentials.and_then(|it| it.token).map(Secret::new))
+        Ok(credentials.and_then(|response| response.token).map(Secret::new))
     }
 
     /// The object on a single line.

@@ -31,7 +31,11 @@ pub struct CredentialsHelper {
 }
 
 impl CredentialsHelper {
-    /// Finds the program for a `credentials_helper` block in `dirs`. Fails if it is not installed.
+    /// Finds the program for a `credentials_helper` block in `dirs`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if none of `dirs` has `terraform-credentials-NAME`.
     pub fn find(setting: &HelperSetting, dirs: &[PathBuf]) -> Result<Self, Diagnostic> {
         let name = setting.name.clone();
         let Some(program) = find_helper(&name, dirs) else {
@@ -44,35 +48,36 @@ impl CredentialsHelper {
                 "install `terraform-credentials-{name}` in {dirs}, or remove the `credentials_helper` block"
             )));
         };
+
         let args = setting.args.clone();
         Ok(Self { name, program, args })
     }
 
     /// The label of the `credentials_helper` block.
-    pub fn name(&self) -> &str {
+    pub(crate) fn name(&self) -> &str {
         &self.name
     }
 
     /// Whether the helper is this program, which stores tokens in the keyring.
-    pub fn is_this_program(&self) -> bool {
+    pub(crate) fn is_this_program(&self) -> bool {
         self.name == HELPER_NAME
     }
 
     /// The token for `host`; `None` if the helper has none. Fails if the helper cannot run, exits
     /// with an error or prints invalid output.
-    pub async fn get(&self, host: &Hostname) -> Result<Option<Secret>, Diagnostic> {
+    pub(crate) async fn get(&self, host: &Hostname) -> Result<Option<Secret>, Diagnostic> {
         let output = self.invoke("get", host, None).await?;
         CredentialsResponse::parse_token(&output)
             .map_err(|_| self.error("did not return a JSON object"))
     }
 
     /// Stores the token for `host`. The helper receives it on standard input.
-    pub async fn store(&self, host: &Hostname, token: &Secret) -> Result<(), Diagnostic> {
+    pub(crate) async fn store(&self, host: &Hostname, token: &Secret) -> Result<(), Diagnostic> {
         self.invoke("store", host, Some(token)).await.map(drop)
     }
 
     /// Removes the token for `host`. It is not an error if there is none.
-    pub async fn forget(&self, host: &Hostname) -> Result<(), Diagnostic> {
+    pub(crate) async fn forget(&self, host: &Hostname) -> Result<(), Diagnostic> {
         self.invoke("forget", host, None).await.map(drop)
     }
 
@@ -86,6 +91,7 @@ impl CredentialsHelper {
             "asking the credentials helper `{}` to {verb} the token for `{host}`",
             self.name
         );
+
         let arguments = self.args.iter().map(String::as_str).chain([verb, host.for_comparison()]);
         let input = token.map(|token| CredentialsResponse::new(Some(token)).render());
         let output = run_helper(&self.program, arguments, input.as_deref()).await;
@@ -94,9 +100,11 @@ impl CredentialsHelper {
                 format!("cannot run the credentials helper `{}`", self.program.user_display());
             ExitCode::Local.error(message).caused_by(&cause)
         })?;
+
         if output.status.success() {
             return Ok(output.stdout);
         }
+
         let message = error_message(&output.stderr, token);
         let status = output.status;
         Err(self.error(&format!("failed to {verb} the token for `{host}` ({status}): {message}")))
@@ -113,6 +121,7 @@ pub(crate) fn error_message(bytes: &[u8], token: Option<&Secret>) -> String {
     // After a blank line, helpers print advice.
     let first = text.trim().split("\n\n").next().unwrap_or_default();
     let text = first.replace('\n', " ");
+
     let text = match token {
         Some(token) => {
             // A helper may repeat its input, which is JSON.
@@ -122,6 +131,7 @@ pub(crate) fn error_message(bytes: &[u8], token: Option<&Secret>) -> String {
         }
         None => text,
     };
+
     if text.is_empty() {
         return "no reason given".to_owned();
     }
@@ -147,6 +157,7 @@ mod tests {
             format!("#!/bin/sh\nPATH=/usr/bin:/bin\ncd '{}'\n{script}\n", root.path().display());
         std::fs::write(&program, script).unwrap();
         std::fs::set_permissions(&program, PermissionsExt::from_mode(0o755)).unwrap();
+
         let location = SettingLocation {
             file: PathBuf::from("/h/.terraformrc"),
             position: Position { line: 1, column: 1 },
@@ -156,6 +167,7 @@ mod tests {
             args: args.iter().map(ToString::to_string).collect(),
             location,
         };
+
         let helper = CredentialsHelper::find(&setting, &[root.path().to_owned()]).unwrap();
         (helper, root)
     }
@@ -167,8 +179,10 @@ mod tests {
     #[tokio::test]
     async fn store_and_forget_follow_the_helper_protocol() {
         let (helper, root) = helper("echo \"$@\" >> argv; cat > stdin.$2", &["--a"]);
+
         helper.store(&host(), &Secret::new("good-token")).await.unwrap();
         helper.forget(&host()).await.unwrap();
+
         let read = |name: &str| std::fs::read_to_string(root.path().join(name)).unwrap();
         let name = "xn--bcher-kva.example:8080";
         assert_eq!(read("argv"), format!("--a store {name}\n--a forget {name}\n"));
@@ -210,6 +224,7 @@ mod tests {
     #[tokio::test]
     async fn error_message_does_not_contain_the_token() {
         let (helper, _root) = helper("cat >&2; exit 1", &[]);
+
         let error = helper.store(&host(), &Secret::new("hunter2")).await.unwrap_err();
         let text = error.to_string();
         assert!(text.contains("***") && !text.contains("hunter2"), "{text}");

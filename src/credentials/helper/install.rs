@@ -18,7 +18,8 @@ pub(crate) fn install_helper(
 ) -> Result<PathBuf, Diagnostic> {
     let HelperInstallDir { dir, shadowed_dir } = location.ok_or_else(TokenStorage::no_home)?;
     if let Some(shadowed) = shadowed_dir {
-        let (dir, shadowed) = (dir.user_display(), shadowed.user_display());
+        let dir = dir.user_display();
+        let shadowed = shadowed.user_display();
         let error = format!(
             "if the directory `{dir}` existed, `tofu` would no longer read its tokens and settings in `{shadowed}`"
         );
@@ -27,6 +28,7 @@ pub(crate) fn install_helper(
         );
         return Err(error.hint(format!("or move the `*.tfrc` and `*.tfrc.json` files from `{shadowed}` to `~/.terraform.d`, which both tools read")));
     }
+
     fs::create_private_dir_all(&dir)?;
     let helper_path = dir.join(format!("{HELPER_PROGRAM}{}", std::env::consts::EXE_SUFFIX));
     if helper_path.symlink_metadata().is_ok() && !is_this_program(&helper_path, program) {
@@ -34,6 +36,7 @@ pub(crate) fn install_helper(
         let error = format!("`{helper_path}` already exists and is not this program");
         return Err(ExitCode::Local.error(error).hint(format!("move `{helper_path}` away")));
     }
+
     fs::link_program(program, &helper_path)?;
     Ok(helper_path)
 }
@@ -45,6 +48,7 @@ fn is_this_program(helper_path: &Path, program: &Path) -> bool {
         let target = std::fs::read_link(helper_path).unwrap_or_default();
         return target.file_stem() == program.file_stem();
     }
+
     let digest = |path: &Path| fs::sha256_file(path).ok();
     digest(helper_path).is_some() && digest(helper_path) == digest(program)
 }

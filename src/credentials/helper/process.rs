@@ -54,9 +54,13 @@ async fn run_with_timeout(
 async fn collect_output(command: &mut Command, input: Option<&str>) -> io::Result<HelperOutput> {
     command.stdin(if input.is_some() { Stdio::piped() } else { Stdio::null() });
     command.stdout(Stdio::piped()).stderr(Stdio::piped());
+
     let mut tree = ProcessTree::spawn(command)?;
     let child = &mut tree.child;
-    let (stdin, stdout, stderr) = (child.stdin.take(), child.stdout.take(), child.stderr.take());
+    let stdin = child.stdin.take();
+    let stdout = child.stdout.take();
+    let stderr = child.stderr.take();
+
     let write = async {
         if let (Some(mut stdin), Some(input)) = (stdin, input) {
             // If a helper does not read its input, its exit status shows whether that is an error.
@@ -66,6 +70,7 @@ async fn collect_output(command: &mut Command, input: Option<&str>) -> io::Resul
     };
     let ((), stdout_bytes, stderr_bytes) =
         tokio::try_join!(write, read_limited(stdout), read_limited(stderr))?;
+
     Ok(HelperOutput { status: child.wait().await?, stdout: stdout_bytes, stderr: stderr_bytes })
 }
 
@@ -78,6 +83,7 @@ async fn read_limited(stream: Option<impl AsyncRead + Unpin>) -> io::Result<Vec<
             return Err(io::Error::other("it printed more than 1 MiB"));
         }
     }
+
     Ok(bytes)
 }
 
@@ -95,20 +101,22 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_silent_helper_times_out() {
+    async fn silent_helper_times_out() {
         let result = run_with_timeout(Duration::ZERO, &mut shell("sleep 999"), None).await;
         assert_eq!(result.unwrap_err().kind(), io::ErrorKind::TimedOut);
     }
 
     #[tokio::test]
-    async fn programs_that_a_helper_started_end_with_it() {
+    async fn child_processes_are_killed_with_the_helper() {
         let root = tempfile::tempdir().unwrap();
         let pipe = root.path().join("pipe");
         let name = pipe.display();
         shell(&format!("mkfifo '{name}'")).status().await.unwrap();
+
         let setsid = if Path::new("/proc/thread-self/children").exists() { "setsid" } else { "" };
         let mut helper =
             shell(&format!("{setsid} sh -c 'echo x; exec sleep 999' > '{name}' & wait"));
+
         let started = async {
             let mut pipe = File::open(&pipe).await.unwrap();
             pipe.read_u8().await.unwrap();
@@ -118,6 +126,7 @@ mod tests {
             result = collect_output(&mut helper, None) => panic!("{result:?}"),
             pipe = started => pipe,
         };
+
         // The pipe ends when its last writer does.
         pipe.read_to_end(&mut Vec::new()).await.unwrap();
     }

@@ -18,6 +18,7 @@ pub(crate) fn find_helper(name: &str, dirs: &[PathBuf]) -> Option<PathBuf> {
             }
         }
     }
+
     best.map(|(_, path)| path)
 }
 
@@ -26,6 +27,7 @@ fn list_candidates(name: &str, dir: &Path) -> Vec<(Version, PathBuf)> {
     let Ok(entries) = std::fs::read_dir(dir) else {
         return Vec::new();
     };
+
     let mut candidates: Vec<(Version, PathBuf)> = entries
         .filter_map(|entry| {
             let path = entry.ok()?.path();
@@ -33,7 +35,8 @@ fn list_candidates(name: &str, dir: &Path) -> Vec<(Version, PathBuf)> {
             path.is_file().then_some((version, path))
         })
         .collect();
-    candidates.sort_by(|one, other| one.1.cmp(&other.1));
+
+    candidates.sort_by(|(_, one), (_, other)| one.cmp(other));
     candidates
 }
 
@@ -43,12 +46,13 @@ fn parse_version(file: &str, name: &str) -> Option<Version> {
     let file = file.to_ascii_lowercase();
     let file = file.strip_suffix(".exe").unwrap_or(&file);
     let rest = file.strip_prefix(PREFIX)?.strip_prefix(name)?;
+
     let text = if rest.is_empty() {
         "0.0.0"
     } else {
         // The suffix `_xN` used to be the protocol version.
         let version = rest.strip_prefix("_v")?;
-        version.split_once("_x").map_or(version, |(it, _)| it)
+        version.split_once("_x").map_or(version, |(version, _)| version)
     };
     text.parse().ok()
 }
@@ -87,6 +91,7 @@ mod tests {
         let dirs = [root.path().join("a"), root.path().join("b")];
         create_files(&dirs[0], &["terraform-credentials-foo", "terraform-credentials-bar_v1.0.0"]);
         create_files(&dirs[1], &["terraform-credentials-foo", "terraform-credentials-bar_v1.10.0"]);
+
         assert_eq!(find_helper("foo", &dirs), Some(dirs[0].join("terraform-credentials-foo")));
         assert_eq!(
             find_helper("bar", &dirs),

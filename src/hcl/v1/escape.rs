@@ -25,6 +25,7 @@ pub(super) fn unescape(raw: &str, style: EscapeStyle) -> Result<String, String> 
             rest = &rest[first.len_utf8()..];
         }
     }
+
     Ok(text)
 }
 
@@ -47,6 +48,7 @@ fn parse_escape(after: &str, style: EscapeStyle) -> Result<(char, &str), String>
     let Some(kind) = after.chars().next() else {
         return unknown();
     };
+
     let rest = &after[kind.len_utf8()..];
     let plain = |character| Ok((character, rest));
     match (kind, style) {
@@ -73,6 +75,7 @@ fn parse_hex_escape(text: &str, digits: usize) -> Result<(char, &str), String> {
         .filter(|code| code.chars().all(|digit| digit.is_ascii_hexdigit()))
         .and_then(|code| u32::from_str_radix(code, 16).ok())
         .and_then(char::from_u32);
+
     match code {
         Some(character) => Ok((character, &text[digits..])),
         None => Err("the string has an escape with an invalid code".to_owned()),
@@ -87,11 +90,14 @@ fn parse_utf16_escape(text: &str) -> Result<(char, &str), String> {
             .filter(|code| code.bytes().all(|digit| digit.is_ascii_hexdigit()))
             .and_then(|code| u16::from_str_radix(code, 16).ok())
     };
+
     let first = unit(text).ok_or_else(invalid)?;
     let rest = &text[4..];
     let second = rest.strip_prefix("\\u").and_then(unit);
+
     let mut decoded = char::decode_utf16([first].into_iter().chain(second));
     let character = decoded.next().and_then(Result::ok).ok_or_else(invalid)?;
+
     // If both units form one character, both are consumed. Otherwise the second one is a separate
     // escape.
     let consumed = if character.len_utf16() == 2 { 6 } else { 0 };
@@ -103,7 +109,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn go_escapes() {
+    fn go_escapes_are_decoded() {
         for (raw, expected) in [
             (r#"a\"b\\c\u0041"#, Some("a\"b\\cA")),
             (r"\U0001F600\t", Some("\u{1F600}\t")),
@@ -120,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn json_escapes() {
+    fn json_escapes_are_decoded() {
         for (raw, expected) in [
             (r"\u003c\ud83d\ude00", Some("<\u{1F600}")),
             (r"\u0041\u0042", Some("AB")),

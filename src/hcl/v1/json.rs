@@ -35,20 +35,24 @@ fn value(parser: &mut Parser<'_>) -> Result<Value, SyntaxError> {
 fn object(parser: &mut Parser<'_>) -> Result<ValueKind, SyntaxError> {
     let mut body = Body::default();
     parser.advance()?;
+
     while parser.token != Token::CloseBrace {
         let position = parser.position;
         let Token::String(text) = parser.token.clone() else {
             return parser.expected("a key in quotes");
         };
         parser.advance()?;
+
         if parser.token != Token::Colon {
             return parser.expected("`:`");
         }
         parser.advance()?;
+
         let value = value(parser)?;
         body.items.push(Item { keys: vec![Key { text, position }], value, assigned: true });
         separator(parser, &Token::CloseBrace)?;
     }
+
     close(parser)?;
     Ok(ValueKind::Object(body))
 }
@@ -56,10 +60,12 @@ fn object(parser: &mut Parser<'_>) -> Result<ValueKind, SyntaxError> {
 fn list(parser: &mut Parser<'_>) -> Result<ValueKind, SyntaxError> {
     let mut values = Vec::new();
     parser.advance()?;
+
     while parser.token != Token::CloseBracket {
         values.push(value(parser)?);
         separator(parser, &Token::CloseBracket)?;
     }
+
     close(parser)?;
     Ok(ValueKind::List(values))
 }

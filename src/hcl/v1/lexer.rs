@@ -69,6 +69,7 @@ impl<'t> Lexer<'t> {
         let Some(first) = self.peek() else {
             return Ok((Token::End, start));
         };
+
         let token = match first {
             '"' => self.quoted()?,
             '=' if self.dialect == Dialect::Native => self.single(Token::Assign),
@@ -100,8 +101,8 @@ impl<'t> Lexer<'t> {
 
     /// Consumes and returns `count` bytes, which must end at a character boundary.
     fn take(&mut self, count: usize) -> &'t str {
-        let taken;
-        (taken, self.rest) = self.rest.split_at(count);
+        let (taken, rest) = self.rest.split_at(count);
+        self.rest = rest;
         taken
     }
 
@@ -121,12 +122,14 @@ impl<'t> Lexer<'t> {
             self.take(self.rest.find('\n').unwrap_or(self.rest.len()));
             return Ok(true);
         }
+
         if !self.rest.starts_with("/*") {
             return Ok(false);
         }
         let Some(end) = self.rest[2..].find("*/") else {
             return Err(SyntaxError::new(self.position(), "this comment is not closed"));
         };
+
         self.take(end + 4);
         Ok(true)
     }
@@ -136,6 +139,7 @@ impl<'t> Lexer<'t> {
         let start = self.position();
         let end = self.rest.find(|c| !continues(c)).unwrap_or(self.rest.len());
         let word = self.take(end);
+
         match (word, self.dialect) {
             ("true", _) => Ok(Token::Bool(true)),
             ("false", _) => Ok(Token::Bool(false)),
@@ -164,6 +168,7 @@ impl<'t> Lexer<'t> {
             })
             .unwrap_or(self.rest.len());
         let text = self.take(end);
+
         if is_number(text, self.dialect) {
             Ok(Token::Number(text.to_owned()))
         } else {
@@ -176,6 +181,7 @@ impl<'t> Lexer<'t> {
         let Some(length) = quoted_length(self.rest, self.dialect) else {
             return Err(SyntaxError::new(start, "this string is not closed on its line"));
         };
+
         let raw = self.take(length);
         let escapes = match self.dialect {
             Dialect::Native => EscapeStyle::Go,
@@ -222,6 +228,7 @@ fn quoted_length(text: &str, dialect: Dialect) -> Option<usize> {
             _ => {}
         }
     }
+
     None
 }
 
@@ -233,6 +240,7 @@ fn is_number(text: &str, dialect: Dialect) -> bool {
         let integer = !unsigned.contains(['.', 'e', 'E']);
         return if integer { text.parse::<i64>().is_ok() } else { text.parse::<f64>().is_ok() };
     }
+
     unsigned.starts_with(|c: char| c.is_ascii_digit() || c == '.')
         && unsigned.parse::<f64>().is_ok()
 }
@@ -258,6 +266,7 @@ mod tests {
         let word = |text: &str| Token::Identifier(text.to_owned());
         let number = |text: &str| Token::Number(text.to_owned());
         let text = |text: &str| Token::String(text.to_owned());
+
         for (input, expected) in [
             ("a-b.c é", vec![word("a-b.c"), word("é")]),
             ("1 -2.5 1e-3 .5", ["1", "-2.5", "1e-3", ".5"].map(number).to_vec()),

@@ -36,11 +36,17 @@ pub(crate) const MAX_BYTES: u64 = 4 << 20;
 
 /// Parses a text in either syntax. It is JSON if its first non-blank character is `{` (facts/login
 /// 6.2).
+///
+/// # Errors
+///
+/// Fails if the text is too long, is not UTF-8, or has a syntax error. The error has the line and
+/// column.
 pub fn parse(bytes: &[u8]) -> Result<Body, SyntaxError> {
     let start = Position { line: 1, column: 1 };
     if bytes.len() as u64 > MAX_BYTES {
         return Err(SyntaxError::new(start, format!("the file has more than {MAX_BYTES} bytes")));
     }
+
     let text = match std::str::from_utf8(bytes) {
         Ok(text) => text,
         Err(error) => {
@@ -49,6 +55,7 @@ pub fn parse(bytes: &[u8]) -> Result<Body, SyntaxError> {
             return Err(SyntaxError::new(position, "the file is not UTF-8 text"));
         }
     };
+
     if text.trim_start().starts_with('{') {
         return json::parse(text);
     }

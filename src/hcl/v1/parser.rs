@@ -44,6 +44,7 @@ impl<'t> Parser<'t> {
             let message = format!("more than {MAX_DEPTH} levels of nesting");
             return Err(SyntaxError::new(self.position, message));
         }
+
         self.depth += 1;
         let result = inner(self);
         self.depth -= 1;
@@ -89,6 +90,7 @@ impl<'t> Parser<'t> {
         } else if self.token != Token::OpenBrace {
             return self.expected("`=` or `{`");
         }
+
         let value = self.value()?;
         Ok(Some(Item { keys, value, assigned }))
     }
@@ -112,9 +114,11 @@ impl<'t> Parser<'t> {
                 | Token::OpenBracket
                 | Token::CloseBracket => break,
             };
+
             self.advance()?;
             keys.push(Key { text, position });
         }
+
         if keys.is_empty() { self.expected("a name") } else { Ok(keys) }
     }
 
@@ -133,6 +137,7 @@ impl<'t> Parser<'t> {
             | Token::CloseBrace
             | Token::CloseBracket => return self.expected("a value"),
         };
+
         Ok(Value { kind, position })
     }
 
@@ -153,6 +158,7 @@ impl<'t> Parser<'t> {
             | Token::OpenBracket
             | Token::CloseBracket => return self.expected("a value"),
         };
+
         self.advance()?;
         Ok(kind)
     }
@@ -163,12 +169,14 @@ impl<'t> Parser<'t> {
         if self.token != Token::CloseBrace {
             return self.expected("`}`");
         }
+
         self.advance()?;
         Ok(ValueKind::Object(body))
     }
 
     fn list(&mut self) -> Result<ValueKind, SyntaxError> {
         self.advance()?;
+
         let mut values = Vec::new();
         while self.token != Token::CloseBracket {
             values.push(self.value()?);
@@ -178,6 +186,7 @@ impl<'t> Parser<'t> {
                 return self.expected("`,` or `]`");
             }
         }
+
         self.advance()?;
         Ok(ValueKind::List(values))
     }

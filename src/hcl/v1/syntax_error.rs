@@ -6,9 +6,10 @@ use crate::diagnostic::Position;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct SyntaxError {
+    /// Where parsing stopped.
     pub position: Position,
     /// A lower-case phrase without any values from the file, because they may be tokens.
-    pub message: String,
+    pub(crate) message: String,
 }
 
 impl SyntaxError {

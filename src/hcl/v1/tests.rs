@@ -76,6 +76,7 @@ fn refuses_nesting_that_would_exhaust_the_stack() {
         let error = parse(hostile.as_bytes()).unwrap_err();
         assert!(error.message.contains("nesting"), "{open}: {error}");
     }
+
     let deep = format!("a = {}{}", "[".repeat(MAX_DEPTH), "]".repeat(MAX_DEPTH));
     assert!(parse(deep.as_bytes()).is_ok());
 }
@@ -90,6 +91,7 @@ fn refuses_a_file_that_is_too_large() {
 fn rejects_bytes_that_are_not_text() {
     let error = parse(b"a = 1\nb = \"\xe9\"").unwrap_err();
     assert_eq!(error.position, Position { line: 2, column: 6 });
+
     for input in ["\u{feff}a = 1", "a = 1\0", "{\"a\": \"\\ud800\"}"] {
         assert!(parse(input.as_bytes()).is_err(), "{input:?}");
     }

@@ -5,41 +5,41 @@ use crate::diagnostic::Position;
 /// The items of a file or object in the order in which they were written. Nothing is merged.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Body {
-    pub items: Vec<Item>,
+    pub(crate) items: Vec<Item>,
 }
 
 /// An item: `key = value`, or `key "label" { … }` with the labels as additional keys.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Item {
+pub(crate) struct Item {
     /// The key and the labels. Never empty.
-    pub keys: Vec<Key>,
-    pub value: Value,
+    pub(crate) keys: Vec<Key>,
+    pub(crate) value: Value,
     /// Whether the item was written with `=`. Always true in JSON.
-    pub assigned: bool,
+    pub(crate) assigned: bool,
 }
 
 impl Item {
-    pub fn position(&self) -> Position {
+    pub(crate) fn position(&self) -> Position {
         self.keys.first().map_or(self.value.position, |key| key.position)
     }
 }
 
 /// A key or label without its quotes.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Key {
-    pub text: String,
-    pub position: Position,
+pub(crate) struct Key {
+    pub(crate) text: String,
+    pub(crate) position: Position,
 }
 
 /// A value with the position of its first character.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Value {
-    pub kind: ValueKind,
-    pub position: Position,
+    pub(crate) kind: ValueKind,
+    pub(crate) position: Position,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum ValueKind {
+pub(crate) enum ValueKind {
     /// `null`, which only exists in JSON.
     Null,
     Bool(bool),
@@ -53,7 +53,7 @@ pub enum ValueKind {
 
 impl ValueKind {
     /// The type for messages, with its article.
-    pub fn name(&self) -> &'static str {
+    pub(crate) fn name(&self) -> &'static str {
         match self {
             Self::Null => "null",
             Self::Bool(_) => "a boolean",
@@ -64,15 +64,11 @@ impl ValueKind {
         }
     }
 
-    pub fn as_list(&self) -> Option<&[Value]> {
+    pub(crate) fn as_list(&self) -> Option<&[Value]> {
         if let Self::List(values) = self { Some(values) } else { None }
     }
 
-    pub fn as_object(&self) -> Option<&Body> {
+    pub(crate) fn as_object(&self) -> Option<&Body> {
         if let Self::Object(body) = self { Some(body) } else { None }
-    }
-
-    pub fn as_str(&self) -> Option<&str> {
-        if let Self::String(text) = self { Some(text) } else { None }
     }
 }

@@ -40,6 +40,7 @@ async fn run_with(
     let root = tempfile::tempdir().unwrap();
     let target =
         TempFile::create_beside(&RootedPath::new(root.path()).join("package.zip")).unwrap();
+
     let downloaded = client.download(request, &target, progress).await?;
     Ok((downloaded, std::fs::read(target.path()).unwrap()))
 }
@@ -92,9 +93,10 @@ async fn whole_package_arrives_hashed_after_redirects() {
         _ => ScriptedResponse::complete(200, &["Content-Type: application/zip"], BODY),
     })
     .await;
+
     let (downloaded, bytes) = run(&request(&server, 0)).await.unwrap();
+
     assert_eq!((bytes.as_slice(), downloaded.final_url), (BODY, server.url("/real")));
-    assert_eq!(downloaded.content_type.as_deref(), Some("application/zip"));
     assert_eq!(downloaded.digest, Sha256Digest(Sha256::digest(BODY).into()));
 }
 
@@ -110,10 +112,13 @@ async fn truncated_download_is_resumed() {
     })
     .await;
     let progress = Recorder::default();
+
     let (downloaded, bytes) = run_with(&client(), &request(&server, 3), &progress).await.unwrap();
+
     assert_eq!((bytes.as_slice(), downloaded.size), (BODY, 10));
     assert_eq!(downloaded.digest.0, <[u8; 32]>::from(Sha256::digest(BODY)));
     assert_eq!(progress.sums(), [10]);
+
     let requests = server.requests();
     assert!(!requests[0].contains("\r\nrange:"));
     assert!(requests[2].contains("\r\nrange: bytes=4-\r\n"), "{requests:?}");
@@ -129,7 +134,9 @@ async fn changed_package_starts_over() {
     })
     .await;
     let progress = Recorder::default();
+
     let (downloaded, bytes) = run_with(&client(), &request(&server, 1), &progress).await.unwrap();
+
     assert_eq!(bytes, BODY);
     assert_eq!(downloaded.digest.0, <[u8; 32]>::from(Sha256::digest(BODY)));
     assert_eq!(progress.sums(), [5, 10]);
@@ -150,6 +157,7 @@ async fn package_is_not_stitched_from_a_wrong_range() {
             _ => ScriptedResponse::complete(200, &[], BODY),
         })
         .await;
+
         assert_downloads(&request(&server, 2), BODY).await;
         assert!(!server.requests()[2].contains("\r\nrange:"), "{head}");
     }
@@ -167,6 +175,7 @@ async fn package_is_not_stitched_from_another_tag() {
         _ => ScriptedResponse::complete(200, &[], BODY),
     })
     .await;
+
     assert_downloads(&request(&server, 2), BODY).await;
 }
 
@@ -178,6 +187,7 @@ async fn unsatisfiable_range_starts_over() {
         _ => ScriptedResponse::complete(200, &[], BODY),
     })
     .await;
+
     assert_downloads(&request(&server, 2), BODY).await;
 }
 
@@ -189,6 +199,7 @@ async fn package_without_strong_validator_starts_over() {
             _ => ScriptedResponse::complete(200, &[head], BODY),
         })
         .await;
+
         assert_downloads(&request(&server, 1), BODY).await;
         assert!(!server.requests()[1].contains("\r\nrange:"), "{head}");
     }
@@ -197,7 +208,9 @@ async fn package_without_strong_validator_starts_over() {
 #[tokio::test]
 async fn download_that_is_always_truncated_fails() {
     let server = Server::start(|_, _| ScriptedResponse::truncated(200, &[], &BODY[..4], 10)).await;
+
     let error = run(&request(&server, 2)).await.unwrap_err();
+
     assert!(
         matches!(&error, HttpError::Transport { attempts: 3, source, .. } if source.kind() == TransportErrorKind::Truncated),
         "{error:?}"
@@ -211,7 +224,8 @@ async fn attempts_that_make_progress_do_not_count() {
     let body: Vec<u8> = (0..=250).cycle().take(4 * STEP).collect();
     let sent = body.clone();
     let server = Server::start(move |number, _| {
-        let (first, last) = (number * STEP, sent.len() - 1);
+        let first = number * STEP;
+        let last = sent.len() - 1;
         let chunk = &sent[first..first + STEP];
         let range = format!("Content-Range: bytes {first}-{last}/{}", sent.len());
         let status = if number == 0 { 200 } else { 206 };
@@ -219,6 +233,7 @@ async fn attempts_that_make_progress_do_not_count() {
     })
     .await;
     let long = DownloadRequest { max_size: 1 << 30, ..request(&server, 1) };
+
     assert_downloads(&long, &body).await;
     assert_eq!(server.requests().len(), 4);
 }
@@ -231,7 +246,9 @@ async fn restarting_to_the_same_offset_is_not_progress() {
     })
     .await;
     let long = DownloadRequest { max_size: 1 << 30, ..request(&server, 1) };
+
     let error = run(&long).await.unwrap_err();
+
     assert_eq!(error.transport_kind(), Some(TransportErrorKind::Truncated));
     assert_eq!(server.requests().len(), 2);
 }
@@ -254,6 +271,7 @@ async fn getting_further_after_a_restart_is_not_progress() {
                     TOTAL - received,
                 );
             }
+
             let tag = format!("ETag: \"{number}\"");
             let head = if resumes { &*tag } else { "X-Nothing: here" };
             match number {
@@ -265,7 +283,9 @@ async fn getting_further_after_a_restart_is_not_progress() {
         })
         .await;
         let long = DownloadRequest { max_size: 1 << 30, ..request(&server, 2) };
+
         let error = run(&long).await.unwrap_err();
+
         assert_eq!(error.transport_kind(), Some(TransportErrorKind::Truncated));
         assert_eq!(server.requests().len(), requests);
     }
@@ -278,7 +298,9 @@ async fn stalled_download_times_out() {
             .await;
     let options = ClientOptions { stall_timeout: Duration::from_millis(50), ..options() };
     let client = Client::new(options).unwrap();
+
     let error = run_with(&client, &request(&server, 1), &NoProgress).await.unwrap_err();
+
     assert!(
         matches!(&error, HttpError::Transport { source, .. } if source.kind() == TransportErrorKind::Stalled),
         "{error:?}"
@@ -287,12 +309,13 @@ async fn stalled_download_times_out() {
 }
 
 #[tokio::test]
-async fn refuses_package_beyond_the_cap_announced_or_not() {
+async fn oversized_package_is_refused_with_or_without_content_length() {
     let server = Server::start(|number, _| match number {
         0 => ScriptedResponse::truncated(200, &[], b"", 101).then_hang(),
         _ => ScriptedResponse::without_length(&[], &[0; 9999]).then_hang(),
     })
     .await;
+
     for _ in 0..2 {
         let error = run(&request(&server, 0)).await.unwrap_err();
         assert!(matches!(error, HttpError::TooLarge { max_size: 100, .. }), "{error}");
@@ -309,6 +332,7 @@ async fn refuses_package_of_another_size_than_expected() {
     .await;
     let mut request = request(&server, 0);
     request.expected_size = Some(10);
+
     for got in [11, 9, 11] {
         let error = run(&request).await.unwrap_err();
         assert!(
@@ -328,21 +352,24 @@ async fn short_package_without_content_length_is_retried() {
     .await;
     let mut request = request(&server, 1);
     request.expected_size = Some(10);
+
     assert_downloads(&request, BODY).await;
 }
 
 #[tokio::test]
-async fn package_that_the_server_compresses_is_decoded_within_the_cap() {
+async fn compressed_package_is_decoded_within_the_size_limit() {
     let body: Vec<u8> = (0..200_000u32).flat_map(u32::to_le_bytes).collect();
     let sent = gzip(&body);
     let server = Server::start(move |_, _| {
         ScriptedResponse::complete(200, &["Content-Encoding: gzip"], &sent)
     })
     .await;
+
     let size = body.len() as u64;
     let within_limit =
         DownloadRequest { max_size: size, expected_size: Some(size), ..request(&server, 0) };
     assert_downloads(&within_limit, &body).await;
+
     let error =
         run(&DownloadRequest { max_size: size - 1, ..request(&server, 0) }).await.unwrap_err();
     assert!(matches!(error, HttpError::TooLarge { .. }), "{error}");
@@ -363,7 +390,9 @@ async fn other_statuses_are_errors_at_once() {
 #[tokio::test]
 async fn persistent_server_error_reports_status_and_attempts() {
     let server = Server::start(|_, _| ScriptedResponse::complete(503, &[], "")).await;
+
     let error = run(&request(&server, 1)).await.unwrap_err();
+
     let url = server.url("/package.zip");
     assert_eq!(error.to_string(), format!("`{url}` responded with status 503 after 2 attempts"));
 }

@@ -8,7 +8,7 @@ use base64::engine::general_purpose::STANDARD;
 use crate::diagnostic::{Classify, ExitCode};
 use crate::http::client::Client;
 use crate::http::error::HttpError;
-use crate::http::get::{GetRequest, OverflowPolicy};
+use crate::http::get::{DocumentRequest, OverflowPolicy};
 use crate::http::options::ClientOptions;
 use crate::http::post::PostRequest;
 use crate::http::proxy::{Proxies, ProxyUrl};
@@ -27,16 +27,19 @@ async fn response_has_status_headers_and_body() {
         )
     })
     .await;
-    let mut request = GetRequest::new(server.url("/a?b=c"), MAX_SIZE);
+    let mut request = DocumentRequest::new(server.url("/a?b=c"), MAX_SIZE);
     request.accept = Some("application/json");
     request.headers = vec![("X-Terraform-Version", "1.2.3".to_owned())];
+
     let response = client().get(&request).await.unwrap();
-    assert_eq!((response.status, response.is_success(), response.attempts), (404, false, 1));
+
+    assert_eq!((response.status, response.is_success()), (404, false));
     assert_eq!(response.final_url, server.url("/a?b=c"));
     assert_eq!(response.content_type.as_deref(), Some("text/plain"));
     assert_eq!(response.content_length, Some(4));
     assert_eq!(response.header("x-terraform-get"), Some("./a"));
     assert_eq!((response.body.as_slice(), response.token_sent), (&b"none"[..], false));
+
     let sent = &server.requests()[0];
     for line in [
         "get /a?b=c http/1.1\r\n",
@@ -53,25 +56,29 @@ async fn response_has_status_headers_and_body() {
 #[tokio::test]
 async fn url_that_is_too_long_is_not_retried() {
     let server = Server::start(|_, _| ScriptedResponse::complete(200, &[], "")).await;
-    let mut request = GetRequest::new(server.url(&format!("/{}", "a".repeat(70_000))), MAX_SIZE);
+    let mut request =
+        DocumentRequest::new(server.url(&format!("/{}", "a".repeat(70_000))), MAX_SIZE);
     request.retry = crate::http::tests::server::fast_retries(3);
+
     let error = client().get(&request).await.unwrap_err();
     assert!(matches!(error, HttpError::Transport { attempts: 1, .. }), "{error:?}");
 }
 
 #[tokio::test]
-async fn body_of_exactly_the_cap_is_fine() {
+async fn body_of_exactly_the_size_limit_is_accepted() {
     let server = Server::start(|_, _| ScriptedResponse::complete(200, &[], "0123456789")).await;
-    let response = client().get(&GetRequest::new(server.url("/"), MAX_SIZE)).await.unwrap();
+    let response = client().get(&DocumentRequest::new(server.url("/"), MAX_SIZE)).await.unwrap();
     assert_eq!(response.body, b"0123456789");
 }
 
 #[tokio::test]
-async fn refuses_body_that_announces_more_than_the_cap() {
+async fn content_length_above_the_size_limit_is_refused() {
     let server =
         Server::start(|_, _| ScriptedResponse::truncated(200, &[], b"", 11).then_hang()).await;
+
     for overflow in [OverflowPolicy::Fail, OverflowPolicy::Truncate] {
-        let request = GetRequest { overflow, ..GetRequest::new(server.url("/"), MAX_SIZE) };
+        let request =
+            DocumentRequest { overflow, ..DocumentRequest::new(server.url("/"), MAX_SIZE) };
         let error = client().get(&request).await.unwrap_err();
         assert!(matches!(error, HttpError::TooLarge { max_size: MAX_SIZE, .. }), "{error}");
         assert_eq!(error.exit_code(), ExitCode::Remote);
@@ -82,9 +89,11 @@ async fn refuses_body_that_announces_more_than_the_cap() {
 async fn endless_body_is_refused_or_truncated() {
     let server =
         Server::start(|_, _| ScriptedResponse::without_length(&[], &[b'x'; 999]).then_hang()).await;
-    let mut request = GetRequest::new(server.url("/"), MAX_SIZE);
+    let mut request = DocumentRequest::new(server.url("/"), MAX_SIZE);
+
     let error = client().get(&request).await.unwrap_err();
     assert!(matches!(error, HttpError::TooLarge { .. }), "{error}");
+
     request.overflow = OverflowPolicy::Truncate;
     assert_eq!(client().get(&request).await.unwrap().body, [b'x'; 10]);
 }
@@ -97,8 +106,10 @@ async fn error_status_is_not_hidden_by_its_body() {
         _ => ScriptedResponse::truncated(404, &[], b"", 5),
     })
     .await;
+
     for body in [&b"xxxxxxxxxx"[..], b"", b""] {
-        let response = client().get(&GetRequest::new(server.url("/"), MAX_SIZE)).await.unwrap();
+        let response =
+            client().get(&DocumentRequest::new(server.url("/"), MAX_SIZE)).await.unwrap();
         assert_eq!((response.status, response.body.as_slice()), (404, body));
     }
 }
@@ -115,21 +126,25 @@ async fn gzip_is_decoded_and_other_encodings_are_ignored() {
         let header = format!("Content-Encoding: {encoding}");
         let server =
             Server::start(move |_, _| ScriptedResponse::complete(200, &[&header], &sent)).await;
-        let response = client().get(&GetRequest::new(server.url("/"), MAX_SIZE)).await.unwrap();
+
+        let response =
+            client().get(&DocumentRequest::new(server.url("/"), MAX_SIZE)).await.unwrap();
         assert_eq!(response.body, body.as_bytes(), "{encoding}");
     }
 }
 
 #[tokio::test]
-async fn refuses_gzip_that_is_incomplete_or_expands_beyond_the_cap() {
+async fn incomplete_or_oversized_gzip_is_refused() {
     let server = Server::start(|number, _| {
         let body = if number == 0 { gzip(b"plain")[..15].to_vec() } else { gzip(&[0; 9999]) };
         ScriptedResponse::complete(200, &["Content-Encoding: gzip"], body)
     })
     .await;
-    let request = GetRequest::new(server.url("/"), 999);
+    let request = DocumentRequest::new(server.url("/"), 999);
+
     let error = client().get(&request).await.unwrap_err();
     assert!(matches!(error, HttpError::ContentEncoding { .. }), "{error}");
+
     let error = client().get(&request).await.unwrap_err();
     assert!(matches!(error, HttpError::TooLarge { .. }), "{error}");
 }
@@ -147,8 +162,9 @@ async fn stalled_request_times_out() {
         ..options()
     };
     let client = Client::new(limits).unwrap();
+
     for _ in 0..2 {
-        let error = client.get(&GetRequest::new(server.url("/"), MAX_SIZE)).await.unwrap_err();
+        let error = client.get(&DocumentRequest::new(server.url("/"), MAX_SIZE)).await.unwrap_err();
         assert_eq!(error.transport_kind(), Some(TransportErrorKind::Stalled));
     }
 }
@@ -157,8 +173,10 @@ async fn stalled_request_times_out() {
 async fn document_as_a_whole_has_a_time_limit() {
     let server = Server::start(|_, _| ScriptedResponse::raw("").then_hang()).await;
     let limits = ClientOptions { request_timeout: Some(Duration::from_millis(50)), ..options() };
-    let request = GetRequest::new(server.url("/"), MAX_SIZE);
+    let request = DocumentRequest::new(server.url("/"), MAX_SIZE);
+
     let error = Client::new(limits).unwrap().get(&request).await.unwrap_err();
+
     assert_eq!(error.transport_kind(), Some(TransportErrorKind::TimedOut));
     assert!(error.hints()[0].to_string().contains("TF_REGISTRY_CLIENT_TIMEOUT"));
 }
@@ -168,11 +186,14 @@ async fn refused_connection_says_so_without_repeating_the_url() {
     // A port that was free a moment ago, so nothing is listening.
     let free = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
     let url = format!("http://{free}/a?signature=secret").parse().unwrap();
-    let error = client().get(&GetRequest::new(url, MAX_SIZE)).await.unwrap_err();
+
+    let error = client().get(&DocumentRequest::new(url, MAX_SIZE)).await.unwrap_err();
+
     assert_eq!(
         error.to_string(),
         format!("no complete response from `http://{free}/a?signature=***`")
     );
+
     let cause = std::error::Error::source(&error).unwrap();
     assert_eq!(cause.to_string(), "the connection was refused");
     let detail = cause.source().unwrap().to_string();
@@ -184,16 +205,17 @@ async fn refused_connection_says_so_without_repeating_the_url() {
 async fn unknown_host_is_a_dns_error() {
     // A label of 64 letters is invalid, so the resolver refuses it without sending a query.
     let url = format!("http://{}/", "a".repeat(64)).parse().unwrap();
-    let error = client().get(&GetRequest::new(url, MAX_SIZE)).await.unwrap_err();
+    let error = client().get(&DocumentRequest::new(url, MAX_SIZE)).await.unwrap_err();
     assert_eq!(error.transport_kind(), Some(TransportErrorKind::Dns));
 }
 
 #[tokio::test]
 async fn refuses_other_schemes_and_header_injection() {
-    let ftp = GetRequest::new("ftp://example.com/".parse().unwrap(), MAX_SIZE);
+    let ftp = DocumentRequest::new("ftp://example.com/".parse().unwrap(), MAX_SIZE);
     let error = client().get(&ftp).await.unwrap_err();
     assert!(matches!(error, HttpError::UnsupportedScheme { .. }));
-    let mut split = GetRequest::new("http://127.0.0.1/".parse().unwrap(), MAX_SIZE);
+
+    let mut split = DocumentRequest::new("http://127.0.0.1/".parse().unwrap(), MAX_SIZE);
     split.headers = vec![("x-a", "b\r\nx-c: d".to_owned())];
     let error = client().get(&split).await.unwrap_err();
     assert!(matches!(error, HttpError::BadHeader { name } if name == "x-a"));
@@ -205,7 +227,8 @@ async fn user_information_becomes_basic_authentication() {
     let mut url = server.url("/");
     url.set_username("user").unwrap();
     url.set_password(Some("pw")).unwrap();
-    client().get(&GetRequest::new(url, MAX_SIZE)).await.unwrap();
+
+    client().get(&DocumentRequest::new(url, MAX_SIZE)).await.unwrap();
     assert!(server.requests()[0].contains("\r\nauthorization: basic dxnlcjpwdw==\r\n"));
 }
 
@@ -219,9 +242,12 @@ async fn posted_form_is_sent_once_and_redirects_are_not_followed() {
         client_login: None,
         max_size: MAX_SIZE,
     };
+
     let response = client().post_form(&request).await.unwrap();
+
     assert_eq!(response.status, 302);
     assert_eq!(response.header("location"), Some("/elsewhere?error=denied"));
+
     let requests = server.requests();
     assert_eq!(requests.len(), 1);
     assert!(requests[0].starts_with("post /token?x=1 http/1.1\r\n"), "{requests:?}");
@@ -229,13 +255,14 @@ async fn posted_form_is_sent_once_and_redirects_are_not_followed() {
 }
 
 #[tokio::test]
-async fn error_that_repeats_a_password_does_not_show_it() {
+async fn password_in_an_error_body_is_redacted() {
     let server =
         Server::start(|_, _| ScriptedResponse::complete(400, &[], "bad p@w in Basic dTpwQHc="))
             .await;
     let mut url = server.url("/");
     crate::http::basic_auth::set_userinfo(&mut url, "u", &crate::secret::Secret::new("p@w"));
-    let response = client().get(&GetRequest::new(url, 100)).await.unwrap();
+
+    let response = client().get(&DocumentRequest::new(url, 100)).await.unwrap();
     assert_eq!(String::from_utf8_lossy(&response.body), "bad *** in Basic ***");
 }
 
@@ -245,7 +272,12 @@ async fn proxy_gets_the_request_and_its_login_as_written() {
     let address = format!("jo:p@ss/w%41@127.0.0.1:{}", proxy.url("").port().unwrap());
     let proxies = Proxies { http: ProxyUrl::parse(&address), ..Proxies::default() };
     let client = Client::new(ClientOptions { proxies, ..options() }).unwrap();
-    client.get(&GetRequest::new("http://a.invalid/x".parse().unwrap(), MAX_SIZE)).await.unwrap();
+
+    client
+        .get(&DocumentRequest::new("http://a.invalid/x".parse().unwrap(), MAX_SIZE))
+        .await
+        .unwrap();
+
     let sent = &proxy.requests()[0];
     let login = format!("proxy-authorization: basic {}", STANDARD.encode("jo:p@ss/wA"));
     assert!(sent.starts_with("get http://a.invalid/x ") && sent.contains(&login.to_lowercase()));

@@ -1,5 +1,4 @@
-//! Large packages that are fetched over several connections, from servers that support it and from
-//! others.
+//! Downloads of large packages over several connections, with and without range support.
 
 use std::io::Write;
 use std::sync::LazyLock;
@@ -51,7 +50,7 @@ fn range_response(body: &[u8], request: &str, tag: &str) -> ScriptedResponse {
     ScriptedResponse::complete(206, &[tag, &range], &body[first..=last])
 }
 
-/// The beginning of `body`, and the rest once `others` have ended.
+/// Sends the beginning of `body`, and the rest after `others` other connections have closed.
 fn stalling_response(body: &[u8], others: u32) -> ScriptedResponse {
     ScriptedResponse::truncated(200, &[TAG], &body[..STALL_OFFSET], SIZE)
         .then_send_after(others, &body[STALL_OFFSET..])
@@ -69,7 +68,8 @@ fn request(server: &Server) -> DownloadRequest {
     }
 }
 
-/// Downloads the package as if one connection were always slow.
+/// Downloads the package as if one connection were always slow. Also returns whether the digest and
+/// the file are correct.
 async fn download(server: &Server) -> Result<(DownloadedFile, bool), HttpError> {
     resume_download(server, 0).await
 }
@@ -86,7 +86,9 @@ async fn resume_download(
     let mut target =
         TempFile::create_beside(&RootedPath::new(root.path()).join("package.zip")).unwrap();
     target.write_all(&PACKAGE[..existing]).unwrap();
+
     let downloaded = client.download(&request, &target, &NoProgress).await?;
+
     let is_correct = Some(downloaded.digest) == request.digest
         && std::fs::read(target.path()).unwrap() == *PACKAGE;
     Ok((downloaded, is_correct))
@@ -96,14 +98,17 @@ async fn resume_download(
 async fn rest_of_a_large_package_is_fetched_in_ranges() {
     let server = Server::start(|number, request| match number {
         0 => ScriptedResponse::redirect("/real"),
-        // The redirect is the fourth.
+        // Waits for three range requests and the redirect.
         1 => stalling_response(&PACKAGE, 4),
         _ => range_response(&PACKAGE, request, TAG),
     })
     .await;
+
     let (downloaded, is_correct) = download(&server).await.unwrap();
+
     assert!(is_correct);
     assert_eq!(downloaded.final_url, server.url("/real"));
+
     let requests = server.requests();
     let mut ranges: Vec<_> = requests[2..].iter().filter_map(|request| range(request)).collect();
     assert_eq!(ranges.len(), requests.len() - 2, "one request each");
@@ -130,6 +135,7 @@ async fn partial_download_is_resumed_in_ranges() {
         _ => range_response(&PACKAGE, request, TAG),
     })
     .await;
+
     assert!(resume_download(&server, EXISTING).await.unwrap().1);
     assert!(server.requests().len() > 4);
     assert!(server.requests().iter().all(|request| range(request).is_some()));
@@ -153,12 +159,14 @@ async fn server_without_range_support_causes_no_delay() {
         ("limits requests", |_| ScriptedResponse::complete(429, &["Retry-After: 50"], "")),
         ("leads elsewhere", |_| ScriptedResponse::redirect("http://192.0.2.1/")),
     ];
+
     for (case, respond) in cases {
         let server = Server::start(move |number, request| match number {
             0 => stalling_response(&PACKAGE, 3),
             _ => respond(request),
         })
         .await;
+
         let (_, is_correct) = download(&server).await.unwrap();
         assert!(is_correct, "{case}");
         assert_eq!(server.requests().len(), 4, "{case}");
@@ -173,6 +181,7 @@ async fn server_that_allows_two_connections_keeps_the_first() {
         _ => ScriptedResponse::complete(503, &[], ""),
     })
     .await;
+
     assert!(download(&server).await.unwrap().1);
     assert_eq!(server.requests().len(), 4);
 }
@@ -185,7 +194,9 @@ async fn failed_range_falls_back_to_one_connection() {
         _ => range_response(&PACKAGE, request, TAG),
     })
     .await;
+
     assert!(download(&server).await.unwrap().1);
+
     let is_open_ended = |line: &str| line.starts_with("range: ") && line.ends_with('-');
     let open_ended =
         server.requests().iter().filter(|request| request.lines().any(is_open_ended)).count();
@@ -204,7 +215,9 @@ async fn package_that_changes_between_ranges_restarts_on_one_connection() {
         _ => ScriptedResponse::complete(200, &["ETag: \"two\""], &*PACKAGE),
     })
     .await;
+
     assert!(download(&server).await.unwrap().1);
+
     let is_for_alias = |request: &String| request.contains("host: localhost");
     assert_eq!(server.requests().into_iter().filter(is_for_alias).count(), 1);
 }
@@ -217,18 +230,20 @@ fn alias_url(request: &str) -> Option<String> {
 
 #[tokio::test]
 async fn digest_mismatch_restarts_without_ranges() {
-    // It claims that the file has not changed.
+    // The server keeps the entity tag although the file has changed.
     let server = Server::start(|number, request| match number {
         0 => stalling_response(&OLD_PACKAGE, 3),
         _ => range_response(&PACKAGE, request, TAG),
     })
     .await;
+
     assert!(download(&server).await.unwrap().1);
+
     let whole = server.requests().iter().filter(|request| range(request).is_none()).count();
     assert_eq!(whole, 2);
 }
 
-/// Notes the end of the package that its server sends.
+/// Fetches the last bytes of the package as soon as ranges are available.
 #[derive(Default)]
 struct TailFetcher(parking_lot::Mutex<Vec<tokio::task::JoinHandle<Option<bytes::Bytes>>>>);
 
@@ -254,13 +269,16 @@ async fn tail_of_a_package_can_be_fetched_first() {
             _ => ScriptedResponse::complete(200, &[TAG], &PACKAGE[..]),
         })
         .await;
+
         let fetcher = TailFetcher::default();
         let client = Client::new(options()).unwrap();
         let request = request(&server);
         let root = tempfile::tempdir().unwrap();
         let target = RootedPath::new(root.path()).join("package.zip");
         let target = TempFile::create_beside(&target).unwrap();
+
         client.download(&request, &target, &fetcher).await.unwrap();
+
         let [tail] = &mut fetcher.0.into_inner()[..] else { panic!("asked more than once") };
         let expected = supports_ranges.then(|| &PACKAGE[SIZE - 9..]);
         assert_eq!(tail.await.unwrap().as_deref(), expected);

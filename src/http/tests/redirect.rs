@@ -1,7 +1,7 @@
 //! Redirects, and which hosts receive the token.
 
 use crate::http::error::HttpError;
-use crate::http::get::GetRequest;
+use crate::http::get::DocumentRequest;
 use crate::http::tests::server::{ScriptedResponse, Server, client};
 use crate::secret::Secret;
 
@@ -14,10 +14,13 @@ async fn token_follows_same_origin_redirects() {
         _ => ScriptedResponse::complete(200, &[], "ok"),
     })
     .await;
+
     let secret = Secret::new("s3cret");
-    let mut request = GetRequest::new(server.url("/a"), 10);
+    let mut request = DocumentRequest::new(server.url("/a"), 10);
     request.bearer = Some(&secret);
+
     let response = client().get(&request).await.unwrap();
+
     assert_eq!(response.final_url, server.url("/b"));
     assert!(response.token_sent);
     assert!(server.requests().iter().all(|sent| sent.contains(TOKEN)));
@@ -36,12 +39,16 @@ async fn token_is_dropped_for_another_port_and_stays_dropped() {
     })
     .await;
     back.set(origin.url("/again").to_string()).unwrap();
+
     let secret = Secret::new("s3cret");
-    let mut request = GetRequest::new(origin.url("/"), 10);
+    let mut request = DocumentRequest::new(origin.url("/"), 10);
     request.bearer = Some(&secret);
+
     let response = client().get(&request).await.unwrap();
+
     assert_eq!((response.status, response.token_sent), (401, false));
-    let (origin_requests, other_requests) = (origin.requests(), other.requests());
+    let origin_requests = origin.requests();
+    let other_requests = other.requests();
     assert!(origin_requests[0].contains(TOKEN));
     assert!(!other_requests[0].contains("authorization"));
     assert!(!origin_requests[1].contains("authorization"));
@@ -50,9 +57,11 @@ async fn token_is_dropped_for_another_port_and_stays_dropped() {
 #[tokio::test]
 async fn refuses_redirects_without_end() {
     let server = Server::start(|number, _| ScriptedResponse::redirect(&format!("/{number}"))).await;
-    let mut request = GetRequest::new(server.url("/a"), 10);
+    let mut request = DocumentRequest::new(server.url("/a"), 10);
     request.max_redirects = 3;
+
     let error = client().get(&request).await.unwrap_err();
+
     assert_eq!(server.requests().len(), 4);
     let host = server.url("");
     assert_eq!(
@@ -68,8 +77,9 @@ async fn as_many_redirects_as_allowed_are_followed() {
         _ => ScriptedResponse::complete(200, &[], "end"),
     })
     .await;
-    let mut request = GetRequest::new(server.url("/a/b"), 10);
+    let mut request = DocumentRequest::new(server.url("/a/b"), 10);
     request.max_redirects = 3;
+
     let response = client().get(&request).await.unwrap();
     assert_eq!((response.final_url, response.body), (server.url("/a/next"), b"end".to_vec()));
 }
@@ -77,7 +87,7 @@ async fn as_many_redirects_as_allowed_are_followed() {
 #[tokio::test]
 async fn refuses_redirect_to_a_file() {
     let server = Server::start(|_, _| ScriptedResponse::redirect("file:///etc/passwd")).await;
-    let error = client().get(&GetRequest::new(server.url("/"), 10)).await.unwrap_err();
+    let error = client().get(&DocumentRequest::new(server.url("/"), 10)).await.unwrap_err();
     assert!(matches!(error, HttpError::InsecureRedirect { .. }), "{error}");
 }
 
@@ -88,8 +98,9 @@ async fn redirect_status_without_location_is_returned() {
         _ => ScriptedResponse::complete(304, &["Location: /b"], ""),
     })
     .await;
+
     for status in [302, 304] {
-        let response = client().get(&GetRequest::new(server.url("/"), 10)).await.unwrap();
+        let response = client().get(&DocumentRequest::new(server.url("/"), 10)).await.unwrap();
         assert_eq!(response.status, status);
     }
 }

@@ -33,6 +33,7 @@ async fn run(
     let mut target =
         TempFile::create_beside(&RootedPath::new(root.path()).join("package.zip")).unwrap();
     target.write_all(existing).unwrap();
+
     let downloaded = client().download(request, &target, &NoProgress).await?;
     Ok((downloaded, std::fs::read(target.path()).unwrap()))
 }
@@ -50,7 +51,9 @@ async fn only_the_remainder_is_requested() {
         ScriptedResponse::complete(206, &["Content-Range: bytes 4-9/10"], &BODY[4..])
     })
     .await;
+
     assert_downloads(&request(&server, 0), &BODY[..4]).await;
+
     let sent = &server.requests()[0];
     assert!(sent.contains("\r\nrange: bytes=4-\r\n"), "{sent}");
     assert!(!sent.contains("if-range"), "{sent}");
@@ -64,7 +67,7 @@ async fn complete_file_is_not_requested() {
 }
 
 #[tokio::test]
-async fn server_without_ranges_sends_all_of_it() {
+async fn server_without_range_support_sends_the_whole_package() {
     let server = Server::start(|_, _| ScriptedResponse::complete(200, &[], BODY)).await;
     assert_downloads(&request(&server, 0), b"left").await;
     assert_eq!(server.requests().len(), 1);
@@ -77,6 +80,7 @@ async fn digest_mismatch_after_resuming_restarts() {
         _ => ScriptedResponse::complete(200, &[], BODY),
     })
     .await;
+
     assert_downloads(&request(&server, 0), b"bad!").await;
     assert!(!server.requests()[1].contains("\r\nrange:"));
 }
@@ -94,6 +98,7 @@ async fn wrong_and_refused_ranges_start_over() {
             first.unwrap_or_else(|| ScriptedResponse::complete(200, &[], BODY))
         })
         .await;
+
         assert_downloads(&request(&server, 1), &BODY[..4]).await;
         assert!(!server.requests()[1].contains("\r\nrange:"));
     }
@@ -104,6 +109,7 @@ async fn oversized_partial_file_is_discarded() {
     let server = Server::start(|_, _| ScriptedResponse::complete(200, &[], BODY)).await;
     let mut request = request(&server, 0);
     request.expected_size = Some(10);
+
     assert_downloads(&request, b"0123456789a").await;
     assert!(!server.requests()[0].contains("\r\nrange:"));
 }
@@ -111,6 +117,7 @@ async fn oversized_partial_file_is_discarded() {
 #[tokio::test]
 async fn replaced_package_is_detected_by_its_digest() {
     let server = Server::start(|_, _| ScriptedResponse::complete(200, &[], "other")).await;
+
     let (downloaded, bytes) = run(&request(&server, 0), &BODY[..4]).await.unwrap();
     assert_eq!(bytes, b"other");
     assert_ne!(Some(downloaded.digest), request(&server, 0).digest);
@@ -132,6 +139,7 @@ async fn resumed_download_can_be_resumed_again() {
         ),
     })
     .await;
+
     assert_downloads(&request(&server, 1), &BODY[..4]).await;
     assert!(server.requests()[1].contains("\r\nif-range: \"one\"\r\n"));
 }

@@ -19,7 +19,7 @@ use crate::http::retry_policy::RetryPolicy;
 pub(super) struct ScriptedResponse {
     bytes: Vec<u8>,
     hangs: bool,
-    /// Sent once so many other connections have ended.
+    /// The rest of the body, which is sent after this number of other connections have closed.
     delayed: Option<(u32, Vec<u8>)>,
 }
 
@@ -106,6 +106,7 @@ impl Server {
         let address = listener.local_addr().unwrap();
         let scheme = if acceptor.is_some() { "https" } else { "http" };
         let log = Arc::new(Log { requests: Mutex::default(), closed: Semaphore::new(0) });
+
         let writer = Arc::clone(&log);
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
@@ -117,6 +118,7 @@ impl Server {
                 ));
             }
         });
+
         Self { address, scheme, log }
     }
 
@@ -155,15 +157,18 @@ async fn serve(
     let Some(request) = read_request(&mut stream).await else {
         return;
     };
+
     let number = {
         let mut seen = log.requests.lock();
         seen.push(request.to_lowercase());
         seen.len() - 1
     };
+
     let response = respond(number, &request);
     // The client may disconnect early, which is often what is tested.
     let _ = stream.write_all(&response.bytes).await;
     let _ = stream.flush().await;
+
     if let Some((count, rest)) = response.delayed {
         drop(log.closed.acquire_many(count).await);
         let _ = stream.write_all(&rest).await;
@@ -171,6 +176,7 @@ async fn serve(
     if response.hangs {
         let _ = stream.read(&mut [0]).await;
     }
+
     let _ = stream.shutdown().await;
     let _ = stream.read(&mut [0]).await;
     log.closed.add_permits(1);
@@ -183,6 +189,7 @@ async fn read_request(stream: &mut (impl AsyncRead + Unpin)) -> Option<String> {
         bytes.push(stream.read_u8().await.ok()?);
     }
     let head = String::from_utf8(bytes).unwrap();
+
     let length = head
         .to_lowercase()
         .lines()

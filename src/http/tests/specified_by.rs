@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::http::access::{AccessRules, DownloadPurpose, SpecifiedBy};
 use crate::http::client::Client;
 use crate::http::error::HttpError;
-use crate::http::get::GetRequest;
+use crate::http::get::DocumentRequest;
 use crate::http::options::ClientOptions;
 use crate::http::tests::server::{ScriptedResponse, Server};
 
@@ -21,13 +21,16 @@ fn client() -> Client {
 #[tokio::test]
 async fn third_party_urls_reach_private_servers_only_if_the_user_specified_them() {
     let server = Server::start(|_, _| ScriptedResponse::complete(200, &[], "ok")).await;
-    let request = GetRequest::new(server.url("/"), 10);
+    let request = DocumentRequest::new(server.url("/"), 10);
     let client = client();
+
     client.get(&request).await.unwrap();
+
     let third_party = client.with_specified_by(SpecifiedBy::ThirdParty);
     let error = third_party.get(&request).await.unwrap_err();
     assert!(matches!(error, HttpError::PrivateNetwork { .. }), "{error}");
     assert_eq!(server.requests().len(), 1);
+
     client.access_rules().add_user_origin(&server.url("/x"));
     third_party.get(&request).await.unwrap();
 }

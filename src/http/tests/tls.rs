@@ -13,7 +13,7 @@ use crate::diagnostic::Classify;
 use crate::http::access::SpecifiedBy;
 use crate::http::client::Client;
 use crate::http::error::HttpError;
-use crate::http::get::GetRequest;
+use crate::http::get::DocumentRequest;
 use crate::http::options::{ClientIdentity, ClientOptions};
 use crate::http::tests::server::{ScriptedResponse, Server, fast_retries, options};
 use crate::http::transport_error::TransportErrorKind;
@@ -29,6 +29,7 @@ fn self_signed_acceptor(name: &str) -> (TlsAcceptor, TempDir, PathBuf) {
         .with_no_client_auth()
         .with_single_cert(vec![generated.cert.der().clone()], key)
         .unwrap();
+
     let root = tempfile::tempdir().unwrap();
     let path = root.path().join("ca.pem");
     std::fs::write(&path, generated.cert.pem()).unwrap();
@@ -44,7 +45,8 @@ async fn ca_file_makes_a_private_authority_trusted() {
     let (acceptor, _root, ca) = self_signed_acceptor("127.0.0.1");
     let server =
         Server::start_tls(acceptor, |_, _| ScriptedResponse::complete(200, &[], "ok")).await;
-    let request = GetRequest::new(server.url("/"), 10);
+    let request = DocumentRequest::new(server.url("/"), 10);
+
     assert_eq!(client_trusting(ca).get(&request).await.unwrap().body, b"ok");
 }
 
@@ -53,8 +55,11 @@ async fn unknown_authority_is_not_retried_and_has_a_hint() {
     let (acceptor, _root, _) = self_signed_acceptor("127.0.0.1");
     let server =
         Server::start_tls(acceptor, |_, _| ScriptedResponse::complete(200, &[], "ok")).await;
-    let request = GetRequest { retry: fast_retries(3), ..GetRequest::new(server.url("/"), 10) };
+    let request =
+        DocumentRequest { retry: fast_retries(3), ..DocumentRequest::new(server.url("/"), 10) };
+
     let error = Client::new(options()).unwrap().get(&request).await.unwrap_err();
+
     assert_eq!(error.transport_kind(), Some(TransportErrorKind::UnknownIssuer));
     assert!(!error.to_string().contains("attempts"), "{error}");
     assert!(error.hints()[0].to_string().contains("--ca-file"));
@@ -65,7 +70,9 @@ async fn certificate_for_another_name_is_refused() {
     let (acceptor, _root, ca) = self_signed_acceptor("other.test");
     let server =
         Server::start_tls(acceptor, |_, _| ScriptedResponse::complete(200, &[], "ok")).await;
-    let error = client_trusting(ca).get(&GetRequest::new(server.url("/"), 10)).await.unwrap_err();
+
+    let error =
+        client_trusting(ca).get(&DocumentRequest::new(server.url("/"), 10)).await.unwrap_err();
     assert_eq!(error.transport_kind(), Some(TransportErrorKind::Certificate));
 }
 
@@ -76,7 +83,10 @@ async fn refuses_redirect_from_https_to_http_on_another_host() {
     let location = plain.url("/").as_str().replace("127.0.0.1", "localhost");
     let server =
         Server::start_tls(acceptor, move |_, _| ScriptedResponse::redirect(&location)).await;
-    let error = client_trusting(ca).get(&GetRequest::new(server.url("/"), 10)).await.unwrap_err();
+
+    let error =
+        client_trusting(ca).get(&DocumentRequest::new(server.url("/"), 10)).await.unwrap_err();
+
     assert!(matches!(error, HttpError::InsecureRedirect { .. }), "{error}");
     assert!(plain.requests().is_empty());
 }
@@ -87,6 +97,7 @@ fn client_auth_acceptor() -> (TlsAcceptor, TempDir, PathBuf, ClientIdentity) {
     let user = rcgen::generate_simple_self_signed(vec!["user.test".to_owned()]).unwrap();
     let key = PrivateKeyDer::try_from(server.signing_key.serialize_der()).unwrap();
     let provider = Arc::new(rustls::crypto::ring::default_provider());
+
     let mut users = RootCertStore::empty();
     users.add(user.cert.der().clone()).unwrap();
     let verifier =
@@ -97,6 +108,7 @@ fn client_auth_acceptor() -> (TlsAcceptor, TempDir, PathBuf, ClientIdentity) {
         .with_client_cert_verifier(verifier.build().unwrap())
         .with_single_cert(vec![server.cert.der().clone()], key)
         .unwrap();
+
     let root = tempfile::tempdir().unwrap();
     let write = |name: &str, text: String| {
         let path = root.path().join(name);
@@ -108,17 +120,20 @@ fn client_auth_acceptor() -> (TlsAcceptor, TempDir, PathBuf, ClientIdentity) {
         certificate: write("user.pem", user.cert.pem()),
         key: write("key.pem", user.signing_key.serialize_pem()),
     };
+
     (TlsAcceptor::from(Arc::new(config)), root, ca, identity)
 }
 
 #[tokio::test]
-async fn server_that_asks_for_a_certificate_gets_the_users_one() {
+async fn client_certificate_is_sent_only_to_user_specified_servers() {
     let (acceptor, _root, ca, identity) = client_auth_acceptor();
     let server =
         Server::start_tls(acceptor, |_, _| ScriptedResponse::complete(200, &[], "ok")).await;
-    let request = GetRequest::new(server.url("/"), 10);
+    let request = DocumentRequest::new(server.url("/"), 10);
+
     let error = client_trusting(ca.clone()).get(&request).await.unwrap_err();
     assert!(error.transport_kind().is_some(), "{error}");
+
     let client = Client::new(ClientOptions {
         ca_files: vec![ca],
         client_identity: Some(identity),
@@ -127,6 +142,7 @@ async fn server_that_asks_for_a_certificate_gets_the_users_one() {
     let client = client.unwrap();
     let response = client.get(&request).await.unwrap();
     assert_eq!(response.body, b"ok");
+
     let third_party_result = client.with_specified_by(SpecifiedBy::ThirdParty).get(&request).await;
     assert!(third_party_result.unwrap_err().transport_kind().is_some());
 }
@@ -144,10 +160,12 @@ async fn server_that_only_offers_p521_for_the_key_exchange_is_reached() {
         .with_single_cert(vec![generated.cert.der().clone()], key)
         .unwrap();
     let acceptor = TlsAcceptor::from(Arc::new(config));
+
     let server =
         Server::start_tls(acceptor, |_, _| ScriptedResponse::complete(200, &[], "ok")).await;
     let ca = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&ca, generated.cert.pem()).unwrap();
-    let request = GetRequest::new(server.url("/"), 10);
+
+    let request = DocumentRequest::new(server.url("/"), 10);
     assert_eq!(client_trusting(ca.path().to_owned()).get(&request).await.unwrap().body, b"ok");
 }

@@ -13,22 +13,22 @@ pub(crate) const MODULE_LOCK_NAME: &str = ".provender.lock.hcl";
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct ModuleLock {
     /// By key, as in the manifest of installed modules.
-    pub calls: BTreeMap<CallKey, LockedModule>,
+    pub(crate) calls: BTreeMap<CallKey, LockedModule>,
 }
 
 /// The module that a call resolved to.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct LockedModule {
+pub(crate) struct LockedModule {
     /// The normalised source of the call, without secrets because the file is shared.
-    pub source: String,
+    pub(crate) source: String,
     /// The version, for modules from registries.
-    pub version: Option<ModuleVersion>,
+    pub(crate) version: Option<ModuleVersion>,
     /// The identity of the package when it was downloaded.
-    pub identity: PackageIdentity,
-    pub hash: ModuleHash,
-    /// The module's directory in the package. The file only has it if it differs from the one in
-    /// the source: a registry may specify another one, and a source may contain a pattern.
-    pub directory: PackageDir,
+    pub(crate) identity: PackageIdentity,
+    pub(crate) hash: ModuleHash,
+    /// The module's directory in the package. The lock file records it only if it differs from the
+    /// source's `//SUBDIR`: a registry may choose the directory, and a source may have a pattern.
+    pub(crate) directory: PackageDir,
 }
 
 impl LockedModule {
@@ -44,7 +44,7 @@ impl LockedModule {
 impl ModuleLock {
     /// Whether `installed` is the hash of an installed package of `locked`. Hidden files may only
     /// be missing if another call has the same package.
-    pub fn accepts(&self, locked: &LockedModule, installed: &ModuleHash) -> bool {
+    pub(crate) fn accepts(&self, locked: &LockedModule, installed: &ModuleHash) -> bool {
         *installed == locked.hash
             || (locked.hash.matches_copy(installed) && self.has_several_uses(locked))
     }
@@ -52,12 +52,5 @@ impl ModuleLock {
     /// Whether more than one call has the package of `locked`.
     pub(crate) fn has_several_uses(&self, locked: &LockedModule) -> bool {
         self.calls.values().filter(|other| other.hash == locked.hash).nth(1).is_some()
-    }
-
-    /// The locked modules below the call `key`, without the call itself.
-    pub fn descendants(&self, key: &str) -> impl Iterator<Item = (&CallKey, &LockedModule)> {
-        let prefix = format!("{key}.");
-        let all = self.calls.iter();
-        all.filter(move |(key, _)| key.starts_with(&prefix))
     }
 }

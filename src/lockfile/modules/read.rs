@@ -33,10 +33,15 @@ fn conflict_hint() -> Hint {
 }
 
 impl ModuleLock {
-    /// Parses the text of a module lock. Unknown blocks and arguments are errors.
+    /// Parses the text of a module lock.
+    ///
+    /// # Errors
+    ///
+    /// Fails for invalid syntax or values, merge conflicts, and unknown blocks or arguments.
     pub fn parse(text: &str) -> Result<Self, HclFileError> {
         read_hcl_file(text, conflict_hint(), |body, problems| {
             let mut reader = Reader { lock: Self::default(), problems };
+
             for attribute in &body.attributes {
                 reader.reject_unknown("argument", attribute.name, attribute.offset);
             }
@@ -46,6 +51,7 @@ impl ModuleLock {
                     _ => reader.reject_unknown("block", block.kind, block.offset),
                 }
             }
+
             reader.lock
         })
     }
@@ -71,12 +77,8 @@ struct ModuleArguments {
 impl Reader<'_> {
     fn reject_unknown(&mut self, what: &str, name: &str, offset: usize) {
         let message = HclMessage::from(format!("unknown {what} `{}`", name.escape_debug()));
-        self.problems.add(
-            offset,
-            message.with_hint(
-                "if the file was written by a newer version of `provender`, use that version",
-            ),
-        );
+        let hint = "if the file was written by a newer version of `provender`, use that version";
+        self.problems.add(offset, message.with_hint(hint));
     }
 
     fn read_module(&mut self, block: &Block<'_>) {
@@ -91,14 +93,16 @@ impl Reader<'_> {
             let message = format!("`{}` is not the key of a module call", label.escape_debug());
             return self.problems.add(block.labels_offset, message);
         };
+
         let problem_count = self.problems.len();
         let arguments = self.read_arguments(block);
         // Missing arguments are only reported if all others are valid.
-        let arguments = if self.problems.len() == problem_count {
+        let module = if self.problems.len() == problem_count {
             self.build_module(block, arguments)
         } else {
             None
         };
+
         match self.lock.calls.entry(key) {
             Entry::Occupied(entry) => {
                 let message = format!("module `{}` is locked twice", entry.key());
@@ -107,7 +111,7 @@ impl Reader<'_> {
             Entry::Vacant(entry) => {
                 // If the block is invalid, a placeholder is stored so that a second block is still
                 // detected. The file is refused anyway.
-                entry.insert(arguments.unwrap_or_else(placeholder));
+                entry.insert(module.unwrap_or_else(placeholder));
             }
         }
     }
@@ -163,6 +167,7 @@ impl Reader<'_> {
         if arguments.hash.is_none() {
             self.problems.add(block.offset, "`hash` is missing");
         }
+
         let identity = match (arguments.commit, arguments.archive) {
             (Some(identity), None) | (None, Some(identity)) => identity,
             (None, None) => PackageIdentity::Directory,
@@ -172,7 +177,9 @@ impl Reader<'_> {
                 return None;
             }
         };
-        let (source, visible) = (arguments.source?, arguments.hash?);
+
+        let source = arguments.source?;
+        let visible = arguments.hash?;
         let directory =
             match arguments.directory.map_or_else(|| PackageDir::from_source(&source), Ok) {
                 Ok(directory) => directory,
@@ -181,6 +188,7 @@ impl Reader<'_> {
                     return None;
                 }
             };
+
         Some(LockedModule {
             source,
             version: arguments.version,
@@ -235,9 +243,11 @@ fn read_archive(text: &str) -> Result<PackageIdentity, String> {
 }
 
 fn read_directory(text: &str) -> Result<PackageDir, String> {
-    let directory = text.parse().ok();
-    let is_relative = !text.is_empty() && !text.starts_with('/');
-    directory.filter(|_| is_relative).ok_or_else(|| invalid_directory_message(text))
+    if text.is_empty() || text.starts_with('/') {
+        return Err(invalid_directory_message(text));
+    }
+
+    text.parse().map_err(|_| invalid_directory_message(text))
 }
 
 fn invalid_directory_message(text: &str) -> String {

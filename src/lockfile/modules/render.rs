@@ -16,8 +16,7 @@ const HEADER: &str = "\
 impl ModuleLock {
     /// The text of the file, with its header comment.
     pub fn render(&self) -> String {
-        let blocks = self.calls.iter();
-        let blocks = blocks.map(|(key, module)| Block { key, module }.to_string());
+        let blocks = self.calls.iter().map(|(key, module)| Block { key, module }.to_string());
         HEADER.to_owned() + &blocks.collect::<String>()
     }
 }
@@ -31,8 +30,8 @@ struct Block<'l> {
 impl Display for Block<'_> {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let arguments = arguments(self.module);
-        let width = arguments.iter().map(|(name, _)| name.len()).max();
-        let width = width.unwrap_or_default();
+        let width = arguments.iter().map(|(name, _)| name.len()).max().unwrap_or_default();
+
         writeln!(f, "\nmodule {} {{", HclString(self.key))?;
         for (name, value) in arguments {
             writeln!(f, "  {name:width$} = {}", HclString(value))?;
@@ -43,18 +42,21 @@ impl Display for Block<'_> {
 
 fn arguments(module: &LockedModule) -> Vec<(&'static str, String)> {
     let mut arguments = vec![("source", module.source.clone())];
-    let version = module.version.as_ref();
-    arguments.extend(version.map(|version| ("version", version.to_string())));
+    if let Some(version) = &module.version {
+        arguments.push(("version", version.to_string()));
+    }
     match &module.identity {
         PackageIdentity::Commit(commit) => arguments.push(("commit", commit.to_string())),
         PackageIdentity::Archive(digest) => arguments.push(("archive", format!("sha256:{digest}"))),
         PackageIdentity::Directory => {}
     }
+
     let ModuleHash { visible, all } = &module.hash;
     arguments.push(("hash", visible.to_string()));
     if all != visible {
         arguments.push(("hash_with_hidden", all.to_string()));
     }
+
     if PackageDir::from_source(&module.source).as_ref() != Ok(&module.directory) {
         arguments.push(("directory", module.directory.to_string()));
     }
@@ -85,6 +87,7 @@ mod tests {
             };
             lock.calls.insert(key.parse().unwrap(), module);
         }
+
         let digest = "0a".repeat(32);
         let commit = "1b".repeat(20);
         let expected = format!(
@@ -110,6 +113,7 @@ module \"vpc.inner\" {{
 }}
 "
         );
+
         assert_eq!(lock.render().strip_prefix(HEADER).unwrap(), expected);
         assert_eq!(ModuleLock::default().render(), HEADER);
     }

@@ -11,11 +11,33 @@ use crate::version::{Version, VersionConstraints};
 /// 5.1).
 pub(crate) const LOCK_FILE_NAME: &str = ".terraform.lock.hcl";
 
-/// The selections in a lock file, in its order (facts 5.8). Clones share them, since a run can have
-/// thousands of lock files open.
+/// The selections in a lock file, in its order (facts/providers 5.8). Clones share them, since a
+/// run can have thousands of lock files open.
+///
+/// # Examples
+///
+/// ```
+/// use provender::address::{ProviderAddr, Tool};
+/// use provender::lockfile::Locks;
+///
+/// let text = r#"
+/// provider "registry.terraform.io/hashicorp/random" {
+///   version     = "3.6.0"
+///   constraints = "~> 3.5"
+/// }
+/// "#;
+/// let locks = Locks::parse(text, Tool::Terraform)?;
+///
+/// let random = ProviderAddr::parse_canonical("registry.terraform.io/hashicorp/random")?;
+/// assert_eq!(locks.providers[&random].version.to_string(), "3.6.0");
+/// assert!(locks.render(Tool::Terraform).ends_with(text));
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Locks {
+    /// One entry for each `provider` block, by its label.
     pub providers: BTreeMap<ProviderAddr, Arc<ProviderLock>>,
+    /// Text that is not interpreted, and is written back as it was read.
     pub other_blocks: OtherBlocks,
 }
 
@@ -26,14 +48,15 @@ pub struct Locks {
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct OtherBlocks {
     /// The blocks before the first provider.
-    pub before: String,
+    pub(crate) before: String,
     /// The blocks after the first provider.
-    pub after: String,
+    pub(crate) after: String,
 }
 
 /// One `provider` block: the locked version and the hashes of its packages.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ProviderLock {
+    /// The selected version, which is the same for all platforms.
     pub version: Version,
     /// The constraints that led to this version. They are informative and never checked against it.
     pub constraints: VersionConstraints,
@@ -96,6 +119,7 @@ mod tests {
             (locks("1.0.0", "~> 1.0", "\"h1:a\""), true),
             (Locks::default(), true),
         ];
+
         for (next, outdated) in cases {
             assert_eq!(before.is_outdated_by(&next), outdated, "{next:?}");
         }

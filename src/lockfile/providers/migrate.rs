@@ -7,6 +7,7 @@ use crate::lockfile::providers::locks::{Locks, ProviderLock};
 
 const NAMESPACE: &str = "hashicorp";
 
+/// A lock that OpenTofu takes over from Terraform's registry for its own.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MigratedLock {
     /// The provider on Terraform's default host, which stays locked.
@@ -35,6 +36,7 @@ impl Locks {
             })
             .filter(|lock| !self.providers.contains_key(&lock.to))
             .collect();
+
         for lock in &migrated {
             let old = &self.providers[&lock.from];
             let new = ProviderLock {
@@ -44,6 +46,7 @@ impl Locks {
             };
             self.providers.insert(lock.to.clone(), Arc::new(new));
         }
+
         migrated
     }
 }
@@ -57,6 +60,7 @@ mod tests {
     fn migration_is_idempotent() {
         let text = "provider \"registry.terraform.io/hashicorp/a\" {\n  version = \"1.0.0\"\n}\n";
         let mut locks = Locks::parse(text, Tool::Tofu).unwrap();
+
         assert_eq!(locks.migrate_terraform_locks().len(), 1);
         assert_eq!(locks.providers.len(), 2);
         assert_eq!(locks.migrate_terraform_locks(), []);

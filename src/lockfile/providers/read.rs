@@ -31,7 +31,7 @@ fn conflict_hint() -> Hint {
 
 /// How to read `constraints` that are invalid or not in canonical form.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum NonCanonicalConstraints {
+pub(crate) enum NonCanonicalConstraints {
     /// Refuse the file, as the tools do.
     Reject,
     /// Accept them, and drop invalid ones. For callers that rewrite the constraints.
@@ -42,18 +42,24 @@ impl Locks {
     /// Reads the text of a lock file by the rules of `tool`.
     ///
     /// Invalid UTF-8 is only allowed in comments, and the caller may replace it beforehand.
+    ///
+    /// # Errors
+    ///
+    /// Fails for invalid syntax, merge conflicts and invalid `provider` blocks, including
+    /// constraints that are not in canonical form.
     pub fn parse(text: &str, tool: Tool) -> Result<Self, HclFileError> {
         Self::parse_with(text, tool, NonCanonicalConstraints::Reject)
     }
 
     /// Like [`Self::parse`], with a choice about `constraints`.
-    pub fn parse_with(
+    pub(crate) fn parse_with(
         text: &str,
         tool: Tool,
         non_canonical: NonCanonicalConstraints,
     ) -> Result<Self, HclFileError> {
         read_hcl_file(text, conflict_hint(), |body, problems| {
             let mut reader = Reader { tool, non_canonical, locks: Self::default(), problems };
+
             for attribute in &body.attributes {
                 reader.reject_argument(attribute);
             }
@@ -63,6 +69,7 @@ impl Locks {
                     _ => reader.keep_block(block),
                 }
             }
+
             reader.locks
         })
     }
@@ -117,14 +124,15 @@ impl Reader<'_> {
             }
         };
         if self.locks.providers.contains_key(&addr) {
-            return self
-                .problems
-                .add(block.labels_offset, format!("provider `{addr}` is locked twice"));
+            let message = format!("provider `{addr}` is locked twice");
+            return self.problems.add(block.labels_offset, message);
         }
+
         let arguments = self.read_arguments(block);
         if !arguments.has_version {
             self.problems.add(block.offset, NO_VERSION);
         }
+
         // A placeholder for a missing or invalid version, so that a second block is still detected.
         // The file is refused anyway.
         let version = arguments.version.unwrap_or_else(|| Version::new(0, 0, 0));
@@ -137,9 +145,10 @@ impl Reader<'_> {
     fn read_arguments(&mut self, block: &Block<'_>) -> ProviderArguments {
         let mut arguments = ProviderArguments::default();
         for inner in &block.body.blocks {
-            // It would be lost when the file is written.
+            // A nested block would be lost when the file is written.
             self.problems.add(inner.offset, format!("unexpected block `{}`", inner.kind));
         }
+
         for attribute in &block.body.attributes {
             match attribute.name {
                 "version" => {
@@ -151,22 +160,25 @@ impl Reader<'_> {
                 _ => self.reject_argument(attribute),
             }
         }
+
         arguments
     }
 
     fn read_version(&mut self, attribute: &Attribute<'_>) -> Option<Version> {
-        let (value, offset) =
-            (self.problems.parse_expression(attribute)?, attribute.expression_offset);
+        let value = self.problems.parse_expression(attribute)?;
+        let offset = attribute.expression_offset;
         if value == Expression::Null {
             self.problems.add(offset, NO_VERSION);
             return None;
         }
+
         self.read_canonical("version", &value, offset)
     }
 
     fn read_constraints(&mut self, attribute: &Attribute<'_>) -> VersionConstraints {
         let value = self.problems.parse_expression(attribute);
         let offset = attribute.expression_offset;
+
         let read = |value| match self.non_canonical {
             NonCanonicalConstraints::Reject => self.read_canonical("constraints", &value, offset),
             NonCanonicalConstraints::Accept => {
@@ -184,10 +196,15 @@ impl Reader<'_> {
         offset: usize,
     ) -> Option<T> {
         let text = self.problems.decode_string(argument, value, offset)?;
-        let read = text
-            .parse::<T>()
-            .map_err(|error| self.problems.add(offset, HclMessage::from_error(&error)));
-        let canonical = read.as_ref().ok()?.to_string();
+        let parsed = match text.parse::<T>() {
+            Ok(parsed) => parsed,
+            Err(error) => {
+                self.problems.add(offset, HclMessage::from_error(&error));
+                return None;
+            }
+        };
+
+        let canonical = parsed.to_string();
         if text != canonical {
             let message = format!("`{argument}` has `{text}`, which is not in canonical form");
             let mut hint = hint!("write it as `{canonical}`");
@@ -196,7 +213,8 @@ impl Reader<'_> {
             }
             self.problems.add(offset, HclMessage::from(message).with_hint(hint));
         }
-        read.ok()
+
+        Some(parsed)
     }
 
     fn read_hashes(&mut self, attribute: &Attribute<'_>) -> Vec<PackageHash> {
@@ -206,6 +224,7 @@ impl Reader<'_> {
             let message = message.with_hint("remove the argument `hashes`");
             self.problems.add(attribute.expression_offset, message);
         }
+
         let items = items.unwrap_or_default();
         items.iter().filter_map(|(item, offset)| self.read_hash(item, *offset)).collect()
     }

@@ -57,6 +57,7 @@ impl Display for Block<'_> {
             let constraints = HclString(self.lock.constraints.to_string());
             writeln!(f, "  version     = {version}\n  constraints = {constraints}")?;
         }
+
         let hashes = self.lock.sorted_hashes();
         if !hashes.is_empty() {
             writeln!(f, "  hashes = [")?;
@@ -65,6 +66,7 @@ impl Display for Block<'_> {
             }
             writeln!(f, "  ]")?;
         }
+
         writeln!(f, "}}")
     }
 }
@@ -75,6 +77,7 @@ pub(crate) struct HclString<T>(pub(crate) T);
 impl<T: AsRef<str>> Display for HclString<T> {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         f.write_char('"')?;
+
         let mut chars = self.0.as_ref().chars().peekable();
         while let Some(c) = chars.next() {
             match c {
@@ -89,6 +92,7 @@ impl<T: AsRef<str>> Display for HclString<T> {
                 c => write!(f, "\\u{:04x}", u32::from(c)),
             }?;
         }
+
         f.write_char('"')
     }
 }
@@ -111,6 +115,7 @@ mod tests {
             ("a${b}%{c}$d", r#""a$${b}%%{c}$d""#),
             ("\n\r\t\u{1}\u{a0}é", "\"\\n\\r\\t\\u0001\\u00a0é\""),
         ];
+
         for (text, quoted) in cases {
             assert_eq!(HclString(text).to_string(), quoted);
             let expression = parse_expression(quoted).unwrap();
@@ -123,6 +128,7 @@ mod tests {
         for tool in [Tool::Terraform, Tool::Tofu] {
             assert_eq!(parse_header_tool(&Locks::default().render(tool)), Some(tool));
         }
+
         assert_eq!(parse_header_tool("# by hand\n"), None);
         assert_eq!(parse_header_tool(""), None);
     }

@@ -20,9 +20,9 @@ pub(crate) struct CallbackListener {
 #[derive(Debug, thiserror::Error)]
 #[error("cannot listen on any port from {} to {}", ports.start(), ports.end())]
 pub(crate) struct ListenError {
-    pub ports: RangeInclusive<u16>,
+    pub(crate) ports: RangeInclusive<u16>,
     /// The error for the last port that was tried.
-    pub source: io::Error,
+    pub(crate) source: io::Error,
 }
 
 impl Classify for ListenError {
@@ -40,6 +40,7 @@ impl CallbackListener {
         let count = u32::from(*ports.end()) - u32::from(*ports.start()) + 1;
         // If there are no random bytes, start with the first port. The port number is not secret.
         let random = random_bytes().map_or(0, u32::from_ne_bytes);
+
         let mut last_error = io::Error::from(ErrorKind::AddrInUse);
         for step in 0..count {
             let offset = (random % count + step) % count;
@@ -51,6 +52,7 @@ impl CallbackListener {
                 Err(error) => last_error = error,
             }
         }
+
         Err(ListenError { ports, source: last_error })
     }
 
@@ -73,6 +75,7 @@ async fn bind_loopback(port: u16) -> io::Result<Vec<TcpListener>> {
         Err(error) if error.kind() == ErrorKind::AddrInUse => return Err(error),
         Err(error) => tracing::debug!("not listening on `[::1]:{port}`: {error}"),
     }
+
     Ok(sockets)
 }
 
@@ -98,10 +101,13 @@ mod tests {
     #[tokio::test]
     async fn every_port_of_the_inclusive_range_is_tried() {
         let (port, _busy) = occupy_first_of_three_ports().await;
+
         let listener = CallbackListener::bind(port..=port + 1).await.unwrap();
         assert_eq!(listener.port(), port + 1);
+
         let error = CallbackListener::bind(port..=port + 1).await.unwrap_err();
         assert_eq!(error.ports, port..=port + 1);
+
         let last = CallbackListener::bind(port + 2..=port + 2).await.unwrap();
         assert_eq!(last.port(), port + 2);
     }
@@ -112,6 +118,7 @@ mod tests {
             return;
         };
         let port = other.local_addr().unwrap().port();
+
         assert!(CallbackListener::bind(port..=port).await.is_err());
     }
 }

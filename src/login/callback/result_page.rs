@@ -24,8 +24,10 @@ impl ResultPage {
     }
 
     pub(crate) fn to_html(&self) -> String {
-        let (title, text) = (self.title.render().0, self.text.render().0);
+        let title = self.title.render().0;
+        let text = self.text.render().0;
         let colour = if self.is_success { "#1a7f37" } else { "#cf222e" };
+
         format!(
             "<!doctype html>\n<html lang=\"en\">\n<head><meta charset=\"utf-8\"><title>{title} - provender</title>\n\
              <style>body{{font:1.1em/1.5 sans-serif;max-width:36em;margin:4em auto;padding:0 1em}}h1{{color:{colour}}}</style></head>\n\

@@ -36,7 +36,7 @@ const RESULT_PAGE_TIMEOUT: Duration = Duration::from_secs(2);
 /// A callback that has arrived, with the browser waiting for its page.
 #[derive(Debug)]
 pub(crate) struct PendingCallback {
-    pub callback: Callback,
+    pub(crate) callback: Callback,
     page_sender: oneshot::Sender<ResultPage>,
     closed: oneshot::Receiver<Infallible>,
 }
@@ -69,10 +69,12 @@ impl CallbackServer {
             callbacks: Mutex::new(Some(sender)),
             connections: Arc::new(Semaphore::new(MAX_CONNECTIONS)),
         });
+
         let mut tasks = JoinSet::new();
         for socket in listener.into_sockets() {
             tasks.spawn(accept(socket, Arc::clone(&state)));
         }
+
         Self { callbacks, _tasks: tasks }
     }
 
@@ -97,6 +99,7 @@ async fn accept(socket: TcpListener, state: Arc<CallbackState>) {
         let Ok(permit) = Arc::clone(&state.connections).acquire_owned().await else {
             return;
         };
+
         match socket.accept().await {
             Ok((stream, _)) => {
                 let state = Arc::clone(&state);
@@ -111,6 +114,7 @@ async fn accept(socket: TcpListener, state: Arc<CallbackState>) {
                 tokio::time::sleep(Duration::from_millis(100)).await;
             }
         }
+
         while connections.try_join_next().is_some() {}
     }
 }
@@ -123,6 +127,7 @@ async fn serve(stream: TcpStream, state: Arc<CallbackState>) {
         let state = Arc::clone(&state);
         async move { Ok::<_, Infallible>(state.respond_to(&request, closed).await) }
     };
+
     let connection = http1::Builder::new()
         .keep_alive(false)
         .max_buf_size(MAX_HEADER_SIZE)
@@ -132,6 +137,7 @@ async fn serve(stream: TcpStream, state: Arc<CallbackState>) {
     if let Err(error) = connection.await {
         tracing::debug!("a callback connection failed: {error}");
     }
+
     drop(close_guard);
 }
 
@@ -153,6 +159,7 @@ impl CallbackState {
             response.headers_mut().insert(ALLOW, HeaderValue::from_static("GET"));
             return response;
         }
+
         let query = request.uri().query().unwrap_or_default();
         let callback = match Callback::parse(query, &self.state) {
             Ok(callback) => callback,
@@ -164,6 +171,7 @@ impl CallbackState {
                 );
             }
         };
+
         match self.forward_callback(callback, closed).await {
             Some(page) => html_response(&page),
             None => text_response(StatusCode::GONE, "This login has already ended."),
@@ -173,7 +181,7 @@ impl CallbackState {
     /// Prevents DNS rebinding: a malicious page may reach this port, but its requests have its own
     /// host name.
     fn has_loopback_host(&self, request: &Request<Incoming>) -> bool {
-        let host = request.headers().get(HOST).and_then(|it| it.to_str().ok());
+        let host = request.headers().get(HOST).and_then(|value| value.to_str().ok());
         let (name, port) = host.and_then(|host| host.rsplit_once(':')).unwrap_or_default();
         let is_loopback =
             name.eq_ignore_ascii_case("localhost") || matches!(name, "127.0.0.1" | "[::1]");
@@ -191,6 +199,7 @@ impl CallbackState {
             let mut callbacks = self.callbacks.lock();
             callbacks.take()
         };
+
         let (page_sender, page) = oneshot::channel();
         let pending = PendingCallback { callback, page_sender, closed: closed? };
         sender?.send(pending).await.ok()?;
@@ -217,6 +226,7 @@ fn build_response(
     let policy = "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'";
     let mut response = Response::new(Full::new(Bytes::from(body)));
     *response.status_mut() = status;
+
     let headers = response.headers_mut();
     for (name, value) in [
         (CONTENT_TYPE, content_type),
@@ -227,6 +237,7 @@ fn build_response(
     ] {
         headers.insert(name, HeaderValue::from_static(value));
     }
+
     response
 }
 
@@ -249,8 +260,10 @@ mod tests {
     async fn send(address: &str, port: u16, request: &str) -> String {
         let request = request.replace("PORT", &port.to_string());
         let request = request.replace("STATE", state().expose());
+
         let mut stream = TcpStream::connect((address, port)).await.unwrap();
         stream.write_all(request.as_bytes()).await.unwrap();
+
         let mut response = String::new();
         stream.read_to_string(&mut response).await.unwrap();
         response
@@ -264,6 +277,7 @@ mod tests {
     async fn invalid_requests_are_rejected_and_the_server_keeps_waiting() {
         let (mut server, port) = start_server().await;
         let valid_target = "/login?code=c&state=STATE";
+
         for (request, status) in [
             (get("/", "localhost:PORT"), "404"),
             (get("/favicon.ico", "localhost:PORT"), "404"),
@@ -289,11 +303,14 @@ mod tests {
     async fn only_the_first_callback_gets_the_result_page() {
         let (mut server, port) = start_server().await;
         let request = get("/login?code=c&state=STATE", "localhost:PORT");
+
         let browser = tokio::spawn(async move { send("127.0.0.1", port, &request).await });
         let pending = server.next_callback().await.unwrap();
         assert!(matches!(&pending.callback, Callback::Code { code, .. } if code.expose() == "c"));
+
         let again = get("/login?code=d&state=STATE", "localhost:PORT");
         assert!(send("127.0.0.1", port, &again).await.starts_with("HTTP/1.1 410"));
+
         pending.respond(ResultPage::success("the token is kept <there>")).await;
         let response = browser.await.unwrap();
         assert!(response.starts_with("HTTP/1.1 200"), "{response}");
@@ -313,10 +330,12 @@ mod tests {
         if TcpStream::connect(("::1", port)).await.is_err() {
             return;
         }
+
         let request = get("/login?error=access_denied&state=STATE", "[::1]:PORT");
         let browser = tokio::spawn(async move { send("::1", port, &request).await });
         let pending = server.next_callback().await.unwrap();
         assert!(matches!(pending.callback, Callback::Error(_)));
+
         pending.respond(ResultPage::failure("no")).await;
         assert!(browser.await.unwrap().starts_with("HTTP/1.1 400"));
     }

@@ -16,6 +16,7 @@ pub fn redirect_uri(port: u16) -> String {
 pub struct AuthorizationRequest<'a> {
     /// The authorization endpoint. Its query is kept.
     pub authz: &'a Url,
+    /// The `client` of the host's `login.v1` service (RFC 6749, section 2.2).
     pub client_id: &'a str,
     /// If empty, no `scope` is sent.
     pub scopes: &'a [String],
@@ -42,6 +43,7 @@ impl AuthorizationRequest<'_> {
         }
         parameters.append_pair("state", self.state);
         let request_query = parameters.finish();
+
         let mut url = self.authz.clone();
         let query = match url.query() {
             Some(endpoint_query) if !endpoint_query.is_empty() => {

@@ -32,7 +32,7 @@ impl OAuthState {
     }
 
     /// The text for the authorization request.
-    pub fn expose(&self) -> &str {
+    pub(crate) fn expose(&self) -> &str {
         self.0.expose()
     }
 
@@ -44,11 +44,14 @@ impl OAuthState {
 /// The decision of the authorization server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Callback {
+    /// Access was granted (RFC 6749, section 4.1.2).
     Code {
+        /// To be exchanged for a token. Never empty.
         code: Secret,
         /// The issuers (`iss`) in the callback.
         issuers: Vec<String>,
     },
+    /// Access was refused, or the request was invalid (RFC 6749, section 4.1.2.1).
     Error(OAuthErrorResponse),
 }
 
@@ -68,20 +71,27 @@ pub enum CallbackError {
 }
 
 impl Callback {
-    /// Parses the query of a request to the callback's path. Fails unless it has the right `state`
-    /// and a `code` or `error`. If a parameter is repeated, the first one counts.
+    /// Parses the query of a request to the callback's path. If a parameter is repeated, the first
+    /// one counts.
+    ///
+    /// # Errors
+    ///
+    /// Fails unless the query has the right `state`, and a `code` or `error`.
     pub fn parse(query: &str, state: &OAuthState) -> Result<Self, CallbackError> {
         let first = |name: &str| -> Option<Cow<'_, str>> {
             let mut pairs = form_urlencoded::parse(query.as_bytes());
             pairs.find(|(key, _)| key == name).map(|(_, value)| value)
         };
+
         if !first("state").is_some_and(|received| state.matches(&received)) {
             return Err(CallbackError::StateMismatch);
         }
+
         if let Some(error) = first("error") {
             let description = first("error_description");
             return Ok(Self::Error(OAuthErrorResponse::new(&error, description.as_deref())));
         }
+
         match first("code") {
             Some(code) if !code.is_empty() => {
                 let pairs = form_urlencoded::parse(query.as_bytes());
@@ -97,6 +107,11 @@ impl Callback {
 }
 
 /// Reads a URL that the user pasted from the address bar of a browser.
+///
+/// # Errors
+///
+/// Fails if the text is not the `http` callback URL on loopback and `port`, or [`Callback::parse`]
+/// refuses its query.
 pub fn parse_pasted_callback(
     text: &str,
     port: u16,
@@ -109,10 +124,11 @@ pub fn parse_pasted_callback(
         Some(Host::Ipv6(address)) => address.is_loopback(),
         None => false,
     };
-    let port = url.port_or_known_default() == Some(port);
-    if url.scheme() != "http" || !is_loopback || !port || url.path() != CALLBACK_PATH {
+    let has_port = url.port_or_known_default() == Some(port);
+    if url.scheme() != "http" || !is_loopback || !has_port || url.path() != CALLBACK_PATH {
         return Err(CallbackError::WrongUrl);
     }
+
     Callback::parse(url.query().unwrap_or_default(), state)
 }
 
@@ -155,9 +171,11 @@ mod tests {
     fn callback_with_the_right_state_has_a_code_or_an_error() {
         let valid_state = state().expose().to_owned();
         let parse = |rest: &str| Callback::parse(&format!("state={valid_state}{rest}"), &state());
+
         assert_eq!(parse("&code=a%2Bb+c"), Ok(code("a+b c", &[])));
         assert_eq!(parse("&iss=a&code=c&iss=b"), Ok(code("c", &["a", "b"])));
         assert_eq!(parse("&code="), Err(CallbackError::Empty));
+
         let error = Callback::Error(OAuthErrorResponse::new("access_denied", Some("no")));
         assert_eq!(parse("&error=access_denied&error_description=no"), Ok(error.clone()));
         assert_eq!(parse("&code=c&error=access_denied&error_description=no"), Ok(error));
@@ -169,6 +187,7 @@ mod tests {
         let paste = |url: &str| {
             parse_pasted_callback(&format!(" {url}?code=c&state={valid_state}\n"), 10_001, &state())
         };
+
         assert!(paste("http://localhost:10001/login").is_ok());
         assert!(paste("http://127.0.0.1:10001/login").is_ok());
         for url in [

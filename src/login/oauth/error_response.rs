@@ -15,7 +15,7 @@ pub struct OAuthErrorResponse {
 
 impl OAuthErrorResponse {
     /// Takes `error`, and `error_description` unless it is empty.
-    pub fn new(error: &str, description: Option<&str>) -> Self {
+    pub(crate) fn new(error: &str, description: Option<&str>) -> Self {
         let description = description.map(sanitize_server_text).filter(|text| !text.is_empty());
         Self { error: sanitize_server_text(error), description }
     }

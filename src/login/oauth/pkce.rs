@@ -10,28 +10,35 @@ use crate::secret::Secret;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PkceVerifier(Secret);
 
+/// A text that is not 43 to 128 unreserved characters (RFC 7636, section 4.1).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("a code verifier must have 43 to 128 characters from letters, digits and `-._~`")]
 pub struct PkceVerifierError;
 
 impl PkceVerifier {
     /// A verifier from 256 random bits, as recommended in section 7.1.
-    pub fn from_random(bytes: [u8; 32]) -> Self {
+    pub(crate) fn from_random(bytes: [u8; 32]) -> Self {
         Self(Secret::new(encode_random_bytes(bytes)))
     }
 
     /// Parses a verifier by the rules of section 4.1.
+    ///
+    /// # Errors
+    ///
+    /// Fails unless the text has 43 to 128 characters, each an ASCII letter, a digit or one of
+    /// `-._~`.
     pub fn parse(text: &str) -> Result<Self, PkceVerifierError> {
         let is_unreserved =
             |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'.' | b'_' | b'~');
         if !(43..=128).contains(&text.len()) || !text.bytes().all(is_unreserved) {
             return Err(PkceVerifierError);
         }
+
         Ok(Self(Secret::new(text)))
     }
 
     /// The verifier for the token request.
-    pub fn expose(&self) -> &str {
+    pub(crate) fn expose(&self) -> &str {
         self.0.expose()
     }
 

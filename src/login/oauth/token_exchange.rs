@@ -26,6 +26,7 @@ pub(crate) async fn request_token(
     };
     let response = http.post_form(&request).await;
     let response = response.context("cannot reach the token endpoint")?;
+
     let content_type = response.content_type.as_deref();
     let location = response.header("location");
     let parsed = TokenResponse::parse(response.status, content_type, location, &response.body);
@@ -43,6 +44,7 @@ fn no_token(endpoint: &Url, cause: &TokenResponseError) -> Diagnostic {
         | TokenResponseError::UnusableToken
         | TokenResponseError::InvalidExpiry => ExitCode::Remote,
     };
+
     exit_code
         .error(format!("no token from `{}`", RedactedUrl::new(endpoint)))
         .caused_by(cause)

@@ -25,11 +25,12 @@ pub struct TokenResponse {
     /// The token for the host. It is not empty and valid in a header.
     pub access_token: Secret,
     /// The lifetime of the token in seconds, if the server specifies it.
-    pub expires_in: Option<u64>,
+    pub(crate) expires_in: Option<u64>,
 }
 
 /// Why a token endpoint returned no usable token. No variant contains the response body.
 #[derive(Debug, thiserror::Error)]
+#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum TokenResponseError {
     #[error("the server refused the request: {0}")]
     Rejected(OAuthErrorResponse),
@@ -70,6 +71,11 @@ fn content_type_suffix(content_type: Option<&str>) -> String {
 
 impl TokenResponse {
     /// Parses a JSON or form-encoded response. `location` is its `Location` header.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the status is not 2xx, or the body is malformed, reports an OAuth error, or has no
+    /// usable token or an invalid expiry.
     pub fn parse(
         status: u16,
         content_type: Option<&str>,
@@ -80,6 +86,7 @@ impl TokenResponse {
             let oauth_error = location.and_then(parse_redirect_error);
             return Err(TokenResponseError::Redirected { oauth_error });
         }
+
         let fields = parse_fields(content_type, body);
         if !(200..300).contains(&status) {
             let oauth_error = fields.ok().and_then(|fields| fields.oauth_error());
@@ -88,6 +95,7 @@ impl TokenResponse {
                 None => TokenResponseError::Status { status },
             });
         }
+
         fields?.token_response()
     }
 }
@@ -105,6 +113,7 @@ fn parse_fields(
 ) -> Result<TokenFields, TokenResponseError> {
     let media_type = content_type.and_then(|value| value.split(';').next());
     let media_type = media_type.unwrap_or_default().trim().to_ascii_lowercase();
+
     match media_type.as_str() {
         "application/x-www-form-urlencoded" | "text/plain" => Ok(TokenFields::from_form(body)),
         _ => json::from_slice(body).map_err(|source| TokenResponseError::Malformed {
@@ -142,6 +151,7 @@ impl TokenFields {
             let pair = form_urlencoded::parse(body).find(|(key, _)| key == name);
             pair.map(|(_, text)| text.into_owned())
         };
+
         Self {
             access_token: field("access_token"),
             expires_in: field("expires_in").map(Seconds::Text),
@@ -151,11 +161,9 @@ impl TokenFields {
     }
 
     fn oauth_error(&self) -> Option<OAuthErrorResponse> {
-        let error = self.error.as_deref().filter(|it| !it.is_empty())?;
-        Some(OAuthErrorResponse::new(
-            error,
-            self.error_description.as_deref().filter(|it| !it.is_empty()),
-        ))
+        let error = self.error.as_deref().filter(|text| !text.is_empty())?;
+        let description = self.error_description.as_deref().filter(|text| !text.is_empty());
+        Some(OAuthErrorResponse::new(error, description))
     }
 
     /// An error counts even if there is also a token.
@@ -163,11 +171,13 @@ impl TokenFields {
         if let Some(oauth_error) = self.oauth_error() {
             return Err(TokenResponseError::Rejected(oauth_error));
         }
+
         let token = self.access_token.as_deref().map(str::trim).filter(|token| !token.is_empty());
         let token = token.ok_or(TokenResponseError::MissingToken)?;
         if token.contains(char::is_control) {
             return Err(TokenResponseError::UnusableToken);
         }
+
         Ok(TokenResponse { access_token: Secret::new(token), expires_in: self.expires_in()? })
     }
 
@@ -178,10 +188,12 @@ impl TokenFields {
             Some(Seconds::Number(number)) => number.to_string(),
             Some(Seconds::Text(text)) => text.trim().to_owned(),
         };
+
         let seconds: f64 = text.parse().map_err(|_| TokenResponseError::InvalidExpiry)?;
         if !seconds.is_finite() {
             return Err(TokenResponseError::InvalidExpiry);
         }
+
         let integer = format!("{:.0}", seconds.trunc()).parse();
         Ok(integer.ok().filter(|&seconds: &u64| seconds > 0))
     }
@@ -218,6 +230,7 @@ mod tests {
             json(r#"{"access_token":"a\nb"}"#),
             Err(TokenResponseError::UnusableToken)
         ));
+
         let page = TokenResponse::parse(200, Some("text/html"), None, b"<html>hunter2");
         let text = page.unwrap_err().to_string();
         assert!(text.contains("text/html") && !text.contains("hunter2"), "{text}");
@@ -230,6 +243,7 @@ mod tests {
         let error = TokenResponse::parse(302, None, Some(location), b"").unwrap_err();
         let text = error.to_string();
         assert!(text.contains("`invalid_grant` (server message: used)"), "{text}");
+
         let error = TokenResponse::parse(307, None, Some("https://evil.example/"), b"");
         assert!(matches!(error, Err(TokenResponseError::Redirected { oauth_error: None })));
     }

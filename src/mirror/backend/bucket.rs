@@ -34,7 +34,7 @@ use crate::mirror::backend::{ByteStream, MAX_CONCURRENT_REQUESTS, MAX_PACKAGE_LE
 use crate::mirror::catalog::MAX_CATALOG_LEN;
 use crate::mirror::index::IndexFile;
 use crate::mirror::layout::{CATALOGS_DIR, MirrorPath};
-use crate::mirror::store::Overwrite;
+use crate::mirror::overwrite::Overwrite;
 
 /// The empty object that tests conditional puts. It stays, so later runs need only one request.
 const PROBE_FILE: &str = ".probe";
@@ -55,7 +55,7 @@ pub(crate) struct BucketStore {
     swap_guard: tokio::sync::Mutex<()>,
 }
 
-/// The library would print credentials.
+/// Shows only the location, because the `Debug` output of `object_store` includes credentials.
 impl fmt::Debug for BucketStore {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_tuple("BucketStore").field(&self.location()).finish()
@@ -72,6 +72,7 @@ impl BucketStore {
     ) -> Result<Self, Diagnostic> {
         let store = location.open(settings, http);
         let url = PathBuf::from(location.to_string());
+
         Ok(Self {
             store: store.map_err(|error| config_error(location.kind, &url, &error))?,
             location,
@@ -95,7 +96,11 @@ impl BucketStore {
 
     fn alias(&self, path: &MirrorPath) -> Option<MirrorPath> {
         let has_alias = self.location.kind == BucketKind::S3 && path.as_str().contains('+');
-        has_alias.then(|| MirrorPath::new(&path.as_str().replace('+', " ")))?
+        if !has_alias {
+            return None;
+        }
+
+        MirrorPath::new(&path.as_str().replace('+', " "))
     }
 
     /// The key whose object the tools get when they ask for `path`.
@@ -113,7 +118,7 @@ impl BucketStore {
         transfer_error(self.location.kind, action, &url, self.scratch.path(), error.into()).into()
     }
 
-    /// `None` if the object of a request does not exist.
+    /// Turns the "not found" error of a request into `None`.
     fn unless_missing<T>(
         &self,
         action: &'static str,
@@ -144,6 +149,7 @@ impl BucketStore {
 
     async fn write_alias(&self, path: &MirrorPath) -> Result<(), Diagnostic> {
         let Some(alias) = self.alias(path) else { return Ok(()) };
+
         let copied = self.store.copy(&self.key(path)?, &self.key(&alias)?).await;
         copied.map_err(|error| self.error("copy", path, error))
     }
@@ -155,6 +161,7 @@ impl BucketStore {
         let written =
             self.put_bytes(&self.key(&path)?, bytes, PutMode::Overwrite, CACHE_INDEX).await;
         written.map_err(|error| self.error("write", &path, error))?;
+
         self.write_alias(&path).await
     }
 
@@ -178,6 +185,7 @@ impl BucketStore {
     /// (facts/serving 4.2).
     async fn probe(&self) -> Result<bool, Diagnostic> {
         let path = MirrorPath::new(CATALOGS_DIR).expect("a plain name").join(PROBE_FILE);
+
         for _ in 0..2 {
             match self
                 .put_bytes(&self.key(&path)?, Vec::new(), PutMode::Create, CACHE_CATALOG)
@@ -189,6 +197,7 @@ impl BucketStore {
                 Err(error) => return Err(self.error("write", &path, error)),
             }
         }
+
         tracing::info!(
             "`{}` has no conditional puts, so it takes one writer at a time",
             self.location
@@ -198,10 +207,8 @@ impl BucketStore {
 
     /// Google compares generations, and the other stores compare entity tags.
     fn to_revision(&self, e_tag: Option<String>, version: Option<String>) -> Revision {
-        Revision(
-            if self.location.kind == BucketKind::Google { version } else { e_tag }
-                .unwrap_or_default(),
-        )
+        let revision = if self.location.kind == BucketKind::Google { version } else { e_tag };
+        Revision(revision.unwrap_or_default())
     }
 }
 
@@ -228,7 +235,7 @@ impl FileStore for BucketStore {
             let mut objects = self.store.list(Some(&self.key(dir)?));
             let mut listing = Listing::new();
             while let Some(object) =
-                objects.try_next().await.map_err(|it| self.error("list", dir, it))?
+                objects.try_next().await.map_err(|error| self.error("list", dir, error))?
             {
                 let file = ListedFile {
                     size: object.size,
@@ -236,6 +243,8 @@ impl FileStore for BucketStore {
                 };
                 listing.extend(self.path(&object.location).map(|path| (path, file)));
             }
+
+            // The tools download the alias, so list it in place of its object.
             let aliased = listing.keys().filter_map(|path| Some((path.clone(), self.alias(path)?)));
             for (path, alias) in aliased.collect::<Vec<_>>() {
                 match listing.remove(&alias) {
@@ -243,6 +252,7 @@ impl FileStore for BucketStore {
                     None => listing.remove(&path),
                 };
             }
+
             Ok(listing)
         })
     }
@@ -256,6 +266,7 @@ impl FileStore for BucketStore {
                 let found = self.read(&path).await?;
                 Ok::<_, Diagnostic>(found.map(|(bytes, _)| (path, Sha256Digest::compute(&bytes))))
             };
+
             let digests = stream::iter(paths).map(digest).buffer_unordered(MAX_CONCURRENT_REQUESTS);
             Ok(digests.try_collect::<Vec<_>>().await?.into_iter().flatten().collect())
         })
@@ -268,8 +279,9 @@ impl FileStore for BucketStore {
         Box::pin(async move {
             let mut bytes = Vec::new();
             let result = self.download(path, MAX_CATALOG_LEN, &mut bytes).await?;
+
             let object = self.unless_missing("read", path, result)?;
-            Ok(object.map(|it| (bytes, self.to_revision(it.e_tag, it.version))))
+            Ok(object.map(|meta| (bytes, self.to_revision(meta.e_tag, meta.version))))
         })
     }
 
@@ -278,7 +290,7 @@ impl FileStore for BucketStore {
         path: &'a MirrorPath,
     ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>> {
         Box::pin(async move {
-            Ok(self.head(path).await?.map(|it| self.to_revision(it.e_tag, it.version)))
+            Ok(self.head(path).await?.map(|meta| self.to_revision(meta.e_tag, meta.version)))
         })
     }
 
@@ -295,19 +307,22 @@ impl FileStore for BucketStore {
         Box::pin(async move {
             let is_conditional = self.has_conditional_puts().await?;
             let _guard = if is_conditional { None } else { Some(self.swap_guard.lock().await) };
-            let mode = match expected {
-                _ if !is_conditional => {
-                    if self.revision(path).await?.as_ref() != expected {
-                        return Ok(None);
-                    }
-                    PutMode::Overwrite
-                }
-                Some(Revision(it)) => PutMode::Update(UpdateVersion {
-                    e_tag: Some(it.clone()),
-                    version: Some(it.clone()),
-                }),
-                None => PutMode::Create,
+
+            if !is_conditional && self.revision(path).await?.as_ref() != expected {
+                return Ok(None);
+            }
+
+            let mode = if !is_conditional {
+                PutMode::Overwrite
+            } else if let Some(Revision(revision)) = expected {
+                PutMode::Update(UpdateVersion {
+                    e_tag: Some(revision.clone()),
+                    version: Some(revision.clone()),
+                })
+            } else {
+                PutMode::Create
             };
+
             match self.put_bytes(&self.key(path)?, bytes, mode, CACHE_CATALOG).await {
                 Ok(written) => Ok(Some(self.to_revision(written.e_tag, written.version))),
                 Err(error) if is_conflict(&error) => Ok(None),
@@ -333,6 +348,7 @@ impl FileStore for BucketStore {
             if self.unless_missing("move", from, copied)?.is_none() {
                 return Ok(());
             }
+
             self.write_alias(to).await?;
             self.remove(std::slice::from_ref(from)).await
         })
@@ -341,13 +357,16 @@ impl FileStore for BucketStore {
     fn remove<'a>(&'a self, paths: &'a [MirrorPath]) -> BoxFuture<'a, Result<(), Diagnostic>> {
         Box::pin(async move {
             let Some(first) = paths.first() else { return Ok(()) };
+
             let aliases: Vec<_> = paths.iter().filter_map(|path| self.alias(path)).collect();
             let keys = aliases.iter().chain(paths).map(|path| self.key(path));
             let keys = keys.collect::<Result<Vec<_>, _>>()?;
+
             let mut results = self.store.delete_stream(stream::iter(keys).map(Ok).boxed());
             while let Some(result) = results.next().await {
                 self.unless_missing("remove", first, result)?;
             }
+
             Ok(())
         })
     }
@@ -368,6 +387,7 @@ impl FileStore for BucketStore {
             let is_conditional =
                 overwrite == Overwrite::Refuse && self.has_conditional_puts().await?;
             let mode = if is_conditional { PutMode::Create } else { PutMode::Overwrite };
+
             let uploaded =
                 self.uploader.upload(&*self.store, &key, content.file(), attributes, mode);
             let is_stored = match uploaded.await {
@@ -375,7 +395,9 @@ impl FileStore for BucketStore {
                 Err(TransferError::Store(error)) if is_conflict(&error) => false,
                 Err(error) => return Err(self.error("write", path, error)),
             };
+
             content.discard();
+
             // The writer that came first may have been killed before it wrote the alias.
             self.write_alias(path).await?;
             Ok(is_stored)
@@ -384,7 +406,7 @@ impl FileStore for BucketStore {
 
     fn size<'a>(&'a self, path: &'a MirrorPath) -> BoxFuture<'a, Result<Option<u64>, Diagnostic>> {
         Box::pin(async move {
-            Ok(self.head(self.alias(path).as_ref().unwrap_or(path)).await?.map(|it| it.size))
+            Ok(self.head(self.alias(path).as_ref().unwrap_or(path)).await?.map(|meta| meta.size))
         })
     }
 
@@ -393,6 +415,7 @@ impl FileStore for BucketStore {
             let mut download = self.scratch.new_download()?;
             let result = self.download(path, MAX_PACKAGE_LEN, &mut download.file).await?;
             result.map_err(|error| self.error("read", path, error))?;
+
             Ok(download.finish()?)
         })
     }
@@ -406,11 +429,13 @@ impl FileStore for BucketStore {
             if range.is_empty() {
                 return Ok(stream::empty().boxed());
             }
+
             let options = GetOptions { range: Some(range.into()), ..GetOptions::default() };
             let object = self.store.get_opts(&self.served_key(path)?, options).await;
             let chunks = object.map_err(|error| self.error("read", path, error))?.into_stream();
-            let (kind, url) =
-                (self.location.kind, PathBuf::from(format!("{}/{path}", self.location)));
+
+            let kind = self.location.kind;
+            let url = PathBuf::from(format!("{}/{path}", self.location));
             Ok(chunks.map_err(move |error| store_error(kind, "read", &url, &error).into()).boxed())
         })
     }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use futures_util::future::BoxFuture;
@@ -15,18 +16,19 @@ use crate::fs::{
     WalkLimits, run_blocking,
 };
 use crate::hash::Sha256Digest;
-use crate::mirror::backend::files::{FileStore, ListedFile, Listing};
+use crate::mirror::backend::files::{FileBackend, FileStore, ListedFile, Listing};
 use crate::mirror::backend::local::stream_file;
 use crate::mirror::backend::{ByteStream, Revision};
 use crate::mirror::catalog::{CatalogId, MAX_CATALOG_LEN};
 use crate::mirror::index::IndexFile;
 use crate::mirror::layout::{CATALOGS_DIR, MirrorPath};
-use crate::mirror::store::Overwrite;
+use crate::mirror::overwrite::Overwrite;
+use crate::mirror::store::Mirror;
 
 /// Locked while a catalog is compared and replaced.
 const LOCK_FILE: &str = ".lock";
 
-/// Writers share a lock on it while files differ from their catalog.
+/// Writers hold a shared lock on this file while the mirror's files differ from their catalog.
 const WRITERS_LOCK_FILE: &str = ".lock-writers";
 
 /// The deepest temporary files of a catalog are in `VERSION/download/OS`.
@@ -51,9 +53,16 @@ pub(super) struct DirectoryStore {
 /// memory for every thread that has made a listing.
 #[derive(Default)]
 struct Page {
-    /// Each ends with a NUL.
+    /// The concatenated paths, each followed by a NUL.
     paths: String,
     sizes: Vec<u64>,
+}
+
+impl Mirror {
+    /// The mirror in `dir`, which need not exist. Does not access the disk.
+    pub fn in_directory(dir: impl Into<PathBuf>) -> Self {
+        Self::new(Arc::new(FileBackend { store: DirectoryStore::new(dir.into()) }))
+    }
 }
 
 impl DirectoryStore {
@@ -98,15 +107,19 @@ impl FileStore for DirectoryStore {
                 let walk = || fs::walk_unsorted(dir.unchecked(), WalkLimits::default());
                 Ok(dir.checked_exists()?.then(walk))
             };
-            let (mut listing, mut rest) = (Listing::new(), self.with_file(dir, start).await?);
+            let mut listing = Listing::new();
+            let mut rest = self.with_file(dir, start).await?;
+
             while let Some(mut walk) = rest {
                 let next = |dir: &RootedPath| Ok((next_files(dir.root(), &mut walk)?, walk));
                 let (Page { paths, sizes }, walk) = self.with_file(dir, next).await?;
+
                 rest = (sizes.len() == LIST_PAGE_LEN).then_some(walk);
                 listing.extend(paths.split('\0').zip(sizes).filter_map(|(path, size)| {
                     Some((MirrorPath::new(path)?, ListedFile { size, md5: None }))
                 }));
             }
+
             Ok(listing)
         })
     }
@@ -121,6 +134,7 @@ impl FileStore for DirectoryStore {
                 let digest = unless_missing(fs::sha256_file(root.join(&path).unchecked()));
                 digest.map(|digest| Some((path, digest?))).transpose()
             };
+
             Ok(run_blocking(|| paths.into_iter().filter_map(digest).collect::<Result<_, _>>())
                 .await?)
         })
@@ -139,7 +153,7 @@ impl FileStore for DirectoryStore {
         })
     }
 
-    /// A server asks this for every request. One `lstat` costs less than a switch to the blocking
+    /// A server calls this for every request. One `lstat` costs less than a switch to the blocking
     /// pool; the parents are checked for symlinks when the file is read.
     fn revision<'a>(
         &'a self,
@@ -162,14 +176,16 @@ impl FileStore for DirectoryStore {
     ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>> {
         Box::pin(async move {
             let successor = self.with_file(path, move |path| write_successor(path, &bytes)).await?;
-            let (lock, expected) =
-                (self.root.join(CATALOGS_DIR).join(LOCK_FILE), expected.cloned());
+            let lock = self.root.join(CATALOGS_DIR).join(LOCK_FILE);
+            let expected = expected.cloned();
+
             let _guard = self.swap_guard.lock().await;
             self.with_file(path, move |path| {
                 let _lock = FileLock::exclusive(&lock, || announce_wait(&lock))?;
                 if revision(path)? != expected {
                     return Ok(None);
                 }
+
                 successor.persist(path)?;
                 revision(path)
             })
@@ -184,6 +200,7 @@ impl FileStore for DirectoryStore {
                 path.parent_dir().as_ref().map_or(Ok(()), fs::create_dir_all)?;
                 FileLock::shared(&path, || announce_wait(&path))
             };
+
             Ok(Some(run_blocking(lock).await?))
         })
     }
@@ -199,16 +216,19 @@ impl FileStore for DirectoryStore {
 
     fn write(&self, files: Vec<IndexFile>) -> BoxFuture<'_, Result<(), Diagnostic>> {
         Box::pin(async move {
-            let (mut files, mut writes) = (files.into_iter(), Vec::new());
+            let mut files = files.into_iter();
+            let mut writes = Vec::new();
+
             while files.len() > 0 {
                 let chunk: Vec<_> = files.by_ref().take(FILES_PER_THREAD).collect();
                 let root = self.root.clone();
                 writes.push(run_blocking(move || {
                     let files: Vec<_> =
-                        chunk.iter().map(|it| (root.join(&it.path), &it.bytes[..])).collect();
+                        chunk.iter().map(|file| (root.join(&file.path), &file.bytes[..])).collect();
                     fs::write_all_atomically(&files)
                 }));
             }
+
             Ok(join_all(writes).await.into_iter().collect::<Result<(), _>>()?)
         })
     }
@@ -245,6 +265,7 @@ impl FileStore for DirectoryStore {
             if dirs.is_empty() {
                 return;
             }
+
             let remove =
                 |(dir, depth): &(RootedPath, usize)| fs::remove_stale_temps_below(dir, *depth);
             if let Err(error) = run_blocking(move || dirs.iter().try_for_each(remove)).await {
@@ -283,7 +304,7 @@ impl FileStore for DirectoryStore {
                 path.check_no_symlink_parents()?;
                 Ok(metadata(path.unchecked())?
                     .filter(std::fs::Metadata::is_file)
-                    .map(|it| it.len()))
+                    .map(|metadata| metadata.len()))
             })
             .await
         })
@@ -312,7 +333,7 @@ fn announce_wait(lock: &RootedPath) {
     tracing::warn!("waiting for another process to unlock `{}`", lock.user_display());
 }
 
-/// Other writers may move or delete files at any moment.
+/// Turns "not found" into `None`, because other writers may move or delete files at any moment.
 fn unless_missing<T>(result: Result<T, DiskError>) -> Result<Option<T>, DiskError> {
     match result {
         Err(error) if error.source.kind() == io::ErrorKind::NotFound => Ok(None),
@@ -325,13 +346,14 @@ fn metadata(path: &Path) -> Result<Option<std::fs::Metadata>, DiskError> {
 }
 
 /// The next files, with paths relative to `root`. A symlink or another special file is listed as
-/// empty, so that it never passes for a package.
+/// empty, so that it is never mistaken for a package.
 fn next_files(root: &Path, walk: &mut DirWalk) -> Result<Page, DiskError> {
     let mut page = Page::default();
     while page.sizes.len() < LIST_PAGE_LEN
         && let Some(entry) = walk.next()
     {
         let Some(entry) = unless_missing(entry)? else { continue };
+
         if fs::is_temp_name(&entry.file_name().to_string_lossy()) {
             walk.exclude(&entry);
         } else if !entry.file_type().is_dir()
@@ -342,6 +364,7 @@ fn next_files(root: &Path, walk: &mut DirWalk) -> Result<Page, DiskError> {
             page.sizes.push(if metadata.is_file() { metadata.len() } else { 0 });
         }
     }
+
     Ok(page)
 }
 
@@ -349,6 +372,7 @@ fn revision(path: &RootedPath) -> Result<Option<Revision>, DiskError> {
     if !path.checked_exists()? {
         return Ok(None);
     }
+
     Ok(Some(to_revision(&FileFingerprint::read(path.unchecked())?)))
 }
 
@@ -362,10 +386,13 @@ fn to_revision(FileFingerprint { size, mtime_ns, inode, .. }: &FileFingerprint) 
 fn write_successor(path: &RootedPath, bytes: &[u8]) -> Result<TempFile, DiskError> {
     /// The resolution of the coarsest file systems.
     const MAX_TICK: Duration = Duration::from_secs(2);
+
     let mut successor = TempFile::create_beside(path)?;
     let previous = metadata(path.unchecked())?;
+
     let mut write = || {
         successor.write_all(bytes)?;
+
         let previous =
             previous.as_ref().map_or(Ok(SystemTime::UNIX_EPOCH), std::fs::Metadata::modified)?;
         for step in [Duration::from_millis(1), MAX_TICK] {
@@ -373,20 +400,23 @@ fn write_successor(path: &RootedPath, bytes: &[u8]) -> Result<TempFile, DiskErro
                 successor.file().set_modified(previous + step)?;
             }
         }
+
         successor.file().sync_all()
     };
     write().map_err(DiskError::wrap("write", path.unchecked()))?;
+
     Ok(successor)
 }
 
 /// A directory is renamed first, so that the tools never find a part of an unpacked package.
 fn remove(path: &RootedPath) -> Result<(), DiskError> {
-    if metadata(path.unchecked())?.is_some_and(|it| it.is_dir()) {
+    if metadata(path.unchecked())?.is_some_and(|metadata| metadata.is_dir()) {
         let trash = TempDir::create_beside(path)?;
-        unless_missing(fs::move_dir(path, &trash.path().join("removed")))?;
+        unless_missing(fs::move_dir_unsynced(path, &trash.path().join("removed")))?;
     } else {
         fs::remove_dir_all(path)?;
     }
+
     remove_empty_parents(path);
     Ok(())
 }
@@ -410,6 +440,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let store = DirectoryStore::new(dir.path().to_owned());
         let path = MirrorPath::new("catalogs/a.json").unwrap();
+
         let mut revisions = vec![None];
         for byte in 0..20 {
             let current = revisions.last().unwrap().as_ref();
@@ -417,6 +448,7 @@ mod tests {
             assert!(!revisions.contains(&written), "{written:?}");
             revisions.push(written);
         }
+
         let latest = revisions.pop().unwrap().unwrap();
         for stale in &revisions {
             assert_eq!(store.compare_and_swap(&path, vec![0], stale.as_ref()).await.unwrap(), None);
@@ -429,6 +461,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let store = DirectoryStore::new(dir.path().to_owned());
         let path = MirrorPath::new("a.zip").unwrap();
+
         for (text, overwrite, stored) in [
             ("first", Overwrite::Refuse, "first"),
             ("second", Overwrite::Refuse, "first"),
@@ -436,6 +469,7 @@ mod tests {
         ] {
             let mut content = TempFile::create_beside(&store.staging_path(&path)).unwrap();
             content.write_all(text.as_bytes()).unwrap();
+
             assert_eq!(store.put(&path, content, overwrite).await.unwrap(), text == stored);
             assert_eq!(std::fs::read_to_string(dir.path().join(&path)).unwrap(), stored);
             assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 1);
@@ -445,14 +479,17 @@ mod tests {
     #[cfg(unix)]
     #[tokio::test]
     async fn symlinks_are_not_followed() {
-        let (dir, outside) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let dir = tempfile::tempdir().unwrap();
+        let outside = tempfile::tempdir().unwrap();
         let secret = outside.path().join("secret");
         std::fs::write(&secret, "text").unwrap();
         std::os::unix::fs::symlink(outside.path(), dir.path().join("dir")).unwrap();
         std::os::unix::fs::symlink(&secret, dir.path().join("file")).unwrap();
         let store = DirectoryStore::new(dir.path().to_owned());
-        for path in ["dir/secret", "file"].map(|it| MirrorPath::new(it).unwrap()) {
+
+        for path in ["dir/secret", "file"].map(|path| MirrorPath::new(path).unwrap()) {
             assert!(store.fetch(&path).await.is_err() && store.read(&path).await.is_err());
+
             _ = store.write(vec![IndexFile { path: path.clone(), bytes: Vec::new() }]).await;
             _ = store.remove(&[path]).await;
             assert_eq!(std::fs::read_to_string(&secret).unwrap(), "text");

@@ -19,8 +19,8 @@ use crate::mirror::backend::{
 use crate::mirror::catalog::{Catalog, CatalogId, Entry};
 use crate::mirror::index::{IndexFile, entry_files, list_files, list_paths};
 use crate::mirror::layout::{CATALOGS_DIR, MirrorPath, PackageFile};
+use crate::mirror::overwrite::Overwrite;
 use crate::mirror::plan::{IndexCheck, MirrorPlan, Observation, ObservedFile};
-use crate::mirror::store::Overwrite;
 
 /// How many index files are in memory, and open, at once.
 const WRITE_BATCH_LEN: usize = 64;
@@ -37,7 +37,7 @@ pub(crate) struct ListedFile {
 pub(super) type Listing = BTreeMap<MirrorPath, ListedFile>;
 
 /// Files by path. Readers see each file completely or not at all. The methods without a comment are
-/// those of [`MirrorRead`] and [`MirrorWrite`].
+/// documented in [`MirrorRead`] and [`MirrorWrite`].
 pub(crate) trait FileStore: fmt::Debug + Send + Sync {
     fn location(&self) -> String;
 
@@ -100,7 +100,7 @@ pub(crate) trait FileStore: fmt::Debug + Send + Sync {
     /// Deletes the files that exist, in any order.
     fn remove<'a>(&'a self, paths: &'a [MirrorPath]) -> BoxFuture<'a, Result<(), Diagnostic>>;
 
-    /// Deletes the temporary files that killed processes left among those of a catalog.
+    /// Deletes the temporary files that killed processes left in the directories of a catalog.
     fn remove_leftovers<'a>(&'a self, _id: &'a CatalogId) -> BoxFuture<'a, ()> {
         Box::pin(async move {})
     }
@@ -128,7 +128,9 @@ pub(crate) trait FileStore: fmt::Debug + Send + Sync {
 
 /// The mirror in a [`FileStore`].
 #[derive(Debug)]
-pub(crate) struct FileBackend<S>(pub(crate) S);
+pub(crate) struct FileBackend<S> {
+    pub(crate) store: S,
+}
 
 impl<S: FileStore> FileBackend<S> {
     async fn put_package(
@@ -137,14 +139,15 @@ impl<S: FileStore> FileBackend<S> {
         content: TempFile,
         overwrite: Overwrite,
     ) -> Result<bool, Diagnostic> {
-        if let Some(root) = self.0.root() {
+        if let Some(root) = self.store.root() {
             unpacked::check_file_names(root, file, &content).await?;
         }
-        self.0.remove_leftovers(&file.catalog).await;
-        self.0.put(&file.path, content, overwrite).await
+
+        self.store.remove_leftovers(&file.catalog).await;
+        self.store.put(&file.path, content, overwrite).await
     }
 
-    /// Moves the packages whose entries are now listed, or else those whose entries are not.
+    /// Applies the planned moves of listed packages if `is_listed`, and of unlisted ones otherwise.
     async fn move_packages<'p>(
         &self,
         catalog: &Catalog,
@@ -152,11 +155,12 @@ impl<S: FileStore> FileBackend<S> {
         is_listed: bool,
     ) -> Result<(), Diagnostic> {
         let rename = |file: &'p PackageFile| async move {
-            if catalog.get(&file.entry).is_some_and(|it| it.status.is_listed() == is_listed) {
-                self.0.rename(&file.other_path(), &file.path).await?;
+            if catalog.get(&file.entry).is_some_and(|entry| entry.status.is_listed() == is_listed) {
+                self.store.rename(&file.other_path(), &file.path).await?;
             }
             Ok::<_, Diagnostic>(())
         };
+
         let renames = stream::iter(&plan.moves).map(rename);
         renames.buffer_unordered(MAX_CONCURRENT_REQUESTS).try_collect::<()>().boxed().await
     }
@@ -167,24 +171,27 @@ impl<S: FileStore> FileBackend<S> {
         plan: &MirrorPlan,
         paths: &BTreeSet<&MirrorPath>,
     ) -> Result<(), Diagnostic> {
-        let ids: BTreeSet<_> = plan.writes.iter().filter_map(|it| it.entry.as_ref()).collect();
+        let ids: BTreeSet<_> =
+            plan.writes.iter().filter_map(|change| change.entry.as_ref()).collect();
         let entries: Vec<&Entry> = ids.into_iter().filter_map(|id| catalog.get(id)).collect();
+
         let mut batch = Vec::new();
         for entry in entries {
             batch.extend(
-                entry_files(catalog, entry).into_iter().filter(|it| paths.contains(&it.path)),
+                entry_files(catalog, entry).into_iter().filter(|file| paths.contains(&file.path)),
             );
             if batch.len() >= WRITE_BATCH_LEN {
-                self.0.write(std::mem::take(&mut batch)).await?;
+                self.store.write(std::mem::take(&mut batch)).await?;
             }
         }
-        self.0.write(batch).await
+
+        self.store.write(batch).await
     }
 }
 
 impl<S: FileStore> MirrorRead for FileBackend<S> {
     fn location(&self) -> String {
-        self.0.location()
+        self.store.location()
     }
 
     fn display_path(&self, path: &MirrorPath) -> String {
@@ -195,39 +202,39 @@ impl<S: FileStore> MirrorRead for FileBackend<S> {
         &'a self,
         id: &'a CatalogId,
     ) -> BoxFuture<'a, Result<Option<StoredFile>, Diagnostic>> {
-        Box::pin(async move { self.0.read(&id.path()).await })
+        Box::pin(async move { self.store.read(&id.path()).await })
     }
 
     fn revision<'a>(
         &'a self,
         id: &'a CatalogId,
     ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>> {
-        Box::pin(async move { self.0.revision(&id.path()).await })
+        Box::pin(async move { self.store.revision(&id.path()).await })
     }
 
     fn size<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<Option<u64>, Diagnostic>> {
-        Box::pin(async move { self.0.size(&file.path).await })
+        Box::pin(async move { self.store.size(&file.path).await })
     }
 
     fn fetch<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<LocalCopy, Diagnostic>> {
-        Box::pin(async move { self.0.fetch(&file.path).await })
+        Box::pin(async move { self.store.fetch(&file.path).await })
     }
 }
 
 impl<S: FileStore> MirrorWrite for FileBackend<S> {
     fn local_dir(&self) -> Option<&Path> {
-        self.0.root().map(RootedPath::root)
+        self.store.root().map(RootedPath::root)
     }
 
     fn check(&self) -> BoxFuture<'_, Result<(), Diagnostic>> {
-        self.0.check()
+        self.store.check()
     }
 
     fn catalog_ids(&self) -> BoxFuture<'_, Result<Vec<CatalogId>, Diagnostic>> {
         Box::pin(async move {
             let dir = MirrorPath::new(CATALOGS_DIR).expect("a plain name");
             let mut ids: Vec<_> =
-                self.0.list(&dir).await?.keys().filter_map(CatalogId::from_path).collect();
+                self.store.list(&dir).await?.keys().filter_map(CatalogId::from_path).collect();
             ids.sort();
             Ok(ids)
         })
@@ -239,23 +246,23 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
         expected: Option<&'a Revision>,
     ) -> BoxFuture<'a, Result<Option<Revision>, Diagnostic>> {
         Box::pin(async move {
-            self.0.remove_leftovers(&catalog.id).await;
+            self.store.remove_leftovers(&catalog.id).await;
 
             let bytes = catalog.render_checked()?;
-            self.0.compare_and_swap(&catalog.id.path(), bytes, expected).await
+            self.store.compare_and_swap(&catalog.id.path(), bytes, expected).await
         })
     }
 
     fn lock_for_writing(&self) -> BoxFuture<'_, Result<Option<FileLock>, Diagnostic>> {
-        Box::pin(async move { self.0.lock_for_writing().await })
+        Box::pin(async move { self.store.lock_for_writing().await })
     }
 
     fn exclude_writers(&self) -> BoxFuture<'_, Option<FileLock>> {
-        Box::pin(async move { self.0.exclude_writers().await })
+        Box::pin(async move { self.store.exclude_writers().await })
     }
 
     fn allows_concurrent_writers(&self) -> BoxFuture<'_, Result<bool, Diagnostic>> {
-        Box::pin(async move { self.0.allows_concurrent_writers().await })
+        Box::pin(async move { self.store.allows_concurrent_writers().await })
     }
 
     fn plan<'a>(
@@ -266,9 +273,10 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
         Box::pin(async move {
             let mut listing = Listing::new();
             for dir in catalog.id.dirs() {
-                listing.append(&mut self.0.list(&dir).await?);
+                listing.append(&mut self.store.list(&dir).await?);
             }
-            let digests = self.0.digests(paths_to_read(catalog, check, &listing)).await?;
+
+            let digests = self.store.digests(paths_to_read(catalog, check, &listing)).await?;
             let observe = move |(path, ListedFile { size, .. })| {
                 let sha256 = digests.get(&path).copied();
                 (path, ObservedFile { size, sha256 })
@@ -276,10 +284,13 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
             // Unlike `collect`, this reuses the memory of the listing.
             let mut observed = Observation::new();
             observed.extend(listing.into_iter().map(observe));
+
             // Not on the blocking pool, because the allocator keeps freed memory for each thread.
             let mut plan = MirrorPlan::new(catalog, observed);
-            let Some(root) = self.0.root().cloned() else { return Ok(plan) };
-            let (catalog, check) = (Arc::clone(catalog), check.clone());
+            let Some(root) = self.store.root().cloned() else { return Ok(plan) };
+
+            let catalog = Arc::clone(catalog);
+            let check = check.clone();
             Ok(run_blocking(move || {
                 unpacked::extend_plan(&root, &catalog, &check, &mut plan);
                 plan
@@ -294,27 +305,34 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
         plan: &'a MirrorPlan,
     ) -> BoxFuture<'a, Result<(), Diagnostic>> {
         Box::pin(async move {
-            let paths: BTreeSet<&MirrorPath> = plan.writes.iter().map(|it| &it.path).collect();
-            self.0.remove_leftovers(&catalog.id).await;
+            let paths: BTreeSet<&MirrorPath> =
+                plan.writes.iter().map(|change| &change.path).collect();
+
+            // Publish packages and their index files before the version lists that refer to them.
+            self.store.remove_leftovers(&catalog.id).await;
             self.move_packages(catalog, plan, true).await?;
-            if let Some(root) = self.0.root() {
+            if let Some(root) = self.store.root() {
                 unpacked::write(root, catalog, &paths).await?;
             }
             self.write_entry_files(catalog, plan, &paths).await?;
+
             let mut lists = list_files(catalog);
-            lists.retain(|it| paths.contains(&it.path));
-            self.0.write(lists).await?;
+            lists.retain(|file| paths.contains(&file.path));
+            self.store.write(lists).await?;
+
+            // Remove in the opposite order.
             let list_paths = list_paths(&catalog.id);
             let (lists, others): (Vec<_>, Vec<_>) =
                 plan.deletes.iter().cloned().partition(|path| list_paths.contains(path));
-            self.0.remove(&lists).await?;
-            self.0.remove(&others).await?;
+            self.store.remove(&lists).await?;
+            self.store.remove(&others).await?;
+
             self.move_packages(catalog, plan, false).await
         })
     }
 
     fn staging_path(&self, path: &MirrorPath) -> RootedPath {
-        self.0.staging_path(path)
+        self.store.staging_path(path)
     }
 
     fn put<'a>(
@@ -325,7 +343,7 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
         Box::pin(async move { self.put_package(file, content, Overwrite::Refuse).await })
     }
 
-    /// Publishing would move an old file from the other path over the new one.
+    /// Also deletes the file at the package's other path, which publishing would move over the new one.
     fn replace<'a>(
         &'a self,
         file: &'a PackageFile,
@@ -342,7 +360,7 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
         file: &'a PackageFile,
         range: Range<u64>,
     ) -> BoxFuture<'a, Result<ByteStream, Diagnostic>> {
-        Box::pin(async move { self.0.open(&file.path, range).await })
+        Box::pin(async move { self.store.open(&file.path, range).await })
     }
 
     fn delete<'a>(
@@ -351,13 +369,13 @@ impl<S: FileStore> MirrorWrite for FileBackend<S> {
         paths: &'a [MirrorPath],
     ) -> BoxFuture<'a, Result<(), Diagnostic>> {
         Box::pin(async move {
-            self.0.remove_leftovers(id).await;
-            self.0.remove(paths).await
+            self.store.remove_leftovers(id).await;
+            self.store.remove(paths).await
         })
     }
 }
 
-/// The index files that `check` compares by content, and about which the listing leaves a doubt.
+/// The index files that `check` compares by content, unless their listed size or MD5 already decides.
 fn paths_to_read(catalog: &Catalog, check: &IndexCheck, listing: &Listing) -> Vec<MirrorPath> {
     let needs_reading = |file: &IndexFile| {
         listing.get(&file.path).is_some_and(|listed| {
@@ -365,7 +383,9 @@ fn paths_to_read(catalog: &Catalog, check: &IndexCheck, listing: &Listing) -> Ve
                 && listed.md5.is_none_or(|md5| md5[..] != Md5::digest(&file.bytes)[..])
         })
     };
-    let entries = catalog.entries().filter(|it| it.status.is_listed() && check.includes(&it.id()));
+
+    let entries =
+        catalog.entries().filter(|entry| entry.status.is_listed() && check.includes(&entry.id()));
     let files = entries.flat_map(|entry| entry_files(catalog, entry)).chain(list_files(catalog));
     files.filter(needs_reading).map(|file| file.path).collect()
 }

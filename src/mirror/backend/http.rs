@@ -11,7 +11,7 @@ use crate::credentials::Credentials;
 use crate::diagnostic::Diagnostic;
 use crate::fs::LocalCopy;
 use crate::hash::Sha256Digest;
-use crate::http::{Client, DownloadRequest, GetRequest, NoProgress, Response, RetryPolicy};
+use crate::http::{Client, DocumentRequest, DownloadRequest, NoProgress, Response, RetryPolicy};
 use crate::mirror::backend::local::ScratchDir;
 use crate::mirror::backend::{MAX_PACKAGE_LEN, MirrorRead, PULL_THROUGH_HEADER, Revision};
 use crate::mirror::catalog::{CatalogId, MAX_CATALOG_LEN};
@@ -48,8 +48,8 @@ impl HttpBackend {
         Ok(Self { base, http, credentials, retry, scratch, pulls_through: Mutex::default() })
     }
 
-    /// Whether the server pulls through. Any response for a catalog tells, so this requests the
-    /// catalog `id` only if there has been none.
+    /// Whether the server is a pull-through mirror. Every catalog response shows this in a header, so
+    /// the catalog `id` is requested only if no catalog has been requested before.
     pub(super) async fn pulls_through(&self, id: &CatalogId) -> Result<bool, Diagnostic> {
         let is_known = self.pulls_through.lock().is_some();
         if !is_known {
@@ -65,6 +65,7 @@ impl HttpBackend {
         if let Ok(mut segments) = url.path_segments_mut() {
             segments.pop_if_empty().extend(path.as_str().split('/'));
         }
+
         url
     }
 
@@ -75,18 +76,19 @@ impl HttpBackend {
 
     pub(super) async fn get(&self, url: Url) -> Result<Response, Diagnostic> {
         let token = self.token().await;
-        let request = GetRequest {
+        let request = DocumentRequest {
             accept: Some("application/json"),
             bearer: token.as_ref(),
             retry: self.retry,
-            ..GetRequest::new(url, MAX_CATALOG_LEN)
+            ..DocumentRequest::new(url, MAX_CATALOG_LEN)
         };
+
         Ok(self.http.get(&request).await?)
     }
 }
 
-/// Whether a response means that there is no catalog. Other network mirrors take its name for that
-/// of a version or send a web page, and S3 responds with 403 (facts/serving 4.3).
+/// Whether a response means that there is no catalog. Other network mirrors read the file name as
+/// a version or send a web page, and S3 responds with 403 (facts/serving 4.3).
 fn is_no_catalog(response: &Response) -> bool {
     match response.status {
         200 => !response.body.trim_ascii_start().starts_with(br#"{"format""#),
@@ -117,6 +119,7 @@ impl MirrorRead for HttpBackend {
                 return Ok(None);
             }
             require_mirror_success(&response, "a catalog", &self.credentials)?;
+
             let revision = Revision(Sha256Digest::compute(&response.body).to_string());
             Ok(Some((response.body, revision)))
         })
@@ -150,6 +153,7 @@ impl MirrorRead for HttpBackend {
                 max_redirects: MAX_REDIRECTS,
                 retry: self.retry,
             };
+
             let download = self.scratch.new_download()?;
             self.http.download(&request, &download.file, &NoProgress).await?;
             Ok(download.finish()?)

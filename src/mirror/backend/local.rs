@@ -11,7 +11,7 @@ use crate::fs::{ChunkReader, DiskError, LocalCopy, RootedPath, TempDir, TempFile
 use crate::mirror::backend::ByteStream;
 use crate::mirror::layout::MirrorPath;
 
-/// The private directory in which a remote backend keeps packages on their way.
+/// The private directory in which a remote backend keeps packages during uploads and downloads.
 #[derive(Debug)]
 pub(super) struct ScratchDir(TempDir);
 
@@ -29,7 +29,7 @@ impl ScratchDir {
         self.0.path().join(path.as_ref().file_name().unwrap_or_default())
     }
 
-    /// An empty file for a download, and the copy that it is once it is complete.
+    /// Creates an empty temporary file to download a package into.
     pub(super) fn new_download(&self) -> Result<Download, DiskError> {
         let dir = TempDir::create_private_in(self.0.path())?;
         let target = dir.path().join("package");
@@ -58,6 +58,7 @@ pub(super) async fn stream_file(
 ) -> Result<ByteStream, Diagnostic> {
     let (file, copy) = run_blocking(move || (File::open(&*copy), copy)).await;
     let reader = ChunkReader::new(file.map_err(DiskError::wrap("read", &copy))?, range);
+
     let chunks = stream::try_unfold((reader, copy), |(mut reader, copy)| async move {
         let chunk = reader.next_chunk().await.map_err(DiskError::wrap("read", &copy))?;
         Ok::<_, Diagnostic>(chunk.map(|chunk| (chunk, (reader, copy))))

@@ -3,7 +3,7 @@
 //!
 //! - `files` is a mirror made of files, which a `directory` or a `bucket` stores.
 //! - `http` reads such a mirror from a web server, and `pull_client` asks a pull-through server for
-//!   more.
+//!   missing packages.
 //! - `oci` stores packages and catalogs as artifacts, and has tags instead of index files.
 
 mod bucket;
@@ -18,7 +18,7 @@ mod unpacked;
 
 use std::fmt;
 use std::ops::Range;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -31,15 +31,13 @@ pub(crate) use http::HttpBackend;
 pub(crate) use oci::OciBackend;
 pub(crate) use pull_client::PullClient;
 
-pub use pull_target::PullTarget;
-pub(crate) use pull_target::{PULL_PATH, PULL_THROUGH_HEADER};
+pub(crate) use pull_target::{PULL_PATH, PULL_THROUGH_HEADER, PullTarget};
 
 use crate::diagnostic::Diagnostic;
 use crate::fs::{FileLock, LocalCopy, RootedPath, TempFile};
 use crate::mirror::catalog::{Catalog, CatalogId};
 use crate::mirror::layout::{MirrorPath, PackageFile};
 use crate::mirror::plan::{IndexCheck, MirrorPlan};
-use crate::mirror::store::Mirror;
 
 /// In bytes, as for packages from registries (promise 8).
 const MAX_PACKAGE_LEN: u64 = 8 << 30;
@@ -48,14 +46,14 @@ const MAX_PACKAGE_LEN: u64 = 8 << 30;
 const MAX_CONCURRENT_REQUESTS: usize = 16;
 
 /// The bytes of a package.
-pub type ByteStream = BoxStream<'static, Result<Bytes, Diagnostic>>;
+pub(crate) type ByteStream = BoxStream<'static, Result<Bytes, Diagnostic>>;
 
 /// Identifies one stored state of a catalog, like an entity tag.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Revision(pub String);
+pub struct Revision(pub(crate) String);
 
 /// The bytes of a file, and a revision that is not newer than them.
-pub type StoredFile = (Vec<u8>, Revision);
+pub(crate) type StoredFile = (Vec<u8>, Revision);
 
 /// Reads catalogs and packages by name. A mirror that does not exist yet is empty.
 pub trait MirrorRead: fmt::Debug + Send + Sync {
@@ -84,7 +82,7 @@ pub trait MirrorRead: fmt::Debug + Send + Sync {
     fn fetch<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<LocalCopy, Diagnostic>>;
 }
 
-/// Direct access to the storage, which a web server does not give: lists, serves and changes it.
+/// Lists, serves and changes a mirror. Needs direct access to the storage, not just a web server.
 pub trait MirrorWrite: MirrorRead {
     /// The directory, if the mirror is on this machine.
     fn local_dir(&self) -> Option<&Path> {
@@ -111,7 +109,7 @@ pub trait MirrorWrite: MirrorRead {
         Box::pin(async move { Ok(None) })
     }
 
-    /// Waits until no process holds [`Self::lock_for_writing`], and keeps it that way. Writes nothing.
+    /// Waits until no process holds [`Self::lock_for_writing`], and blocks new writers. Writes nothing.
     /// `None` if the storage has no locks.
     fn exclude_writers(&self) -> BoxFuture<'_, Option<FileLock>> {
         Box::pin(async move { None })
@@ -122,7 +120,7 @@ pub trait MirrorWrite: MirrorRead {
         Box::pin(async move { Ok(false) })
     }
 
-    /// Observes what exists of a catalog, and compares. Packages are not read.
+    /// Compares a catalog with the stored files, and plans the changes. Packages are not read.
     fn plan<'a>(
         &'a self,
         catalog: &'a Arc<Catalog>,
@@ -148,7 +146,7 @@ pub trait MirrorWrite: MirrorRead {
         content: TempFile,
     ) -> BoxFuture<'a, Result<bool, Diagnostic>>;
 
-    /// Like [`Self::put`], but replaces the package, also where it was under another status.
+    /// Like [`Self::put`], but replaces the package, even if it was stored under another status.
     fn replace<'a>(
         &'a self,
         file: &'a PackageFile,
@@ -170,11 +168,4 @@ pub trait MirrorWrite: MirrorRead {
         id: &'a CatalogId,
         paths: &'a [MirrorPath],
     ) -> BoxFuture<'a, Result<(), Diagnostic>>;
-}
-
-impl Mirror {
-    /// The mirror in `dir`, which need not exist. Does not access the disk.
-    pub fn in_directory(dir: impl Into<PathBuf>) -> Self {
-        Self::new(Arc::new(FileBackend(directory::DirectoryStore::new(dir.into()))))
-    }
 }

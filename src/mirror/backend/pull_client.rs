@@ -10,11 +10,11 @@ use crate::mirror::index;
 use crate::mirror::layout::MirrorPath;
 use crate::secret::excerpt;
 
-/// A server holds each for some seconds, so this is about an hour (promise 8).
+/// A server holds each request for some seconds, so this is about an hour (promise 8).
 const MAX_PULL_REQUESTS: usize = 600;
 const MAX_REASON_LEN: usize = 500;
 
-/// Asks a pull-through server for what one of its catalogs lacks.
+/// Asks a pull-through server to fetch packages that are missing from one catalog.
 #[derive(Debug)]
 pub(crate) struct PullClient<'a> {
     server: &'a HttpBackend,

@@ -18,7 +18,7 @@ pub(crate) const PULL_PATH: &str = "pull";
 
 /// What a server should add to its mirror.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum PullTarget {
+pub(crate) enum PullTarget {
     Provider(PackageId),
     Module(ModuleAddr, ModuleVersion),
     /// `address` is `HOST/PATH`, and `reference` a branch, tag or commit.
@@ -40,6 +40,7 @@ impl PullTarget {
     pub(crate) fn to_query(&self) -> String {
         let mut query = form_urlencoded::Serializer::new(String::new());
         query.extend_pairs(self.catalog().map(|id| ("catalog", id.to_string())));
+
         match self {
             Self::Provider(id) => query
                 .append_pair("version", &id.version.to_string())
@@ -47,8 +48,9 @@ impl PullTarget {
             Self::Module(_, version) => query.append_pair("version", &version.to_string()),
             Self::Repository { address, reference } => query
                 .append_pair("repository", address)
-                .extend_pairs(reference.iter().map(|it| ("ref", it))),
+                .extend_pairs(reference.iter().map(|reference| ("ref", reference))),
         };
+
         query.finish()
     }
 
@@ -57,13 +59,16 @@ impl PullTarget {
             let mut pairs = form_urlencoded::parse(query.as_bytes());
             pairs.find(|(key, _)| key == name).map(|(_, value)| value.into_owned())
         };
+
         if let Some(address) = value("repository") {
             return Some(Self::Repository { address, reference: value("ref") });
         }
+
         let version = value("version")?;
         match value("catalog")?.parse().ok()? {
             CatalogId::Provider(addr) => {
-                let (version, platform) = (version.parse().ok()?, value("platform")?.parse().ok()?);
+                let version = version.parse().ok()?;
+                let platform = value("platform")?.parse().ok()?;
                 Some(Self::Provider(PackageId { addr, version, platform }))
             }
             CatalogId::Module(addr) => Some(Self::Module(addr, version.parse().ok()?)),

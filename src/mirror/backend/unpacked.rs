@@ -31,7 +31,8 @@ impl UnpackedCopy {
     }
 
     fn write(&self, root: &RootedPath) -> Result<(), Diagnostic> {
-        let (archive, target) = (root.join(&self.archive.path), root.join(&self.dir));
+        let archive = root.join(&self.archive.path);
+        let target = root.join(&self.dir);
         let staged = TempDir::create_beside(&target)?;
         unpack(archive.checked()?, staged.path(), self.id.addr.ty())?;
 
@@ -45,8 +46,9 @@ impl UnpackedCopy {
 }
 
 fn copies(catalog: &Catalog) -> impl Iterator<Item = UnpackedCopy> {
-    let has_upper_case =
-        |entry: &&Entry| entry.id().version().is_some_and(|it| it.contains(char::is_uppercase));
+    let has_upper_case = |entry: &&Entry| {
+        entry.id().version().is_some_and(|version| version.contains(char::is_uppercase))
+    };
     let entries = catalog.entries().chain(catalog.evicted_entries()).filter(has_upper_case);
 
     let mut seen = BTreeSet::new();
@@ -70,12 +72,16 @@ pub(super) async fn check_file_names(
 ) -> Result<(), Diagnostic> {
     let has_upper_case = |id: &PackageId| id.version.to_string().contains(char::is_uppercase);
     let Some(id) = file.package_id().filter(has_upper_case) else { return Ok(()) };
-    let (archive, target) = (content.path().to_owned(), root.join(&file.path));
+    let archive = content.path().to_owned();
+    let target = root.join(&file.path);
+
     run_cpu_bound(move || {
         let staged = TempDir::create_beside(&target)?;
         unpack(&archive, staged.path(), id.addr.ty())?;
+
         let mut names = fingerprint_files(staged.path().unchecked())?.into_keys();
         let Some(name) = names.find(|path| !path.split('/').all(is_inert)) else { return Ok(()) };
+
         Err(ExitCode::Verification
             .error(format!("the package has to be stored unpacked, but a web server could show or run its file `{name}`"))
             .hint("choose a version without upper-case letters, or mirror it to a bucket"))
@@ -85,9 +91,10 @@ pub(super) async fn check_file_names(
 
 fn is_inert(name: &str) -> bool {
     const EXTENSIONS: [&str; 6] = ["dll", "exe", "json", "md", "so", "txt"];
+
     name.split('.').skip(1).all(|suffix| {
         suffix.starts_with(|c: char| c.is_ascii_digit())
-            || EXTENSIONS.iter().any(|it| it.eq_ignore_ascii_case(suffix))
+            || EXTENSIONS.iter().any(|extension| extension.eq_ignore_ascii_case(suffix))
     })
 }
 
@@ -101,9 +108,11 @@ pub(super) fn extend_plan(
     for copy in copies(catalog) {
         let prefix = format!("{}/", copy.dir);
         plan.strays.retain(|path| !path.as_str().starts_with(&prefix));
+
         let exists = root.join(&copy.dir).exists_without_links();
         let has_archive = !plan.missing.contains(&copy.archive)
             && plan.damaged.iter().all(|(file, _)| *file != copy.archive);
+
         if !copy.is_listed {
             plan.deletes.extend(exists.then_some(copy.dir));
         } else if has_archive
@@ -126,5 +135,6 @@ pub(super) async fn write(
         let root = root.clone();
         run_cpu_bound(move || copy.write(&root)).await?;
     }
+
     Ok(())
 }

@@ -7,12 +7,12 @@ use crate::mirror::catalog::{Catalog, Contents, Entry, EntryId, ModuleRelease};
 
 impl Catalog {
     /// The evicted entries. Some of their packages may be in the mirror again.
-    pub fn evicted_entries(&self) -> impl Iterator<Item = &Entry> {
+    pub(crate) fn evicted_entries(&self) -> impl Iterator<Item = &Entry> {
         self.evicted.values().map(Arc::as_ref)
     }
 
-    /// All that an entry had when it was evicted, also in earlier evictions.
-    pub fn evicted(&self, id: &EntryId) -> Option<&Contents> {
+    /// The contents of an evicted entry, accumulated over all its evictions.
+    pub(crate) fn evicted(&self, id: &EntryId) -> Option<&Contents> {
         self.evicted.get(id).map(|entry| &entry.contents)
     }
 
@@ -36,7 +36,7 @@ impl Catalog {
         self.reserved.clear();
     }
 
-    /// A catalog with only what this one knows about the entry `id`, and without keys.
+    /// A copy of this catalog that is reduced to the entry `id`, and has no keys.
     pub(in crate::mirror) fn only(&self, id: &EntryId) -> Self {
         let pair = |entry: &Arc<Entry>| (id.clone(), Arc::clone(entry));
 

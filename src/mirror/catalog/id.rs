@@ -12,7 +12,9 @@ use crate::version::{ModuleVersion, Version};
 /// `archives/DIGEST`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum CatalogId {
+    /// `providers/HOST/NAMESPACE/TYPE`.
     Provider(ProviderAddr),
+    /// `modules/HOST/NAMESPACE/NAME/SYSTEM`.
     Module(ModuleAddr),
     /// A git repository, by the digest of the name that all spellings of its URL share.
     Repository(Sha256Digest),
@@ -28,7 +30,9 @@ pub struct CatalogIdError(String);
 /// The key of an entry in its catalog.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum EntryId {
+    /// One release, with all of its platforms.
     Provider(Version),
+    /// One release of a registry module, by its normalised version.
     Module(ModuleVersion),
     /// The only entry of a repository or an archive.
     Source,
@@ -55,7 +59,8 @@ impl fmt::Display for CatalogId {
                 write!(f, "providers/{host}/{}/{}", addr.namespace(), addr.ty())
             }
             Self::Module(addr) => {
-                let (host, system) = (addr.hostname().for_comparison(), addr.target_system());
+                let host = addr.hostname().for_comparison();
+                let system = addr.target_system();
                 write!(f, "modules/{host}/{}/{}/{system}", addr.namespace(), addr.name())
             }
             Self::Repository(digest) => write!(f, "git/{digest}"),
@@ -74,6 +79,7 @@ impl FromStr for CatalogId {
             let (name, port) = host.split_at(host.find(':').unwrap_or(host.len()));
             Some(format!("{}{port}/{path}", idna::domain_to_unicode(name).0))
         };
+
         let id = text.split_once('/').and_then(|(kind, rest)| match kind {
             "providers" => {
                 ProviderAddr::parse(&address(rest)?, Tool::Tofu).ok().map(Self::Provider)
@@ -83,6 +89,7 @@ impl FromStr for CatalogId {
             "archives" => rest.parse().ok().map(Self::Archive),
             _ => None,
         });
+
         id.filter(|id| id.to_string() == text)
             .ok_or_else(|| CatalogIdError(text.chars().take(200).collect()))
     }
@@ -102,7 +109,7 @@ impl<'de> serde::Deserialize<'de> for CatalogId {
 
 impl EntryId {
     /// The version as text; `None` for a repository or an archive.
-    pub fn version(&self) -> Option<String> {
+    pub(crate) fn version(&self) -> Option<String> {
         match self {
             Self::Provider(version) => Some(version.to_string()),
             Self::Module(version) => Some(version.to_string()),

@@ -19,6 +19,11 @@ impl Catalog {
     /// fail with exit code 10 and change nothing (promise 3), unless `overwrite` allows them. Then the
     /// packages that contradict them leave the entry, and the caller deletes their files.
     /// Nothing replaces a published version (promise 9).
+    ///
+    /// # Errors
+    ///
+    /// Fails with exit code 10 if `contents` are invalid for this catalog, or contradict an entry
+    /// that may not be replaced.
     pub fn merge(&mut self, contents: Contents, overwrite: Overwrite) -> Result<bool, Diagnostic> {
         let entry = Entry::new(contents);
         if let Err(reason) = entry.contents.validate(&self.id) {
@@ -51,6 +56,7 @@ impl Catalog {
                 }
                 entry.upstream = UpstreamChanges::default();
             }
+
             if matches!(entry.status, Status::HeldBack { .. }) && !entry.files(&self.id).is_empty()
             {
                 entry.status = Status::Listed;
@@ -63,6 +69,7 @@ impl Catalog {
         if self.evicted(&entry.id()) == Some(&entry.contents) {
             self.evicted.remove(&entry.id());
         }
+
         self.insert(entry);
         Ok(true)
     }
@@ -75,7 +82,7 @@ impl Catalog {
     }
 
     /// The address and version of an entry, or its source, for messages.
-    pub fn entry_name(&self, entry: &Entry) -> String {
+    pub(crate) fn entry_name(&self, entry: &Entry) -> String {
         match &entry.contents {
             Contents::Provider(release) => format!("{} {}", self.name(), release.version),
             Contents::Module(release) => format!("{} {}", self.name(), release.version),
@@ -114,18 +121,22 @@ fn replace_package(old: &mut ModulePackage, new: ModulePackage) -> Option<String
     } else {
         Some(format!("its SHA-256 is {}, not {}", new.sha256, old.sha256))
     };
+
     *old = new;
     conflict
 }
 
 fn add_release(old: &mut ProviderRelease, mut new: ProviderRelease) -> Option<String> {
     let conflict = new.packages.iter().find_map(|(platform, package)| {
-        let (got, expected) = (package.sha256, old.packages.get(platform)?.sha256);
+        let got = package.sha256;
+        let expected = old.packages.get(platform)?.sha256;
         (got != expected).then(|| format!("the SHA-256 for {platform} is {got}, not {expected}"))
     });
+
     if !new.protocols.is_empty() {
         old.protocols = mem::take(&mut new.protocols);
     }
+
     let contradiction = add_checksums(old, &mut new);
     add_packages(old, new);
     conflict.or(contradiction)
@@ -135,10 +146,15 @@ fn add_release(old: &mut ProviderRelease, mut new: ProviderRelease) -> Option<St
 /// computed `h1:` is never replaced by a reported one.
 fn add_packages(old: &mut ProviderRelease, new: ProviderRelease) {
     for (platform, mut package) in new.packages {
-        let stored = old.packages.get(&platform).filter(|it| it.sha256 == package.sha256);
-        if let Some(stored) = stored.filter(|it| package.h1_reported && !it.h1_reported) {
-            (package.h1, package.h1_reported) = (stored.h1.clone(), false);
+        let stored = old.packages.get(&platform).filter(|stored| stored.sha256 == package.sha256);
+        if let Some(stored) = stored
+            && package.h1_reported
+            && !stored.h1_reported
+        {
+            package.h1.clone_from(&stored.h1);
+            package.h1_reported = false;
         }
+
         if stored.is_none() || new.checksums.is_some() {
             old.packages.insert(platform, package);
         }
@@ -146,24 +162,36 @@ fn add_packages(old: &mut ProviderRelease, new: ProviderRelease) {
 }
 
 /// An entry has one SHA256SUMS document, which lists all its packages. A publisher may add platforms
-/// to it or sign it again, so the new one is taken if it does, and an earlier one is ignored.
+/// to it or sign it again, so a new document replaces the stored one if it lists every stored package.
+/// An older revision of the document is ignored. Returns the description of a conflict.
 fn add_checksums(old: &mut ProviderRelease, new: &mut ProviderRelease) -> Option<String> {
     if new.checksums == old.checksums {
         return None;
     }
-    let is_signed = |it: &ProviderRelease| it.checksums.as_ref().is_some_and(|it| it.key.is_some());
-    let (dropped, added) = (unlisted(old, new), unlisted(new, old));
+
+    let is_signed = |release: &ProviderRelease| {
+        release.checksums.as_ref().is_some_and(|checksums| checksums.key.is_some())
+    };
+    let dropped = unlisted(old, new);
+    let added = unlisted(new, old);
     let is_weaker = new.checksums.is_none() || is_signed(old) && !is_signed(new);
     if old.checksums.is_some() && added.is_empty() && (is_weaker || !dropped.is_empty()) {
         new.checksums = None;
         return None;
     }
-    let replaced = replaced_file(old, new).map(|it| format!("the SHA-256 of `{it}` has changed"));
+
+    let replaced =
+        replaced_file(old, new).map(|name| format!("the SHA-256 of `{name}` has changed"));
     let conflict = if is_weaker && old.checksums.is_some() {
-        added.first().map(|it| format!("its SHA256SUMS does not list the new package for {it}"))
+        added
+            .first()
+            .map(|platform| format!("its SHA256SUMS does not list the new package for {platform}"))
     } else {
-        dropped.first().map(|it| format!("the new SHA256SUMS does not list its package for {it}"))
+        dropped
+            .first()
+            .map(|platform| format!("the new SHA256SUMS does not list its package for {platform}"))
     };
+
     old.packages.retain(|platform, _| !dropped.contains(platform));
     old.checksums.clone_from(&new.checksums);
     conflict.or(replaced)
@@ -173,8 +201,12 @@ fn add_checksums(old: &mut ProviderRelease, new: &mut ProviderRelease) -> Option
 fn replaced_file(old: &ProviderRelease, new: &ProviderRelease) -> Option<String> {
     let old = Shasums::parse(&old.checksums.as_ref()?.document);
     let new = Shasums::parse(&new.checksums.as_ref()?.document);
-    let (old, new) = (old.digests(), new.digests());
-    let replaced = old.iter().find(|(name, digest)| new.get(*name).is_some_and(|it| it != *digest));
+    let old = old.digests();
+    let new = new.digests();
+
+    let replaced = old
+        .iter()
+        .find(|(name, digest)| new.get(*name).is_some_and(|new_digest| new_digest != *digest));
     replaced.map(|(name, _)| name.escape_ascii().to_string())
 }
 
@@ -182,7 +214,7 @@ fn replaced_file(old: &ProviderRelease, new: &ProviderRelease) -> Option<String>
 fn unlisted(release: &ProviderRelease, other: &ProviderRelease) -> Vec<Platform> {
     let probe = ProviderRelease { checksums: other.checksums.clone(), ..release.clone() };
     let listed: Vec<_> = probe.checksummed().map(|(platform, _)| platform).collect();
-    release.packages.keys().filter(|it| !listed.contains(it)).cloned().collect()
+    release.packages.keys().filter(|platform| !listed.contains(platform)).cloned().collect()
 }
 
 #[cfg(test)]
@@ -211,9 +243,11 @@ mod tests {
             };
             (format!("linux_{}", &word[..1]).parse().unwrap(), package)
         };
-        let lines = listed.split_whitespace().map(|it| format!("{}  {it}\n", digest(it)));
+
+        let lines = listed.split_whitespace().map(|word| format!("{}  {word}\n", digest(word)));
         let document = lines.collect::<Vec<_>>().concat().into_bytes();
         let checksums = Checksums { document, signature: Vec::new(), key: None, signed_at: None };
+
         Contents::Provider(ProviderRelease {
             checksums: (!listed.is_empty()).then_some(checksums),
             packages: packages.split_whitespace().map(package).collect(),
@@ -250,22 +284,26 @@ mod tests {
         ] {
             let case = format!("{stored:?} + {added:?}");
             let before = provider(Entry::new(release(stored.0, stored.1)));
-            let (mut catalog, added) = (before.clone(), release(added.0, added.1));
+            let mut catalog = before.clone();
+            let added = release(added.0, added.1);
+
             let mut changed = catalog.merge(added.clone(), Overwrite::Refuse);
             assert_eq!(changed.is_err(), is_conflict, "{case}");
             if is_conflict {
                 assert_eq!(catalog, before, "{case}");
                 changed = catalog.merge(added, Overwrite::Replace);
             }
+
             assert_eq!(changed.unwrap(), stored != result, "{case}");
             assert_eq!(catalog, provider(Entry::new(release(result.0, result.1))), "{case}");
         }
     }
 
     #[test]
-    fn package_lists_only_a_version_that_was_held_back() {
-        let (held_back, denied) =
-            (Status::HeldBack { until: None }, Status::Denied { reason: None });
+    fn adding_a_package_lists_a_held_back_version_but_not_a_denied_one() {
+        let held_back = Status::HeldBack { until: None };
+        let denied = Status::Denied { reason: None };
+
         for (status, packages, expected) in [
             (&held_back, "a", &Status::Listed),
             (&held_back, "", &held_back),
@@ -273,6 +311,7 @@ mod tests {
         ] {
             let entry = Entry { status: status.clone(), ..Entry::new(release("", "")) };
             let mut catalog = provider(entry);
+
             catalog.merge(release(packages, ""), Overwrite::Refuse).unwrap();
             assert_eq!(&catalog.entries().next().unwrap().status, expected);
         }
@@ -288,7 +327,10 @@ mod tests {
             let refs = json!({ name: commit.repeat(40) });
             json!({ "repository": { "source": "example.com/a", "refs": refs, "bundles": [] } })
         };
-        let (vpc, git) = ("modules/example.com/acme/vpc/aws", &*format!("git/{}", digest("")));
+
+        let vpc = "modules/example.com/acme/vpc/aws";
+        let git = &*format!("git/{}", digest(""));
+
         for (id, stored, added, is_conflict) in [
             (vpc, module("a", "x"), module("a", "x"), false),
             (vpc, module("a", "x"), module("b", "x"), true),

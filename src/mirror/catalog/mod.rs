@@ -2,7 +2,7 @@
 //! git repository or archive.
 //!
 //! A catalog may come from a mirror that somebody else operates, or from an export. Its signatures
-//! are checked, never believed, and only values that were parsed into types become paths.
+//! are always verified, and only values that were parsed into types become paths.
 
 mod evicted;
 mod id;
@@ -21,34 +21,35 @@ use jiff::civil::Date;
 use jiff::tz::Offset;
 use serde::{Deserialize, Serialize};
 
-pub use id::{CatalogId, CatalogIdError, EntryId};
-pub use module::{Archive, Bundle, KEPT_TAG_PREFIX, ModulePackage, ModuleRelease, Repository};
-pub(crate) use provider::base64_bytes;
-pub use provider::{Checksums, PinnedKey, ProviderPackage, ProviderRelease};
-pub(crate) use published::ReservationState;
-pub use status::Status;
-pub use upstream::UpstreamChanges;
+pub use id::CatalogId;
+pub(crate) use id::EntryId;
+pub(crate) use module::{
+    Archive, Bundle, KEPT_TAG_PREFIX, ModulePackage, ModuleRelease, Repository,
+};
+pub(crate) use provider::{Checksums, PinnedKey, base64_bytes};
+pub use provider::{ProviderPackage, ProviderRelease};
+pub(crate) use status::Status;
+pub(crate) use upstream::UpstreamChanges;
 
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::hash::Sha256Digest;
 use crate::json::JsonError;
-use crate::mirror::catalog::published::Reservation;
-use crate::mirror::layout::PackageFile;
 
 /// The largest catalog that is read or written, in bytes (promise 8).
 /// 10,000 packages take about 6 MiB.
-pub const MAX_CATALOG_LEN: u64 = 256 << 20;
+pub(crate) const MAX_CATALOG_LEN: u64 = 256 << 20;
 
 const FORMAT: u32 = 1;
 
 /// Everything that a mirror knows about one provider or module source. Clones share the entries.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Catalog {
+    /// Decides where the catalog is stored, and which kind of entries it may have.
     pub id: CatalogId,
     /// The keys that have signed a provider, by [`PinnedKey::digest`].
-    pub keys: BTreeMap<Sha256Digest, Arc<PinnedKey>>,
+    pub(crate) keys: BTreeMap<Sha256Digest, Arc<PinnedKey>>,
     /// Whether the registry's host is known to offer further services, such as `tfe.v2`.
-    pub host_has_other_services: bool,
+    pub(crate) host_has_other_services: bool,
     entries: BTreeMap<EntryId, Arc<Entry>>,
     /// The contents of the entries that a size limit has removed. Never served.
     evicted: BTreeMap<EntryId, Arc<Entry>>,
@@ -59,38 +60,60 @@ pub struct Catalog {
 /// A version of a provider or module, a repository, or an archive.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {
+    /// Whether clients are offered this entry.
     #[serde(default, skip_serializing_if = "Status::is_listed")]
     pub status: Status,
-    /// When another mirror passed its denial on. `None` if a project file of this mirror denies it.
+    /// When the denial was imported from another mirror. `None` if this mirror's project file denies it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub denial_imported: Option<Timestamp>,
+    pub(crate) denial_imported: Option<Timestamp>,
     /// The day of the last request, in UTC.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub requested: Option<Date>,
+    pub(crate) requested: Option<Date>,
     /// The root modules and files that needed it on that day. Never served.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub required_by: BTreeSet<String>,
+    pub(crate) required_by: BTreeSet<String>,
     /// When a client of a server last used it. Servers write it with a delay.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub used: Option<Timestamp>,
+    pub(crate) used: Option<Timestamp>,
     /// Whether a server has pulled it, and nobody has added or imported it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub pulled: bool,
+    pub(crate) pulled: bool,
     /// Whether it came from `publish`. It may be the only copy, so it stays and never changes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub published: bool,
+    pub(crate) published: bool,
     #[serde(default, skip_serializing_if = "UpstreamChanges::is_empty")]
-    pub upstream: UpstreamChanges,
+    pub(crate) upstream: UpstreamChanges,
+    /// Must be of the same kind as the catalog.
     pub contents: Contents,
+}
+
+/// The digests of a published version that is not among the entries.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Reservation {
+    pub(crate) state: ReservationState,
+    pub(crate) entry: Entry,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum ReservationState {
+    /// The upload is unfinished. Publishing the same content again completes it.
+    Pending,
+    /// The version was deleted. It must have no files, and cannot be published again.
+    Deleted,
 }
 
 /// The packages of an entry.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Contents {
+    /// One archive for each mirrored platform of a version.
     Provider(ProviderRelease),
+    /// One version of a registry module.
     Module(ModuleRelease),
+    /// The bundles and refs of a git source.
     Repository(Repository),
+    /// The package of a module source that is neither in a registry nor in git.
     Archive(Archive),
 }
 
@@ -121,7 +144,12 @@ impl Catalog {
         }
     }
 
-    /// Reads a catalog. Fails if it has another format, or entries of another kind.
+    /// Reads a catalog.
+    ///
+    /// # Errors
+    ///
+    /// Fails for invalid JSON, another format version, or entries that do not belong in this
+    /// catalog.
     pub fn parse(document: &[u8]) -> Result<Self, JsonError> {
         let Document::<Vec<PinnedKey>, Vec<Entry>, Entry> {
             format,
@@ -135,15 +163,17 @@ impl Catalog {
         if format != FORMAT {
             return Err(JsonError::FormatVersion { found: format.to_string() });
         }
+
         let mut catalog = Self { host_has_other_services, ..Self::new(id) };
         for key in keys {
             catalog.pin(key);
         }
+
         for entry in entries {
             entry
                 .contents
                 .validate(&catalog.id)
-                .map_err(|it| JsonError::invalid("entries", &it))?;
+                .map_err(|reason| JsonError::invalid("entries", &reason))?;
             catalog.insert(entry);
         }
 
@@ -158,6 +188,7 @@ impl Catalog {
             validated.map_err(|reason| JsonError::invalid("reserved", &reason))?;
             catalog.reserved.insert(reservation.entry.id(), reservation);
         }
+
         Ok(catalog)
     }
 
@@ -186,15 +217,16 @@ impl Catalog {
     }
 
     /// The form that clients may read: without the days of requests and the names of root modules.
-    pub fn render_public(&self) -> Vec<u8> {
+    pub(crate) fn render_public(&self) -> Vec<u8> {
         #[derive(Serialize)]
         struct Public<'e> {
             #[serde(skip_serializing_if = "Status::is_listed")]
             status: &'e Status,
             contents: &'e Contents,
         }
+
         let entries =
-            self.entries().map(|it| Public { status: &it.status, contents: &it.contents });
+            self.entries().map(|entry| Public { status: &entry.status, contents: &entry.contents });
         self.render_entries(entries.collect::<Vec<_>>(), Vec::new(), Vec::new())
     }
 
@@ -214,6 +246,7 @@ impl Catalog {
             evicted,
             reserved,
         };
+
         let mut bytes = Vec::with_capacity(self.buffer_capacity());
         serde_json::to_writer(&mut bytes, &document).expect("texts and numbers make JSON");
         bytes
@@ -231,16 +264,16 @@ impl Catalog {
         self.entries.values().map(Arc::as_ref)
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.entries.is_empty()
     }
 
-    pub fn get(&self, id: &EntryId) -> Option<&Entry> {
+    pub(crate) fn get(&self, id: &EntryId) -> Option<&Entry> {
         self.entries.get(id).map(Arc::as_ref)
     }
 
     /// The caller must not change the version of the entry.
-    pub fn get_mut(&mut self, id: &EntryId) -> Option<&mut Entry> {
+    pub(crate) fn get_mut(&mut self, id: &EntryId) -> Option<&mut Entry> {
         self.entries.get_mut(id).map(Arc::make_mut)
     }
 
@@ -252,24 +285,12 @@ impl Catalog {
         self.entries.insert(entry.id(), Arc::new(entry));
     }
 
-    pub fn remove(&mut self, id: &EntryId) {
+    pub(crate) fn remove(&mut self, id: &EntryId) {
         self.entries.remove(id);
     }
 
-    /// Removes a package, and its entry unless that has other platforms.
-    pub fn remove_package(&mut self, file: &PackageFile) {
-        if let Some(Entry { contents: Contents::Provider(release), .. }) = self.get_mut(&file.entry)
-        {
-            release.packages.retain(|platform, _| Some(platform) != file.platform.as_ref());
-            if !release.packages.is_empty() {
-                return;
-            }
-        }
-        self.remove(&file.entry);
-    }
-
-    /// Adds a key, and returns its name.
-    pub fn pin(&mut self, key: PinnedKey) -> Sha256Digest {
+    /// Adds a key, and returns the digest by which entries refer to it.
+    pub(crate) fn pin(&mut self, key: PinnedKey) -> Sha256Digest {
         let digest = key.digest();
         self.keys.entry(digest).or_insert_with(|| Arc::new(key));
         digest
@@ -277,7 +298,7 @@ impl Catalog {
 
     /// Records a request for an entry, if it exists. A pruned entry is listed again, and a pulled
     /// one counts as added.
-    pub fn request(&mut self, id: &EntryId, day: Date, required_by: &BTreeSet<String>) {
+    pub(crate) fn request(&mut self, id: &EntryId, day: Date, required_by: &BTreeSet<String>) {
         self.record_day(id, day, required_by);
 
         if self.get(id).is_some_and(|entry| entry.pulled)
@@ -288,7 +309,7 @@ impl Catalog {
     }
 
     /// Records that a client of a server has used an entry, if it exists and was not pruned since.
-    pub fn record_use(&mut self, id: &EntryId, time: Timestamp) {
+    pub(crate) fn record_use(&mut self, id: &EntryId, time: Timestamp) {
         if self
             .get(id)
             .is_none_or(|entry| matches!(entry.status, Status::Pruned { at } if at > time))
@@ -310,10 +331,12 @@ impl Catalog {
         if self.get(id).is_none_or(|entry| is_recorded(entry) && !entry.status.is_pruned()) {
             return;
         }
+
         let Some(entry) = self.get_mut(id) else { return };
         if entry.status.is_pruned() {
             entry.status = Status::Listed;
         }
+
         if entry.requested < Some(day) && !required_by.is_empty() {
             entry.required_by.clear();
         }
@@ -322,7 +345,7 @@ impl Catalog {
     }
 
     /// The entries whose index files may differ from those in an `earlier` catalog.
-    pub fn changed_since(&self, earlier: &Self) -> BTreeSet<EntryId> {
+    pub(crate) fn changed_since(&self, earlier: &Self) -> BTreeSet<EntryId> {
         let has_changed = |id: &EntryId, entry: &Arc<Entry>| {
             earlier.entries.get(id).is_none_or(|old| {
                 !Arc::ptr_eq(old, entry)
@@ -331,12 +354,13 @@ impl Catalog {
                         || old.contents != entry.contents)
             })
         };
+
         let changed = self.entries.iter().filter(|(id, entry)| has_changed(id, entry));
         changed.map(|(id, _)| id.clone()).collect()
     }
 
     /// The address or source, for messages.
-    pub fn name(&self) -> String {
+    pub(crate) fn name(&self) -> String {
         match (&self.id, self.get(&EntryId::Source).map(|entry| &entry.contents)) {
             (CatalogId::Provider(addr), _) => addr.to_string(),
             (CatalogId::Module(addr), _) => addr.to_string(),
@@ -368,7 +392,7 @@ impl Entry {
         }
     }
 
-    pub fn id(&self) -> EntryId {
+    pub(crate) fn id(&self) -> EntryId {
         match &self.contents {
             Contents::Provider(release) => EntryId::Provider(release.version.clone()),
             Contents::Module(release) => EntryId::Module(release.version.normalized()),
@@ -379,12 +403,13 @@ impl Entry {
 
 impl Contents {
     /// Fails if these contents do not belong into `catalog`, or cannot become file names.
-    pub fn validate(&self, catalog: &CatalogId) -> Result<(), &'static str> {
+    pub(crate) fn validate(&self, catalog: &CatalogId) -> Result<(), &'static str> {
         /// Leaves room for suffixes in the 255 bytes that file systems allow.
         const MAX_NAME_LEN: usize = 150;
+
         let (version, rest) = match (catalog, self) {
             (CatalogId::Provider(addr), Self::Provider(release)) => {
-                let platforms = release.packages.keys().map(|it| it.to_string().len());
+                let platforms = release.packages.keys().map(|platform| platform.to_string().len());
                 (release.version.to_string(), addr.ty().len() + platforms.max().unwrap_or(0))
             }
             (CatalogId::Module(_), Self::Module(release)) => (release.version.to_string(), 0),
@@ -392,12 +417,14 @@ impl Contents {
             | (CatalogId::Archive(_), Self::Archive(_)) => return Ok(()),
             _ => return Err("an entry is of another kind than its catalog"),
         };
+
         if version.len() + rest > MAX_NAME_LEN {
             return Err("the name of the package is too long for the files of a mirror");
         }
         if version.to_ascii_lowercase().strip_suffix(".json").is_some() {
             return Err("the version ends with `.json`, like the index files of a mirror");
         }
+
         Ok(())
     }
 }

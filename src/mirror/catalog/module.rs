@@ -8,70 +8,70 @@ use crate::hash::{CommitId, PackageIdentity, Sha256Digest};
 use crate::version::ModuleVersion;
 
 /// The start of the tags that a mirror adds. The id of the object follows.
-pub const KEPT_TAG_PREFIX: &str = "refs/tags/provender-kept-";
+pub(crate) const KEPT_TAG_PREFIX: &str = "refs/tags/provender-kept-";
 
 /// A version of a registry module.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ModuleRelease {
-    pub version: ModuleVersion,
+    pub(crate) version: ModuleVersion,
     /// `None` for a version that was denied or held back before it was mirrored.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub package: Option<ModulePackage>,
+    pub(crate) package: Option<ModulePackage>,
 }
 
 /// A module package as one archive.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ModulePackage {
-    pub sha256: Sha256Digest,
+pub(crate) struct ModulePackage {
+    pub(crate) sha256: Sha256Digest,
     /// In bytes.
-    pub size: u64,
+    pub(crate) size: u64,
     /// The directory of the module in the package, if the origin names one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub subdir: Option<String>,
+    pub(crate) subdir: Option<String>,
     /// The commit that the origin served, if it was a repository.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub commit: Option<CommitId>,
+    pub(crate) commit: Option<CommitId>,
     /// The digest of what the origin served, if it was an archive.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub archive: Option<Sha256Digest>,
+    pub(crate) archive: Option<Sha256Digest>,
 }
 
 /// A module source that is neither in a registry nor a repository.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Archive {
     /// Its URL without secrets.
-    pub source: String,
-    pub package: ModulePackage,
+    pub(crate) source: String,
+    pub(crate) package: ModulePackage,
 }
 
 /// A git repository, as bundles that grow by appending.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Repository {
     /// `HOST/PATH`, which all spellings of its URL share.
-    pub source: String,
+    pub(crate) source: String,
     /// The spellings of its URL that were mirrored, without secrets.
     #[serde(default)]
-    pub urls: BTreeSet<String>,
+    pub(crate) urls: BTreeSet<String>,
     /// The default branch as `refs/heads/NAME`, or a commit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub head: Option<String>,
+    pub(crate) head: Option<String>,
     /// Object ids by full ref name.
-    pub refs: BTreeMap<String, CommitId>,
-    /// Each needs only those before it.
-    pub bundles: Vec<Bundle>,
+    pub(crate) refs: BTreeMap<String, CommitId>,
+    /// In the order of creation. A bundle depends only on earlier bundles.
+    pub(crate) bundles: Vec<Bundle>,
 }
 
 /// A file made by `git bundle`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Bundle {
-    pub sha256: Sha256Digest,
+pub(crate) struct Bundle {
+    pub(crate) sha256: Sha256Digest,
     /// In bytes.
-    pub size: u64,
+    pub(crate) size: u64,
 }
 
 impl ModulePackage {
-    /// What the origin served, which is what a module lock has.
-    pub fn identity(&self) -> PackageIdentity {
+    /// The commit or archive that the origin served, as a module lock records it.
+    pub(crate) fn identity(&self) -> PackageIdentity {
         match &self.commit {
             Some(commit) => PackageIdentity::Commit(commit.clone()),
             None => PackageIdentity::Archive(self.archive.unwrap_or(self.sha256)),
@@ -80,17 +80,18 @@ impl ModulePackage {
 }
 
 impl Repository {
-    /// Sets a ref, and returns the objects that have lost a name: its old one, and those of refs that
-    /// git cannot have beside it, such as `a` beside `a/b`.
-    pub fn set_ref(&mut self, name: &str, object: &CommitId) -> Vec<CommitId> {
+    /// Sets a ref, and removes the refs that git cannot store beside it, such as `a` beside `a/b`.
+    /// Returns the objects that the overwritten and the removed refs pointed to.
+    pub(crate) fn set_ref(&mut self, name: &str, object: &CommitId) -> Vec<CommitId> {
         let conflicts = self.conflicts(name);
-        let mut lost: Vec<_> = conflicts.iter().filter_map(|it| self.refs.remove(it)).collect();
-        lost.extend(self.refs.insert(name.to_owned(), object.clone()).filter(|it| it != object));
+        let mut lost: Vec<_> =
+            conflicts.iter().filter_map(|conflict| self.refs.remove(conflict)).collect();
+        lost.extend(self.refs.insert(name.to_owned(), object.clone()).filter(|old| old != object));
         lost
     }
 
-    /// Whether [`Self::set_ref`] would take a name from an object.
-    pub fn displaces(&self, name: &str, object: &CommitId) -> bool {
+    /// Whether [`Self::set_ref`] would move or remove an existing ref.
+    pub(crate) fn displaces(&self, name: &str, object: &CommitId) -> bool {
         self.refs.get(name).is_some_and(|old| old != object) || !self.conflicts(name).is_empty()
     }
 
@@ -102,32 +103,36 @@ impl Repository {
         parents.chain(children).map(|(name, _)| name.clone()).collect()
     }
 
-    /// Gives a tag to an object that no other ref leads to, so that every clone has it.
-    pub fn keep(&mut self, object: CommitId) {
+    /// Tags an otherwise unreachable object, so that every clone has it.
+    pub(crate) fn keep(&mut self, object: CommitId) {
         self.refs.insert(format!("{KEPT_TAG_PREFIX}{object}"), object);
     }
 
-    /// Adds a later state. Returns a tag that it has moved. If `new` was not made from this state, the
-    /// objects that lose their names are kept.
+    /// Merges a later state of the repository, and returns the name of a moved tag, if any. If `new`
+    /// was not derived from this state, the objects that lose their refs are tagged.
     pub(super) fn add(&mut self, new: Self) -> Option<String> {
-        let is_successor = self.bundles.iter().all(|it| new.bundles.contains(it));
+        let is_successor = self.bundles.iter().all(|bundle| new.bundles.contains(bundle));
         let mut moved_tag = None;
+
         for (name, object) in new.refs {
             let is_moved = self.displaces(&name, &object);
-            if let Some(tag) = name.strip_prefix("refs/tags/").filter(|_| is_moved) {
+            if is_moved && let Some(tag) = name.strip_prefix("refs/tags/") {
                 moved_tag = Some(tag.to_owned());
             }
+
             for lost in self.set_ref(&name, &object) {
                 if !is_successor {
                     self.keep(lost);
                 }
             }
         }
+
         for bundle in new.bundles {
             if !self.bundles.contains(&bundle) {
                 self.bundles.push(bundle);
             }
         }
+
         self.urls.extend(new.urls);
         self.head = new.head.or(self.head.take());
         moved_tag

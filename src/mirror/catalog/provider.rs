@@ -13,13 +13,14 @@ use crate::version::Version;
 /// The packages of a provider version, and the publisher's documents about them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProviderRelease {
-    pub version: Version,
+    pub(crate) version: Version,
     /// The plugin protocols that the registry lists.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub protocols: Vec<String>,
+    pub(crate) protocols: Vec<String>,
     /// `None` if the source had no SHA256SUMS document.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub checksums: Option<Checksums>,
+    pub(crate) checksums: Option<Checksums>,
+    /// The mirrored platforms, which may be fewer than the publisher offers.
     #[serde(default)]
     pub packages: BTreeMap<Platform, ProviderPackage>,
 }
@@ -29,39 +30,41 @@ pub struct ProviderRelease {
 pub struct ProviderPackage {
     /// The registry's name for the archive, under which SHA256SUMS lists it. Never used as a path.
     pub filename: String,
+    /// The digest of the zip file, as in SHA256SUMS and in the `zh:` hash.
     pub sha256: Sha256Digest,
     /// In bytes.
     pub size: u64,
+    /// The hash of the files in the archive (facts/providers 4.5).
     pub h1: PackageHash,
     /// Whether `h1` is what the registry reported, and was not computed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub h1_reported: bool,
-    /// The result of the verification when the package arrived. Only a claim.
+    /// The result of the verification when the package was added. Readers must not trust it.
     pub verdict: Verdict,
 }
 
 /// The SHA256SUMS document of a version and its detached signature, as received.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Checksums {
+pub(crate) struct Checksums {
     #[serde(with = "base64_bytes")]
-    pub document: Vec<u8>,
+    pub(crate) document: Vec<u8>,
     #[serde(with = "base64_bytes")]
-    pub signature: Vec<u8>,
+    pub(crate) signature: Vec<u8>,
     /// The signer in [`Catalog::keys`](super::Catalog::keys); `None` if the registry lists no keys.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub key: Option<Sha256Digest>,
+    pub(crate) key: Option<Sha256Digest>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub signed_at: Option<Timestamp>,
+    pub(crate) signed_at: Option<Timestamp>,
 }
 
 /// A key that has signed the provider, and is therefore pinned for it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PinnedKey {
-    /// Of the primary key, in upper-case hex digits. Only a claim.
-    pub fingerprint: String,
-    /// Of the primary key, in 16 upper-case hex digits.
-    pub key_id: String,
-    pub ascii_armor: String,
+pub(crate) struct PinnedKey {
+    /// The primary key's fingerprint, in upper-case hex digits. Readers must not trust it.
+    pub(crate) fingerprint: String,
+    /// The primary key's id, in 16 upper-case hex digits.
+    pub(crate) key_id: String,
+    pub(crate) ascii_armor: String,
 }
 
 impl ProviderRelease {
@@ -71,16 +74,19 @@ impl ProviderRelease {
     }
 
     /// The packages that the SHA256SUMS document lists, which the registry protocol can serve.
-    pub fn checksummed(&self) -> impl Iterator<Item = (&Platform, &ProviderPackage)> {
-        let document = self.checksums.as_ref().map(|it| it.document.to_ascii_lowercase());
+    pub(crate) fn checksummed(&self) -> impl Iterator<Item = (&Platform, &ProviderPackage)> {
+        let document =
+            self.checksums.as_ref().map(|checksums| checksums.document.to_ascii_lowercase());
         let document = String::from_utf8_lossy(&document.unwrap_or_default()).into_owned();
-        self.packages.iter().filter(move |(_, it)| document.contains(&it.sha256.to_string()))
+        self.packages
+            .iter()
+            .filter(move |(_, package)| document.contains(&package.sha256.to_string()))
     }
 }
 
 impl PinnedKey {
-    /// Its name in the catalog. A renewed key has another text, and so another name.
-    pub fn digest(&self) -> Sha256Digest {
+    /// Identifies the key in the catalog. A renewed key has different armor, and so a different digest.
+    pub(crate) fn digest(&self) -> Sha256Digest {
         Sha256Digest::compute(self.ascii_armor.as_bytes())
     }
 }

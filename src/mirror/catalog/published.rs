@@ -3,27 +3,12 @@
 //! Not every store can create a large file conditionally. So a publisher first reserves its version
 //! in the catalog, then stores the packages, and then adds the entry. Clients see no reservation.
 
-use serde::{Deserialize, Serialize};
-
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::mirror::Overwrite;
-use crate::mirror::catalog::{Catalog, Contents, Entry, EntryId, ProviderRelease, UpstreamChanges};
-
-/// The digests of a published version that is not among the entries.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Reservation {
-    pub(crate) state: ReservationState,
-    pub(crate) entry: Entry,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum ReservationState {
-    /// Some of its packages may be stored. The same content completes it.
-    Pending,
-    /// None of its files may exist, and nothing brings it back.
-    Deleted,
-}
+use crate::mirror::catalog::{
+    Catalog, Contents, Entry, EntryId, ProviderRelease, Reservation, ReservationState,
+    UpstreamChanges,
+};
 
 impl Catalog {
     /// Whether any version was ever published.
@@ -55,8 +40,8 @@ impl Catalog {
         self.entries().filter(|entry| entry.published).chain(reserved)
     }
 
-    /// Keeps other content from getting the version of `entry`, which [`Self::add_published`] must
-    /// accept.
+    /// Reserves the version of `entry`, so that it cannot be published with other content. The caller
+    /// must have checked that [`Self::add_published`] accepts `entry`.
     pub(in crate::mirror) fn reserve(&mut self, entry: &Entry) {
         if self.immutable_entry(&entry.id()).is_none() {
             let state = ReservationState::Pending;
@@ -68,10 +53,11 @@ impl Catalog {
     pub(in crate::mirror) fn add_published(&mut self, entry: &Entry) -> Result<(), Diagnostic> {
         let contents = self.unchanged_contents(entry)?.unwrap_or_else(|| entry.contents.clone());
 
-        // The hint of `merge` names `--replace`.
+        // Replace the hint of `merge`, because `--replace` does not apply to published versions.
         self.merge(contents, Overwrite::Refuse).map_err(|error| {
             ExitCode::Verification.error(error.to_string()).hint("publish a new version")
         })?;
+
         self.mark_published(&entry.id());
         Ok(())
     }
@@ -127,7 +113,8 @@ impl Catalog {
     }
 }
 
-/// The tools ignore build metadata, and some file systems ignore case.
+/// Whether two versions could be confused. The tools ignore build metadata, and some file systems
+/// ignore case.
 fn is_alias(one: &EntryId, other: &EntryId) -> bool {
     let has_same_precedence = match (one, other) {
         (EntryId::Provider(one), EntryId::Provider(other)) => one.cmp_precedence(other).is_eq(),
@@ -153,7 +140,7 @@ fn same_contents(published: &Contents, new: &Contents) -> Option<Contents> {
     }
 }
 
-/// A copy with only some platforms may get the others of the same SHA256SUMS document.
+/// Like [`same_contents`]. A partial copy may gain platforms from the same SHA256SUMS document.
 fn same_release(old: &ProviderRelease, new: &ProviderRelease) -> Option<ProviderRelease> {
     if let Some(checksums) = &new.checksums
         && old.checksums.as_ref()?.document != checksums.document

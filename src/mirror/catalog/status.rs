@@ -13,23 +13,34 @@ const MAX_REASON_LEN: usize = 300;
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum Status {
+    /// Clients can find and download it.
     #[default]
     Listed,
     /// A project file denied it. It stays denied until a project file allows it, here or in the
     /// mirror that the denial was imported from.
-    Denied { reason: Option<String> },
+    Denied {
+        /// The explanation in the project file, if it has one.
+        reason: Option<String>,
+    },
     /// It was too new to be mirrored, so the entry has no packages.
-    HeldBack { until: Option<Timestamp> },
+    HeldBack {
+        /// When the release is old enough, if that is known.
+        until: Option<Timestamp>,
+    },
     /// Nothing needs it. Its packages stay for a grace period, and a request lists it again.
-    Pruned { at: Timestamp },
+    Pruned {
+        /// The start of the grace period.
+        at: Timestamp,
+    },
 }
 
 impl Status {
+    /// Whether index files offer the entry to clients.
     pub fn is_listed(&self) -> bool {
         *self == Self::Listed
     }
 
-    pub fn is_pruned(&self) -> bool {
+    pub(crate) fn is_pruned(&self) -> bool {
         matches!(self, Self::Pruned { .. })
     }
 }
@@ -40,7 +51,7 @@ impl fmt::Display for Status {
         match self {
             Self::Listed => f.write_str("listed"),
             Self::Denied { reason: Some(reason) } => {
-                let printable = reason.chars().filter(|it| !it.is_control());
+                let printable = reason.chars().filter(|character| !character.is_control());
                 write!(f, "denied: {}", printable.take(MAX_REASON_LEN).collect::<String>())
             }
             Self::Denied { reason: None } => f.write_str("denied"),

@@ -53,7 +53,7 @@ impl RepositoryCopy {
         mirror: &ReadOnlyMirror,
         catalog: &Catalog,
     ) -> Result<Self, Diagnostic> {
-        let sample = stored_repository(catalog).and_then(|it| it.refs.values().next());
+        let sample = stored_repository(catalog).and_then(|stored| stored.refs.values().next());
         let mut copy = Self::empty(git, sample).await?;
         copy.update(mirror, catalog).await?;
         Ok(copy)
@@ -69,6 +69,7 @@ impl RepositoryCopy {
         let Some(mut copy) = slot.take() else {
             return Ok(slot.insert(Self::open(git, mirror, catalog).await?));
         };
+
         copy.update(mirror, catalog).await?;
         Ok(slot.insert(copy))
     }
@@ -96,13 +97,16 @@ impl RepositoryCopy {
             | GitError::Disk(_)
             | GitError::Other(_) => error.into(),
         };
+
         for file in bundle_files(catalog) {
             self.add_bundle(mirror, &file).await.map_err(damaged)?;
         }
         self.set_refs(stored_repository(catalog).unwrap_or(&Repository::default()))?;
+
         if self.bundles.len() > count {
             self.repository.check_connectivity().await.map_err(damaged)?;
         }
+
         Ok(())
     }
 
@@ -116,6 +120,7 @@ impl RepositoryCopy {
             self.repository.add_bundle(&bundle).await?;
             self.bundles.push(file.sha256);
         }
+
         Ok(())
     }
 

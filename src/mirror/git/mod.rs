@@ -2,7 +2,7 @@
 //!
 //! - `name` finds the catalog for every spelling of a URL.
 //! - `copy` makes a private repository from a catalog. Git never works on the files of a mirror.
-//! - `update` adds what the origin has, and repairs bundles.
+//! - `update` fetches new refs and objects from the origin, and repairs bundles.
 
 mod copy;
 mod name;

@@ -15,15 +15,18 @@ pub(crate) fn repository_name(url: &str) -> Option<String> {
         (_, rest) if rest.starts_with("//") => Url::parse(url).ok()?,
         (host, path) => Url::parse(&format!("ssh://{host}/{path}")).ok()?,
     };
+
     let mut name = url.host_str().unwrap_or("localhost").to_ascii_lowercase();
     let default_port = if url.scheme() == "git" { 9418 } else { 22 };
     if let Some(port) = url.port().filter(|port| *port != default_port) {
         name = format!("{name}:{port}");
     }
+
     let path = String::from_utf8(unescape(url.path())?).ok()?;
     let parts: Vec<&str> = path.split('/').filter(|part| !matches!(*part, "" | ".git")).collect();
     let path = parts.join("/");
     let path = path.strip_suffix(".git").unwrap_or(&path);
+
     (!path.contains(char::is_control)).then(|| format!("{name}/{path}"))
 }
 
@@ -40,7 +43,8 @@ pub(crate) fn source_id(source: &GitSource) -> Result<(CatalogId, String), Diagn
 
 /// `HOST[:PORT]/PATH`, with the path as `url` spells it.
 pub(crate) fn repository_address(url: &str) -> Option<String> {
-    let (name, path) = (repository_name(url)?, url.get(url_prefix(url)?.len()..)?);
+    let name = repository_name(url)?;
+    let path = url.get(url_prefix(url)?.len()..)?;
     Some(format!("{}/{}", name.split('/').next()?, path.split('?').next()?))
 }
 

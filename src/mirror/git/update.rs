@@ -26,11 +26,11 @@ use crate::report::{Action, WriteMode};
 
 /// Adds repositories to a mirror.
 pub(crate) struct RepositoryWriter<'w> {
-    pub git: &'w GitClient,
-    pub mirror: &'w Mirror,
+    pub(crate) git: &'w GitClient,
+    pub(crate) mirror: &'w Mirror,
     /// Whether tags may move. If so, the origin is asked even about tags and commits.
-    pub overwrite: Overwrite,
-    pub mode: WriteMode,
+    pub(crate) overwrite: Overwrite,
+    pub(crate) mode: WriteMode,
 }
 
 impl RepositoryWriter<'_> {
@@ -55,29 +55,35 @@ impl RepositoryWriter<'_> {
             rebuild(self.git, self.mirror, &mut snapshot, source).await?;
             action = Action::Mirrored;
         }
+
         let stored = stored_repository(&snapshot.catalog).cloned();
         let mut found = None;
         if let Some(stored) = &stored {
             let copy = RepositoryCopy::open_in(slot, self.git, self.mirror, &snapshot.catalog);
             found = find_stored_commit(copy.await?, source, stored).await?;
         }
+
         if self.mode == WriteMode::DryRun {
             return Ok(found.map(|commit| (commit, action)));
         }
+
         let old = stored.unwrap_or_else(|| Repository { source: name, ..Repository::default() });
-        let (commit, new) =
-            if let Some(commit) = found.filter(|it| self.is_final(source, &old, it, locked)) {
-                (commit, old.clone())
-            } else {
-                let update = self.list_origin(source, &old).await?;
-                // As in git, a submodule may have a commit that no branch or tag leads to.
-                let unlisted = source.commit().filter(|_| job.is_submodule());
-                let (commit, new) = self.fetch(source, update, unlisted, slot).await?;
-                (commit.ok_or_else(|| no_such_ref_error(source))?, new)
-            };
+        let (commit, new) = if let Some(commit) =
+            found.filter(|commit| self.is_final(source, &old, commit, locked))
+        {
+            (commit, old.clone())
+        } else {
+            let update = self.list_origin(source, &old).await?;
+            // As in git, a submodule may have a commit that no branch or tag leads to.
+            let unlisted = if job.is_submodule() { source.commit() } else { None };
+            let (commit, new) = self.fetch(source, update, unlisted, slot).await?;
+            (commit.ok_or_else(|| no_such_ref_error(source))?, new)
+        };
+
         if locked.is_some_and(|locked| *locked != commit) {
             return Ok(Some((commit, Action::Failed)));
         }
+
         if new != old {
             action = Action::Mirrored;
         }
@@ -94,15 +100,21 @@ impl RepositoryWriter<'_> {
         mut new: Repository,
         slot: &mut Option<RepositoryCopy>,
     ) -> Result<(), Diagnostic> {
-        if let Some(copy) = slot.as_mut().filter(|_| new != *old) {
+        if new != *old
+            && let Some(copy) = slot.as_mut()
+        {
             let id = &snapshot.catalog.id;
             new.bundles.extend(store_bundle(self.mirror, id, copy, old, &new).await?);
         }
+
         new.urls.extend(source.public_address());
         if new != *old {
             let contents = Contents::Repository(new);
-            self.mirror.update(snapshot, |it| it.merge(contents.clone(), self.overwrite)).await?;
+            self.mirror
+                .update(snapshot, |catalog| catalog.merge(contents.clone(), self.overwrite))
+                .await?;
         }
+
         Ok(())
     }
 
@@ -112,6 +124,7 @@ impl RepositoryWriter<'_> {
                 return Ok(true);
             }
         }
+
         Ok(false)
     }
 
@@ -130,7 +143,8 @@ impl RepositoryWriter<'_> {
         };
         let is_checked = self.overwrite == Overwrite::Replace;
         let is_confirmed =
-            !is_encrypted(&source.url) || stored.urls.iter().any(|it| is_encrypted(it));
+            !is_encrypted(&source.url) || stored.urls.iter().any(|url| is_encrypted(url));
+
         self.git.http.is_none() && !source.is_local() || is_fixed && is_confirmed && !is_checked
     }
 
@@ -140,7 +154,7 @@ impl RepositoryWriter<'_> {
         source: &GitSource,
         old: &Repository,
     ) -> Result<RefUpdate, GitError> {
-        if !is_encrypted(&source.url) && old.urls.iter().any(|it| is_encrypted(it)) {
+        if !is_encrypted(&source.url) && old.urls.iter().any(|url| is_encrypted(url)) {
             let error = format!(
                 "`{}` was mirrored over an encrypted connection, so it is not updated over an unencrypted one",
                 old.source
@@ -150,22 +164,25 @@ impl RepositoryWriter<'_> {
                 .hint("use `https://` or `ssh://` in the module source")
                 .into());
         }
+
         let origin = self.git.list_refs(source).await?;
         let update = RefUpdate::new(old, &origin, self.overwrite);
         if let Some(tag) = update.moved_tags.iter().find(|tag| source.may_refer_to_tag(tag)) {
             return Err(GitError::moved_tag(tag));
         }
+
         for tag in &update.moved_tags {
             tracing::warn!(
                 "the tag `{tag}` was moved in `{}`; the mirror keeps the old one",
                 old.source
             );
         }
+
         Ok(update)
     }
 
-    /// Fetches what is new into the copy, and an `unlisted` commit. Returns the commit of `source`,
-    /// and the next refs.
+    /// Fetches the new objects and the `unlisted` commit into the copy. Returns the commit of `source`,
+    /// and the updated refs.
     async fn fetch(
         &self,
         source: &GitSource,
@@ -177,20 +194,24 @@ impl RepositoryWriter<'_> {
             Some(copy) => copy,
             None => slot.insert(RepositoryCopy::empty(self.git, new.refs.values().next()).await?),
         };
+
         let objects = new.refs.values().chain(&unnamed).cloned().collect();
         self.git.fetch_objects(&mut copy.repository, source, &objects).await?;
         if let Some(commit) = unlisted {
             self.git.fetch_objects(&mut copy.repository, source, &BTreeSet::from([commit])).await?;
         }
+
         copy.set_refs(&new)?;
         let commit = self.fetch_commit(copy, source).await?;
         unnamed.extend(commit.clone());
+
         for object in unnamed {
-            let is_named = new.refs.values().any(|it| *it == object);
+            let is_named = new.refs.values().any(|target| *target == object);
             if !is_named && !copy.repository.leads_to(new.refs.values(), [&object]).await? {
                 new.keep(object);
             }
         }
+
         copy.set_refs(&new)?;
         Ok((commit, new))
     }
@@ -255,20 +276,24 @@ pub(crate) async fn refresh_repository(
     let stored = stored_repository(&snapshot.catalog).cloned();
     let old = stored.unwrap_or_else(|| Repository { source: name, ..Repository::default() });
     // A tag that has moved keeps its commit, and stops no other update.
-    let all = GitSource { reference: source.commit().map(|it| it.to_string()), ..source.clone() };
+    let all =
+        GitSource { reference: source.commit().map(|commit| commit.to_string()), ..source.clone() };
     let mut update = RefUpdate::new(&old, origin, writer.overwrite);
     refuse_tags_moved_since_eviction(&snapshot.catalog, &mut update.new);
     if update.new.refs.is_empty() {
         return Err(no_such_ref_error(&all).into());
     }
+
     if update.new != old || all.reference.is_some() {
         let mut slot = None;
         if !old.refs.is_empty() {
             slot = Some(RepositoryCopy::open(git, mirror, &snapshot.catalog).await?);
         }
+
         let (_, new) = writer.fetch(&all, update, all.commit(), &mut slot).await?;
         writer.store(&mut snapshot, &all, &old, new, &mut slot).await?;
     }
+
     let today = Offset::UTC.to_datetime(Timestamp::now()).date();
     let request = |catalog: &mut Catalog| {
         catalog.request(&EntryId::Source, today, &BTreeSet::new());
@@ -295,16 +320,17 @@ fn refuse_tags_moved_since_eviction(catalog: &Catalog, new: &mut Repository) {
     });
 }
 
-/// All spellings of a URL share a repository, so one that a network can change must not add to it.
+/// All spellings of a URL share one mirrored repository, so an unencrypted URL must not update a
+/// repository that was mirrored over an encrypted one.
 fn is_encrypted(url: &str) -> bool {
     !(url.starts_with("http://") || url.starts_with("git://"))
 }
 
-/// The refs of a mirrored repository after it has taken those of its origin.
+/// The result of merging the origin's refs into a mirrored repository.
 #[derive(Debug)]
 struct RefUpdate {
     new: Repository,
-    /// The objects that have to stay, and that no ref may lead to.
+    /// The objects that must be kept, but may no longer be reachable from any ref.
     unnamed: BTreeSet<CommitId>,
     /// The tags of the origin that were refused.
     moved_tags: Vec<String>,
@@ -312,18 +338,24 @@ struct RefUpdate {
 
 impl RefUpdate {
     fn new(old: &Repository, origin: &Refs, overwrite: Overwrite) -> Self {
-        let (mut new, mut unnamed, mut moved_tags) = (old.clone(), BTreeSet::new(), Vec::new());
+        let mut new = old.clone();
+        let mut unnamed = BTreeSet::new();
+        let mut moved_tags = Vec::new();
+
         for (name, object) in origin.objects() {
             let is_reserved =
                 name.strip_prefix(KEPT_TAG_PREFIX).is_some_and(|id| id != object.to_string());
-            let fixed_tag =
-                name.strip_prefix(TAG_PREFIX).filter(|_| overwrite == Overwrite::Refuse);
-            match fixed_tag {
-                Some(tag) if old.displaces(name, object) => moved_tags.push(tag.to_owned()),
-                Some(_) | None if is_reserved => {}
-                Some(_) | None => unnamed.extend(new.set_ref(name, object)),
+
+            if overwrite == Overwrite::Refuse
+                && let Some(tag) = name.strip_prefix(TAG_PREFIX)
+                && old.displaces(name, object)
+            {
+                moved_tags.push(tag.to_owned());
+            } else if !is_reserved {
+                unnamed.extend(new.set_ref(name, object));
             }
         }
+
         match &origin.head {
             Some(Head::Branch(name)) => new.head = Some(format!("{BRANCH_PREFIX}{name}")),
             Some(Head::Commit(commit)) => {
@@ -332,6 +364,7 @@ impl RefUpdate {
             }
             None => {}
         }
+
         Self { new, unnamed, moved_tags }
     }
 }
@@ -347,6 +380,7 @@ async fn store_bundle(
     if copy.repository.leads_to(old.refs.values(), new.refs.values()).await? {
         return Ok(None);
     }
+
     let path = copy.repository.write_bundle(old.refs.values()).await?;
     let bundle = put_bundle(mirror, id, path.unchecked()).await?;
     copy.bundles.push(bundle.sha256);
@@ -358,29 +392,32 @@ async fn put_bundle(mirror: &Mirror, id: &CatalogId, path: &Path) -> Result<Bund
     let bundle = Bundle { sha256: staged.sha256, size: staged.size };
     let contents =
         Contents::Repository(Repository { bundles: vec![bundle], ..Repository::default() });
+
     // The name is the digest, so no other content can belong there.
     staged.put(mirror, id, &Entry::new(contents), Overwrite::Replace).await?;
     Ok(bundle)
 }
 
-/// Replaces the bundles of a repository by one, with the same refs. What the intact bundles lack
-/// comes from the origin.
+/// Replaces the bundles of a repository by a single bundle with the same refs. Objects that are in
+/// no intact bundle are fetched from the origin.
 pub(crate) async fn repair_repository(
     git: &GitClient,
     mirror: &Mirror,
     snapshot: &mut Snapshot,
 ) -> Result<(), Diagnostic> {
-    let urls = stored_repository(&snapshot.catalog).into_iter().flat_map(|it| &it.urls);
+    let urls = stored_repository(&snapshot.catalog).into_iter().flat_map(|stored| &stored.urls);
     let source = urls.into_iter().find_map(|url| GitSource::parse(url).ok());
     let mut source = source.ok_or_else(|| {
         ExitCode::NotFound
             .error(format!("the mirror does not know the URL of `{}`", snapshot.catalog.name()))
             .hint("delete the damaged bundle, and mirror the module again")
     })?;
+
     if !source.is_local() {
         // Promise 6: a third party may have named it.
         source.specified_by = SpecifiedBy::ThirdParty;
     }
+
     rebuild(git, mirror, snapshot, &source).await
 }
 
@@ -390,8 +427,10 @@ async fn rebuild(
     snapshot: &mut Snapshot,
     source: &GitSource,
 ) -> Result<(), Diagnostic> {
-    let (id, mut files) = (snapshot.catalog.id.clone(), bundle_files(&snapshot.catalog));
+    let id = snapshot.catalog.id.clone();
+    let mut files = bundle_files(&snapshot.catalog);
     let Some(old) = stored_repository(&snapshot.catalog).cloned() else { return Ok(()) };
+
     let mut copy = RepositoryCopy::empty(git, old.refs.values().next()).await?;
     git.fetch_objects(&mut copy.repository, source, &shared_objects(git, source, &old).await?)
         .await?;
@@ -401,22 +440,26 @@ async fn rebuild(
         }
     }
     git.fetch_objects(&mut copy.repository, source, &old.refs.values().cloned().collect()).await?;
+
     copy.set_refs(&old)?;
     let path = copy.repository.write_bundle([]).await?;
     let _lock = mirror.backend().lock_for_writing().await?;
     let bundle = put_bundle(mirror, &id, path.unchecked()).await?;
+
     let replace = |catalog: &mut Catalog| {
-        if let Some(Entry { contents: Contents::Repository(it), .. }) =
+        if let Some(Entry { contents: Contents::Repository(repository), .. }) =
             catalog.get_mut(&EntryId::Source)
         {
-            it.bundles.retain(|it| *it != bundle && !old.bundles.contains(it));
-            it.bundles.insert(0, bundle);
+            repository.bundles.retain(|other| *other != bundle && !old.bundles.contains(other));
+            repository.bundles.insert(0, bundle);
         }
         Ok(())
     };
     mirror.update(snapshot, replace).await?;
+
     files.retain(|file| file.sha256 != bundle.sha256);
-    let paths: Vec<_> = files.iter().flat_map(|it| [it.path.clone(), it.other_path()]).collect();
+    let paths: Vec<_> =
+        files.iter().flat_map(|file| [file.path.clone(), file.other_path()]).collect();
     mirror.backend().delete(&id, &paths).await
 }
 
@@ -444,13 +487,15 @@ mod tests {
     }
 
     fn repository(words: &str) -> Repository {
-        let refs = refs(words).objects().map(|(name, it)| (name.to_owned(), it.clone())).collect();
+        let refs =
+            refs(words).objects().map(|(name, object)| (name.to_owned(), object.clone())).collect();
         Repository { refs, ..Repository::default() }
     }
 
     #[test]
-    fn an_update_loses_no_object_and_moves_no_tag() {
+    fn update_loses_no_object_and_moves_no_tag() {
         use Overwrite::{Refuse, Replace};
+
         for (old, origin, overwrite, new, unnamed, moved) in [
             ("heads/a=1 tags/v=1", "heads/b=2", Refuse, "heads/a=1 heads/b=2 tags/v=1", "", ""),
             ("heads/a=1", "heads/a=2", Refuse, "heads/a=2", "1", ""),
@@ -462,8 +507,10 @@ mod tests {
             ("", "tags/provender-kept-x=2", Refuse, "", "", ""),
         ] {
             let update = RefUpdate::new(&repository(old), &refs(origin), overwrite);
+
             assert_eq!(update.new, repository(new), "{old} + {origin}");
-            let digits: String = update.unnamed.iter().map(|it| it.to_string().remove(0)).collect();
+            let digits: String =
+                update.unnamed.iter().map(|object| object.to_string().remove(0)).collect();
             assert_eq!(
                 (&*digits, &*update.moved_tags.concat()),
                 (unnamed, moved),

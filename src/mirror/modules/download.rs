@@ -29,21 +29,21 @@ use crate::version::ModuleVersion;
 
 /// A package that is ready to be stored.
 pub(super) struct Download {
-    pub file: StagedFile,
-    pub contents: Contents,
-    pub files: DownloadedModule,
+    pub(crate) file: StagedFile,
+    pub(crate) contents: Contents,
+    pub(crate) files: DownloadedModule,
     /// The module's directory in the package, according to the registry.
-    pub prefix: PackageDir,
+    pub(crate) prefix: PackageDir,
 }
 
 /// Downloads packages for one catalog of a mirror into an empty directory.
 pub(super) struct Downloader<'d> {
-    pub origins: &'d ModuleResolver,
-    pub mirror: &'d Mirror,
-    pub catalog: &'d CatalogId,
-    pub dir: &'d RootedPath,
+    pub(crate) origins: &'d ModuleResolver,
+    pub(crate) mirror: &'d Mirror,
+    pub(crate) catalog: &'d CatalogId,
+    pub(crate) dir: &'d RootedPath,
     /// The commit to take if the origin leads to a git branch.
-    pub locked: Option<LockedCommit>,
+    pub(crate) locked: Option<LockedCommit>,
 }
 
 impl Downloader<'_> {
@@ -55,12 +55,14 @@ impl Downloader<'_> {
         let (origin, prefix) = self.origins.locate(addr, version).await?;
         let files = self.fetch(&origin).await?;
         let (files, prefix) = run_blocking(move || resolve_prefix(files, prefix)).await?;
+
         let (file, mut package) = self.pack(&files, &format!("module `{addr}` {version}")).await?;
         package.subdir = (!prefix.is_root()).then(|| prefix.to_string());
         let contents = Contents::Module(ModuleRelease {
             version: version.normalized(),
             package: Some(package),
         });
+
         Ok(Download { file, contents, files, prefix })
     }
 
@@ -71,6 +73,7 @@ impl Downloader<'_> {
         let source = redact_known_secrets(&module.module.redacted());
         let has_bytes =
             module.module.getter() != "oci" && is_archive(&module.module, self.origins.tool());
+
         let (files, (file, package)) = if has_bytes && self.origins.mirror.is_none() {
             let (files, file) = self.fetch_archive(module).await?;
             let package = describe(&file, &files.identity);
@@ -80,6 +83,7 @@ impl Downloader<'_> {
             let packed = self.pack(&files, &format!("`{source}`")).await?;
             (files, packed)
         };
+
         let contents = Contents::Archive(Archive { source, package });
         Ok(Download { file, contents, files, prefix: PackageDir::root() })
     }
@@ -92,8 +96,10 @@ impl Downloader<'_> {
         let FetchedModule::Files(identity) = fetched else {
             return Err(ModuleFetchError::local_path_in_download().into());
         };
+
         let dir = self.dir.unchecked().to_owned();
         run_blocking(move || check_size(&dir)).await?;
+
         Ok(DownloadedModule::new(identity, self.dir.unchecked().to_owned()))
     }
 
@@ -101,12 +107,17 @@ impl Downloader<'_> {
         &self,
         module: &SpecifiedModule,
     ) -> Result<(DownloadedModule, StagedFile), ModuleInstallError> {
-        let (getter, dir) = (self.origins.getter.clone(), self.dir.clone());
+        let getter = self.origins.getter.clone();
+        let dir = self.dir.clone();
         let (archive, digest) = getter.fetch_archive(module, &dir).await?;
-        let (source, path) = (module.module.clone(), archive.path().to_owned());
+
+        let source = module.module.clone();
+        let path = archive.path().to_owned();
         run_blocking(move || getter.unpack(&source, &path, &dir)).await?;
+
         let file = StagedFile::copy(self.mirror, self.catalog, archive.path()).await?;
         archive.discard();
+
         let files = DownloadedModule::new(
             PackageIdentity::Archive(digest),
             self.dir.unchecked().to_owned(),
@@ -119,15 +130,18 @@ impl Downloader<'_> {
         files: &DownloadedModule,
         label: &str,
     ) -> Result<(StagedFile, ModulePackage), Diagnostic> {
-        let (dir, limits) = (files.root_dir.clone(), self.origins.getter.limits);
+        let dir = files.root_dir.clone();
+        let limits = self.origins.getter.limits;
         let archive = fs::TempFile::create_beside(self.dir)?;
         let pack = move || pack_module(&dir, archive.file(), limits).map(|links| (archive, links));
         let (archive, links) = run_blocking(pack).await?;
+
         for name in links {
             tracing::warn!(
                 "{label}: the link `{name}` leads out of the module or in a circle; the mirror stores it as a text file"
             );
         }
+
         let file = StagedFile::copy(self.mirror, self.catalog, archive.path()).await?;
         let package = describe(&file, &files.identity);
         Ok((file, package))
@@ -137,7 +151,9 @@ impl Downloader<'_> {
 fn describe(file: &StagedFile, origin: &PackageIdentity) -> ModulePackage {
     let (commit, archive) = match origin {
         PackageIdentity::Commit(commit) => (Some(commit.clone()), None),
-        PackageIdentity::Archive(digest) => (None, Some(*digest).filter(|it| *it != file.sha256)),
+        PackageIdentity::Archive(digest) => {
+            (None, Some(*digest).filter(|digest| *digest != file.sha256))
+        }
         PackageIdentity::Directory => (None, None),
     };
     ModulePackage { sha256: file.sha256, size: file.size, subdir: None, commit, archive }
@@ -155,6 +171,7 @@ fn resolve_prefix(
         let part = find_subdir(dir, &prefix)?.to_path(dir);
         return Ok((DownloadedModule::new(files.identity, part), PackageDir::root()));
     }
+
     let prefix = Subdir::Literal(prefix).find(dir)?;
     Ok((files, prefix))
 }
@@ -194,8 +211,10 @@ pub(crate) async fn repair_module(
 ) -> Result<(), Diagnostic> {
     let mut snapshot = mirror.read(&file.catalog).await?;
     let catalog = snapshot.catalog.clone();
-    let has_file = |it: &&Entry| it.files(&catalog.id).iter().any(|it| it.sha256 == file.sha256);
+    let has_file =
+        |entry: &&Entry| entry.files(&catalog.id).iter().any(|stored| stored.sha256 == file.sha256);
     let Some(entry) = catalog.get(&file.entry).filter(has_file) else { return Ok(()) };
+
     let scratch = ScratchDir::new(temporary);
     let dir = scratch.next_path().await?;
     fs::create_dir_all(&dir)?;
@@ -215,12 +234,16 @@ pub(crate) async fn repair_module(
         }
         (_, _, Contents::Provider(_) | Contents::Module(_)) => return Ok(()),
     };
+
     if download.file.sha256 != file.sha256 {
-        let (name, got, expected) = (catalog.entry_name(entry), download.file.sha256, file.sha256);
+        let name = catalog.entry_name(entry);
+        let got = download.file.sha256;
+        let expected = file.sha256;
         return Err(ExitCode::Verification
             .error(format!("{name} has changed at its origin: its SHA-256 is {got}, not {expected}"))
             .hint("ask the publisher why; to accept the new package, run `provender mirror --replace`"));
     }
+
     download.file.put(mirror, &catalog.id, entry, Overwrite::Replace).await
 }
 
@@ -230,11 +253,12 @@ fn recorded_source(
     origins: &ModuleResolver,
 ) -> Result<SpecifiedModule, Diagnostic> {
     let module = RemoteModule::parse_url(&archive.source, origins.tool()).ok();
-    let module = module.filter(|it| !it.is_local_path() && !archive.source.contains("***"));
+    let module = module.filter(|module| !module.is_local_path() && !archive.source.contains("***"));
     let module = module.ok_or_else(|| {
         ExitCode::NotFound
             .error(format!("the mirror does not know the whole URL of `{}`", archive.source))
             .hint("delete the damaged file, and mirror the module again")
     })?;
+
     Ok(SpecifiedModule { module, specified_by: SpecifiedBy::ThirdParty })
 }

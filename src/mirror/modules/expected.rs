@@ -12,7 +12,7 @@ use crate::module::{
 
 /// The lock entries of all calls of one package.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct ExpectedModule(pub Vec<LockedModule>);
+pub(crate) struct ExpectedModule(pub(crate) Vec<LockedModule>);
 
 impl ExpectedModule {
     /// The locked commit, if there is one.
@@ -45,8 +45,10 @@ impl ExpectedModule {
                     PackageDir::from_source(&locked.source).map_err(ModuleFetchError::from)?;
                 check_directory(locked, &prefix.join(&named))?;
             }
+
             check_downloaded(files, files.hash().await?, locked)?;
         }
+
         Ok(())
     }
 }

@@ -3,7 +3,7 @@
 //! - `run` walks all trees (`tree`) level by level, and handles each package once.
 //! - `writer` adds one registry version, archive or repository, after comparing it with module locks
 //!   (`expected`).
-//! - `download` turns what an origin has into one file, and `reader` unpacks such files.
+//! - `download` turns an origin's package into one file, and `reader` unpacks such files.
 
 mod download;
 mod expected;

@@ -23,7 +23,7 @@ use crate::mirror::{Catalog, CatalogId, Contents, EntryId, PackageFile, ReadOnly
 use crate::module::{ModuleFetchError, ModuleFetcher, verify_checksum};
 use crate::registry::SpecifiedModule;
 
-/// The query keys that do not choose the package: those for the tools, and credentials for S3.
+/// The query keys that do not identify the package: options for the tools, and credentials for S3.
 const IGNORED_KEYS: [&str; 7] = [
     "archive",
     "checksum",
@@ -41,6 +41,7 @@ pub(crate) fn archive_id(url: &str) -> Option<CatalogId> {
     let mut pairs = query_pairs(url.query().unwrap_or_default())?;
     pairs.retain(|(key, _)| !IGNORED_KEYS.contains(&key.as_str()));
     pairs.sort_by(|a, b| a.0.cmp(&b.0));
+
     url.set_query(Some(&*encode_pairs(&pairs)).filter(|query| !query.is_empty()));
     url.set_password(None).ok()?;
     Some(CatalogId::Archive(Sha256Digest::compute(url.as_str().as_bytes())))
@@ -71,11 +72,13 @@ impl ModuleReader {
         if source.getter() == "git" {
             return self.check_out(GitSource::from_module(module)?.with_locked(locked), dest).await;
         }
+
         let id = archive_id(source.url()).ok_or_else(source_errors::bad_url)?;
         let catalog = self.mirror.read(&id).await?.catalog;
         self.require_listed(&catalog, &source.redacted())?;
         let (package, file) = stored_package(&catalog, &EntryId::Source)
             .ok_or_else(|| self.not_mirrored(&source.redacted()))?;
+
         unpack_checked(&self.mirror, &file, checksum(source)?, dest, self.getter.limits).await?;
         Ok(package.identity())
     }
@@ -105,17 +108,20 @@ impl ModuleReader {
         let mut checkout = GitCheckout::new(source, dest, self.getter.limits)
             .with_lfs_pointers(self.getter.git.mirrored_lfs_pointers);
         let mut identity = None;
+
         while let Some(job) = checkout.next_job() {
             let (id, name) = source_id(&job.source)?;
             let mut slot = self.copies.lock(&id).await;
             let catalog = self.read_repository(&id, &job.source).await?;
             self.require_listed(&catalog, &name)?;
+
             let copy = RepositoryCopy::open_in(&mut slot, &self.getter.git, &self.mirror, &catalog)
                 .await?;
             let commit = self.find_commit(copy, &job.source).await?;
             checkout.check_out(&job, copy.repository(), &commit).await?;
             identity.get_or_insert(PackageIdentity::Commit(commit));
         }
+
         identity.ok_or_else(source_errors::bad_url)
     }
 
@@ -144,7 +150,8 @@ impl ModuleReader {
         commit.ok_or_else(|| self.not_mirrored(&format!("{name}?ref={locked}")))
     }
 
-    /// A server that pulls through is always asked, since it decides when a branch is too old.
+    /// Reads a repository's catalog. A pull-through server is always asked to pull first, since it
+    /// decides when a branch is too old.
     async fn read_repository(
         &self,
         id: &CatalogId,
@@ -160,7 +167,7 @@ impl ModuleReader {
     }
 
     fn require_listed(&self, catalog: &Catalog, name: &str) -> Result<(), Diagnostic> {
-        let is_listed = catalog.get(&EntryId::Source).is_some_and(|it| it.status.is_listed());
+        let is_listed = catalog.get(&EntryId::Source).is_some_and(|entry| entry.status.is_listed());
         if is_listed { Ok(()) } else { Err(self.not_mirrored(name)) }
     }
 
@@ -185,6 +192,7 @@ pub(crate) fn stored_package<'c>(
         Contents::Archive(archive) => &archive.package,
         Contents::Provider(_) | Contents::Repository(_) => return None,
     };
+
     Some((package, entry.files(&catalog.id).pop()?))
 }
 
@@ -192,6 +200,7 @@ pub(crate) fn stored_package<'c>(
 pub(super) fn checksum(source: &RemoteModule) -> Result<Option<ModuleChecksum>, Diagnostic> {
     let pairs = query_pairs(split_query(source.url()).1).unwrap_or_default();
     let text = pairs.iter().find(|(key, _)| key == "checksum");
+
     Ok(match text.map(|(_, text)| ChecksumSource::parse(text)).transpose()? {
         Some(ChecksumSource::Digest(checksum)) => Some(checksum),
         Some(ChecksumSource::File(_)) | None => None,
@@ -216,7 +225,9 @@ pub(super) async fn unpack_checked(
     dest: &RootedPath,
     limits: ModuleLimits,
 ) -> Result<(), Diagnostic> {
-    let (archive, dest) = (mirror.fetch_verified(file).await?, dest.clone());
+    let archive = mirror.fetch_verified(file).await?;
+    let dest = dest.clone();
+
     let unpack = move || -> Result<(), ModuleFetchError> {
         verify_checksum(&archive, checksum.as_ref())?;
         Ok(unpack_module(&archive, detect_format(&archive)?, &dest, limits)?)
@@ -224,11 +235,12 @@ pub(super) async fn unpack_checked(
     Ok(run_blocking(unpack).await?)
 }
 
-/// Only a zip archive may start with anything.
+/// Detects the format by magic bytes. Defaults to zip, the only format that allows leading data.
 fn detect_format(path: &Path) -> Result<ModuleFormat, DiskError> {
     let mut start = Vec::new();
     let read = open_file(path).and_then(|file| file.take(6).read_to_end(&mut start));
     read.map_err(DiskError::wrap("read", path))?;
+
     Ok(ModuleFormat::from_magic_bytes(&start).unwrap_or(ModuleFormat::Zip))
 }
 
@@ -237,7 +249,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn urls_share_a_catalog_if_a_server_cannot_tell_them_apart() {
+    fn equivalent_urls_share_a_catalog() {
         for (other, is_same) in [
             ("https://me@H.example:443/m?b=2&a=1", true),
             ("https://me:secret@h.example/m?a=1&b=2&archive=zip&checksum=md5:00", true),

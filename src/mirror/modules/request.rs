@@ -12,30 +12,30 @@ use crate::version::Prereleases;
 /// The modules to mirror, and how.
 #[derive(Debug, Clone)]
 pub(crate) struct MirrorModulesRequest {
-    pub modules: Vec<ModuleMirrorRequirement>,
+    pub(crate) modules: Vec<ModuleMirrorRequirement>,
     /// Root modules, whose calls are followed.
-    pub roots: Vec<RootModule>,
-    /// How many versions to mirror of what root modules and other modules need.
-    pub limit: VersionLimit,
+    pub(crate) roots: Vec<RootModule>,
+    /// How many versions to mirror of each dependency.
+    pub(crate) limit: VersionLimit,
     /// Whether constraints match prereleases.
-    pub prereleases: Prereleases,
+    pub(crate) prereleases: Prereleases,
     /// Whether packages and tags that have changed at their origin are accepted.
-    pub overwrite: Overwrite,
+    pub(crate) overwrite: Overwrite,
     /// How many packages are processed at once.
-    pub jobs: usize,
-    pub tool: Tool,
+    pub(crate) jobs: usize,
+    pub(crate) tool: Tool,
     /// Directory for files that are only read.
-    pub temp_dir: PathBuf,
+    pub(crate) temp_dir: PathBuf,
     /// A preview fetches nothing, so the calls in unknown packages stay unknown.
-    pub mode: WriteMode,
+    pub(crate) mode: WriteMode,
 }
 
 /// A module given by address.
 #[derive(Debug, Clone)]
 pub(crate) struct ModuleMirrorRequirement {
-    pub request: ModuleRequest,
+    pub(crate) request: ModuleRequest,
     /// How many versions to mirror.
-    pub limit: VersionLimit,
+    pub(crate) limit: VersionLimit,
 }
 
 impl MirrorModulesRequest {

@@ -31,15 +31,15 @@ use crate::version::{LatestVersions, ModuleConstraints, ModuleVersion, VersionSo
 /// The results of a run.
 pub(crate) struct MirroredModules {
     /// One for each package.
-    pub outcomes: Vec<ModuleOutcome>,
+    pub(crate) outcomes: Vec<ModuleOutcome>,
     /// The failures that belong to no package, such as root modules that cannot be read.
-    pub failures: Vec<Diagnostic>,
+    pub(crate) failures: Vec<Diagnostic>,
     /// What the modules and root modules require.
-    pub providers: Vec<ProviderRequirement>,
+    pub(crate) providers: Vec<ProviderRequirement>,
     /// The entries that the modules need.
-    pub entries: BTreeSet<(CatalogId, EntryId)>,
+    pub(crate) entries: BTreeSet<(CatalogId, EntryId)>,
     /// Whether every module could be read.
-    pub completeness: Completeness,
+    pub(crate) completeness: Completeness,
 }
 
 /// Adds modules, and everything that they call, to the mirror.
@@ -73,6 +73,7 @@ async fn add_modules(
         entries: BTreeSet::new(),
         expanded: BTreeSet::new(),
     };
+
     run.start().await;
     Box::pin(visit_modules(&mut run, origins, OfflineVersions::Mirror(versions), request.jobs))
         .await;
@@ -89,10 +90,11 @@ pub(crate) async fn needed_modules(
     let origins = offline_resolver(rules, &request);
     let versions = StoredVersions { mirror, is_offered: Status::is_listed };
     let listed = Box::pin(add_modules(&origins, &versions, &SilentReporter, &request)).await;
-    if listed.failures.is_empty() && listed.outcomes.iter().all(|it| it.error.is_none()) {
+    if listed.failures.is_empty() && listed.outcomes.iter().all(|outcome| outcome.error.is_none()) {
         return listed;
     }
-    // A call that only pruned versions match keeps their files.
+
+    // Repeat with the pruned versions, so that their files stay if a call matches nothing else.
     let origins = offline_resolver(rules, &request);
     let mut all = Box::pin(mirror_modules(&origins, mirror, &SilentReporter, &request)).await;
     all.entries.extend(listed.entries);
@@ -104,6 +106,7 @@ pub(crate) async fn needed_modules(
 fn warn_about_omissions(trees: &[MirrorTree]) {
     let omissions: Vec<String> = trees.iter().filter_map(MirrorTree::omission).collect();
     let Some((first, others)) = omissions.split_first() else { return };
+
     let others = match others.len() {
         0 => String::new(),
         count => format!("; the same goes for {}", pluralize(count, "other unit")),
@@ -182,7 +185,7 @@ struct ModuleMirrorRun<'r> {
     request: &'r MirrorModulesRequest,
     trees: Vec<MirrorTree>,
     failures: Vec<Diagnostic>,
-    /// By name.
+    /// The packages that this run has handled, by [`ModulePackage::key`].
     done: Mutex<BTreeMap<String, PackageStates>>,
     outcomes: Vec<ModuleOutcome>,
     entries: BTreeSet<(CatalogId, EntryId)>,
@@ -198,6 +201,7 @@ impl ModuleMirrorRun<'_> {
                 Err(error) => self.failures.push(error),
             }
         }
+
         for ModuleMirrorRequirement { request: module, limit } in &self.request.modules {
             let constraints = module.constraints.clone().unwrap_or_default();
             match self.versions(&module.addr, &constraints, *limit).await {
@@ -211,10 +215,12 @@ impl ModuleMirrorRun<'_> {
         let Self { writer, origins, request, trees, mut failures, mut outcomes, entries, .. } =
             self;
         origins.trust_hosts(trees.iter().flat_map(|tree| tree.walk.first_party_hosts()));
+
         let is_complete = trees.iter().all(|tree| tree.completeness == Completeness::Complete);
         if request.mode == WriteMode::Write {
             warn_about_omissions(&trees);
         }
+
         let mut providers = Vec::new();
         for mut tree in trees {
             writer.scratch.redact_paths(&mut tree.walk);
@@ -223,12 +229,14 @@ impl ModuleMirrorRun<'_> {
                 Err(error) => failures.push(error),
             }
         }
+
         outcomes.sort_by_cached_key(|outcome| {
             let version = outcome.version.as_deref().map(VersionSortKey::new);
             (outcome.source.clone(), version, outcome.key.clone())
         });
         let completeness =
             if is_complete { Completeness::Complete } else { Completeness::ModulesMissing };
+
         MirroredModules { outcomes, failures, providers, entries, completeness }
     }
 
@@ -256,16 +264,19 @@ impl ModuleMirrorRun<'_> {
             VersionLimit::Default => LatestVersions::ONE,
             VersionLimit::Latest(latest) => latest,
         };
+
         let origins = self.origins;
         let offline = OfflineVersions::Mirror(self.versions);
         let offered = origins.available_versions(addr, offline).await?;
-        let how = (latest, self.request.prereleases);
-        let chosen = origins.select_latest(addr, constraints, how, &offered, None).await?;
+        let selection = (latest, self.request.prereleases);
+        let chosen = origins.select_latest(addr, constraints, selection, &offered, None).await?;
         let versions = chosen.into_versions(origins.policy.warnings())?;
+
         if versions.is_empty() {
             // Returns the same error as for a call.
             origins.select_version(addr, Some(constraints), offline, None).await?;
         }
+
         Ok(versions)
     }
 
@@ -280,6 +291,7 @@ impl ModuleMirrorRun<'_> {
         else {
             return;
         };
+
         let constraints = job.call.constraints.clone().unwrap_or_default();
         let key = (module.addr.clone(), constraints.to_string());
         if self.request.limit != VersionLimit::Default
@@ -322,6 +334,7 @@ impl ModuleMirrorRun<'_> {
             let package = package.clone();
             results.push((job, compared.map(|()| MirroredCall { package, subdir, outcome: None })));
         }
+
         results
     }
 
@@ -386,6 +399,7 @@ impl ModuleMirrorRun<'_> {
                 "{label} is on a local disk and is not mirrored; clients need it at the same path"
             );
         }
+
         Ok(stored)
     }
 
@@ -394,6 +408,7 @@ impl ModuleMirrorRun<'_> {
             ModulePackage::Release(addr, _) => addr.to_string(),
             ModulePackage::Remote(module) => module.module.redacted(),
         };
+
         let ModuleJob { tree_index: tree, call, version, .. } = &resolved.job;
         let key = self.trees[*tree].display_key(&call.key);
         ModuleOutcome::new(key, source, version.as_ref(), action)
@@ -412,6 +427,7 @@ impl ModuleMirrorRun<'_> {
             tree.abandon(call);
             return Ok(());
         };
+
         self.writer.request(&stored, tree.required_by.as_ref());
         self.entries.extend(stored.entries.iter().cloned());
 
@@ -450,6 +466,7 @@ impl ModuleVisitor for ModuleMirrorRun<'_> {
 
     async fn next_calls(&mut self) -> Option<Vec<ModuleJob>> {
         self.failures.extend(self.writer.flush().await);
+
         let mut jobs = Vec::new();
         for (index, tree) in self.trees.iter_mut().enumerate() {
             for call in tree.walk.advance() {
@@ -491,11 +508,13 @@ impl ModuleVisitor for ModuleMirrorRun<'_> {
                 None => self.add(&package, commit, calls).await,
             });
         }
+
         results
     }
 
     async fn record(&mut self, job: ModuleJob, result: Result<MirroredCall, ModuleInstallError>) {
         self.add_other_versions(&job).await;
+
         let recorded = match result {
             Ok(MirroredCall { package, subdir, outcome }) => {
                 self.outcomes.extend(outcome);
@@ -503,6 +522,7 @@ impl ModuleVisitor for ModuleMirrorRun<'_> {
             }
             Err(error) => Err(error),
         };
+
         if let Err(error) = recorded {
             self.fail(&job, error);
         }
@@ -519,9 +539,10 @@ impl MirroredVersions for StoredVersions<'_> {
                 .mirror
                 .read(&CatalogId::Module(addr))
                 .await
-                .map_err(|it| it.to_string())?
+                .map_err(|error| error.to_string())?
                 .catalog;
-            let is_usable = |it: &&Entry| (self.is_offered)(&it.status);
+
+            let is_usable = |entry: &&Entry| (self.is_offered)(&entry.status);
             let versions =
                 catalog.entries().filter(is_usable).filter_map(|entry| match entry.id() {
                     EntryId::Module(version) => {

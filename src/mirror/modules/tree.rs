@@ -46,16 +46,20 @@ pub(super) enum Start {
 impl MirrorTree {
     /// The tree of a root module, at the locked versions unless an option asks for more.
     pub(super) fn for_root(root: RootModule, limit: VersionLimit) -> Result<Self, Diagnostic> {
-        let lock = read_module_lock(&root)?.filter(|_| root.is_first_party);
+        let lock = read_module_lock(&root)?;
+        let lock = if root.is_first_party { lock } else { None };
         let mut walk = start_walk(&root)?;
-        // The entry counts as the unit's own text would. Other entries may be calls of third
-        // parties, so they are only reached through their callers (promise 6).
-        if let Some(locked) = lock.as_ref().and_then(|it| it.calls.get(&CallKey::unit_source()))
+
+        // Trust the locked source of a Terragrunt unit as if the unit's file had named it. Other lock
+        // entries may be calls of third parties, so they are only reached through their callers
+        // (promise 6).
+        if let Some(locked) = lock.as_ref().and_then(|lock| lock.calls.get(&CallKey::unit_source()))
             && let Some(source) = locked_source(locked, root.tool)
         {
             let version = locked.version.as_ref().map(ToString::to_string);
             walk.assume_unit_source(&source, version.as_deref());
         }
+
         Ok(Self {
             lock,
             limit,
@@ -77,16 +81,18 @@ impl MirrorTree {
             required_by: None,
             limit: VersionLimit::Default,
         };
+
         tree.seed(addr, "");
         tree
     }
 
-    /// Opens a call that is not in any configuration.
+    /// Adds a synthetic call of `addr//subdir` to the walk, and returns its key.
     fn seed(&mut self, addr: &ModuleAddr, subdir: &str) -> CallKey {
         let module = RegistryModule { addr: addr.clone(), subdir: subdir.to_owned() };
         let source = ModuleSource::Registry(module.clone());
         let call = UnresolvedCall::from_command_line(self.seeds.len(), source, None);
         let key = call.key.clone();
+
         self.seeds.insert(key.clone(), module);
         self.walk.add_unresolved(call);
         key
@@ -111,13 +117,14 @@ impl MirrorTree {
         }
     }
 
-    /// The version of a call, if it must not be selected again: that of the tree's first module, or
-    /// the locked one.
+    /// The version of a call that needs no selection: the version of the tree's first module, or the
+    /// locked version.
     pub(super) fn fixed_version(&self, call: &UnresolvedCall) -> Option<ModuleVersion> {
         if let Some((_, version)) = self.start_of(&call.key) {
             return Some(version.clone());
         }
-        (self.limit == VersionLimit::Default).then(|| self.previous(call))?
+
+        if self.limit == VersionLimit::Default { self.previous(call) } else { None }
     }
 
     /// The version of a call in the module lock.
@@ -135,7 +142,7 @@ impl MirrorTree {
         (locked.version.as_ref() == version).then_some(locked)
     }
 
-    /// Replaces the keys in the walk's failures by those for reports.
+    /// Replaces the keys in the walk's failures by their [`Self::display_key`].
     fn label_failures(&mut self) {
         let mut failures = std::mem::take(&mut self.walk.failures);
         for failure in &mut failures {
@@ -155,29 +162,35 @@ impl MirrorTree {
         if let Some((addr, version)) = self.start_of(&call.key) {
             return format!("module `{addr}` {version}");
         }
-        let shown = |version: &ModuleVersion| format!(" {version}");
-        let (source, version) = (call.source.redacted(), version.map(shown).unwrap_or_default());
+
+        let version_suffix = |version: &ModuleVersion| format!(" {version}");
+        let source = call.source.redacted();
+        let version = version.map(version_suffix).unwrap_or_default();
+
         match call.key.rsplit_once('.') {
             // The position is in a fetched package, not in one of the user's files.
             Some((caller, name)) if self.is_fetched(caller) => {
-                let (key, of) = match (&self.start, self.start_of(caller)) {
+                let (key, caller_version) = match (&self.start, self.start_of(caller)) {
                     (Start::Root(_), _) => (&*call.key, String::new()),
-                    (Start::Version(..), Some((_, version))) => (name, shown(version)),
+                    (Start::Version(..), Some((_, version))) => (name, version_suffix(version)),
                     (Start::Version(..), None) => (name, String::new()),
                 };
                 let caller = self.display_key(caller);
-                format!("module `{key}` from `{source}`{version} ({path} in module `{caller}`{of})")
+                format!(
+                    "module `{key}` from `{source}`{version} ({path} in module `{caller}`{caller_version})"
+                )
             }
             Some(_) | None => format!("module `{}` from `{source}`{version} ({path})", call.key),
         }
     }
 
-    /// Whether a module, or one that leads to it, is not local.
+    /// Whether a module, or any of its ancestors in the tree, has a remote source.
     fn is_fetched(&self, key: &str) -> bool {
         let is_prefix = |other: &str| {
             let rest = key.strip_prefix(other);
             rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
         };
+
         let mut above = self.walk.modules.iter().filter(|(key, _)| is_prefix(key));
         above.any(|(_, module)| {
             let source = module.source.as_ref();
@@ -197,6 +210,7 @@ impl MirrorTree {
         let text = dir.to_string_lossy();
         let in_package = Some(package.to_owned());
         self.walk.resolve_call(&call.key, in_package, text, version.cloned());
+
         if let Some((addr, _)) = self.start_of(&call.key) {
             let addr = addr.clone();
             self.record_submodules(&addr, package, dir, version);
@@ -214,8 +228,10 @@ impl MirrorTree {
         let Ok(submodules) = within.resolve(&dir.join(SUBMODULES)) else {
             return;
         };
+
         let mut names = crate::fs::file_names(&submodules).unwrap_or_default();
         names.sort_unstable();
+
         for name in names.iter().filter(|name| !name.starts_with('.')) {
             let dir = dir.join(SUBMODULES).join(name);
             // A link to a local directory is not a module of the package.
@@ -235,9 +251,10 @@ impl MirrorTree {
         failures: &mut Vec<Diagnostic>,
     ) -> Result<Vec<ProviderRequirement>, Diagnostic> {
         self.label_failures();
+
         let (module, version) = match self.start {
             Start::Root(root) => {
-                // Unlike the errors in a module, that of an unreadable unit names no file.
+                // The error for an unreadable unit names no file, so add the unit's directory.
                 let unit =
                     self.walk.has_unknown_parts().then(|| root.dir.user_display().to_string());
                 let required = RootRequirements::from_walk(self.walk, &root, Warnings::Show);
@@ -250,8 +267,10 @@ impl MirrorTree {
             }
             Start::Version(module, version) => (module, version),
         };
+
         let required = self.walk.requirements();
         failures.extend(self.walk.failures.into_iter().map(Diagnostic::from));
+
         let requirement = |(addr, constraints)| ProviderRequirement {
             addr,
             constraints,
@@ -270,10 +289,13 @@ impl MirrorTree {
         if !self.walk.has_unknown_parts() || self.completeness != Completeness::Complete {
             return None;
         }
-        let (dir, modules) = (root.dir.user_display(), &self.walk.modules);
+
+        let dir = root.dir.user_display();
+        let modules = &self.walk.modules;
         if !modules.contains_key(&CallKey::root()) {
             return Some(format!("the source of `{dir}`"));
         }
+
         let mut locked = self.lock.as_ref()?.calls.keys();
         let key = locked.find(|key| !key.is_unit_source() && !modules.contains_key(*key))?;
         Some(format!("module `{key}` of `{dir}`"))
@@ -288,11 +310,15 @@ impl MirrorTree {
 
 /// The source in a lock entry; `None` if a secret in it is masked.
 fn locked_source(locked: &LockedModule, tool: Tool) -> Option<ModuleSource> {
+    if locked.source.contains("***") {
+        return None;
+    }
+
     let source = match locked.version {
-        _ if locked.source.contains("***") => return None,
         Some(_) => ModuleSource::parse_versioned(&locked.source, tool),
         None => ModuleSource::parse(&locked.source, tool),
     };
+
     source.ok().filter(|source| !matches!(source, ModuleSource::Local(_)))
 }
 
@@ -303,7 +329,7 @@ mod tests {
     use std::os::unix::fs::symlink;
 
     #[test]
-    fn a_link_to_a_directory_of_this_machine_is_not_a_module_of_the_package() {
+    fn symlink_out_of_the_package_is_not_a_submodule() {
         let dir = tempfile::tempdir().unwrap();
         let package = dir.path().join("package");
         for module in ["package/modules/real", "package/hidden", "own"] {
@@ -312,14 +338,18 @@ mod tests {
         }
         symlink("../../own", package.join("modules/away")).unwrap();
         symlink("../hidden", package.join("modules/near")).unwrap();
+
         let addr = ModuleAddr::parse("a/b/c", Tool::Terraform).unwrap();
         let mut tree = MirrorTree::for_version(&addr, "1.0.0".parse().unwrap(), Tool::Terraform);
         let call = tree.walk.advance().remove(0);
+
         tree.record_module(&call, &package, &package, None);
         assert!(tree.walk.advance().is_empty());
+
         let found = tree.walk.modules.keys().map(|key| tree.display_key(key));
         let module = "registry.terraform.io/a/b/c";
-        let expected = ["", "//modules/near", "//modules/real"].map(|it| format!("{module}{it}"));
+        let expected =
+            ["", "//modules/near", "//modules/real"].map(|subdir| format!("{module}{subdir}"));
         assert_eq!(found.collect::<Vec<_>>(), expected);
     }
 }

@@ -43,12 +43,12 @@ pub(crate) struct ModuleWriter<'w> {
 
 /// A package whose files can be read as long as its writer exists.
 pub(crate) struct StoredPackage {
-    pub files: DownloadedModule,
+    pub(crate) files: DownloadedModule,
     /// The module's directory in the package, according to the registry.
-    pub prefix: PackageDir,
-    pub action: Action,
+    pub(crate) prefix: PackageDir,
+    pub(crate) action: Action,
     /// Several for a repository with submodules, and none for a local directory.
-    pub entries: Vec<(CatalogId, EntryId)>,
+    pub(crate) entries: Vec<(CatalogId, EntryId)>,
 }
 
 #[derive(Default)]
@@ -98,13 +98,16 @@ impl<'w> ModuleWriter<'w> {
                 EntryId::Source,
             ),
         };
+
         let snapshot = self
             .snapshots
             .get_or_try_init(catalog.clone(), async || self.mirror.read(&catalog).await);
         let catalog = Arc::clone(&snapshot.await?.catalog);
         check_denied(&catalog, &entry, &self.origins.policy.rules)?;
+
         let stored = self.add_file(package, &catalog, &entry, expected).await?;
-        Ok(stored.map(|it| StoredPackage { entries: vec![(catalog.id.clone(), entry)], ..it }))
+        Ok(stored
+            .map(|stored| StoredPackage { entries: vec![(catalog.id.clone(), entry)], ..stored }))
     }
 
     /// Adds a package that is one file.
@@ -119,6 +122,7 @@ impl<'w> ModuleWriter<'w> {
         let may_fetch = mode == WriteMode::Write;
         let asks_origin =
             overwrite == Overwrite::Replace && may_fetch && !self.origins.is_offline();
+
         if !asks_origin && let Some(kept) = self.read_stored(package, catalog, entry).await? {
             expected.check(&kept.files, &kept.prefix).await?;
             return Ok(Some(kept));
@@ -126,6 +130,7 @@ impl<'w> ModuleWriter<'w> {
         if !may_fetch {
             return Ok(None);
         }
+
         let dir = self.create_temp_dir().await?;
         let downloader = Downloader {
             origins: self.origins,
@@ -139,13 +144,16 @@ impl<'w> ModuleWriter<'w> {
             ModulePackage::Remote(module) => downloader.archive(module).await?,
         };
         expected.check(&files, &prefix).await?;
+
         let is_new = catalog.clone().merge(contents.clone(), overwrite)?;
-        let is_kept = match stored_package(catalog, entry).filter(|_| !is_new) {
-            Some((_, stored)) => self.mirror.locate(&stored).await?.is_some(),
-            None => false,
+        let is_kept = match stored_package(catalog, entry) {
+            Some((_, stored)) if !is_new => self.mirror.locate(&stored).await?.is_some(),
+            Some(_) | None => false,
         };
+
         file.put(self.mirror, &catalog.id, &Entry::new(contents.clone()), overwrite).await?;
         self.pending.lock().entry(catalog.id.clone()).or_default().added.push(contents);
+
         let action = if is_kept { Action::Kept } else { Action::Mirrored };
         Ok(Some(StoredPackage { files, prefix, action, entries: Vec::new() }))
     }
@@ -159,12 +167,14 @@ impl<'w> ModuleWriter<'w> {
     ) -> Result<Option<StoredPackage>, ModuleInstallError> {
         let Some((stored, file)) = stored_package(catalog, entry) else { return Ok(None) };
         let Some(file) = self.mirror.locate(&file).await? else { return Ok(None) };
+
         let checksum = match package {
             ModulePackage::Release(..) => None,
             ModulePackage::Remote(module) => checksum(&module.module)?,
         };
         let dir = self.create_temp_dir().await?;
         unpack_checked(self.mirror, &file, checksum, &dir, self.origins.getter.limits).await?;
+
         let prefix = stored.subdir.as_deref().unwrap_or_default().parse();
         Ok(Some(StoredPackage {
             files: DownloadedModule::new(stored.identity(), dir.unchecked().to_owned()),
@@ -183,28 +193,35 @@ impl<'w> ModuleWriter<'w> {
         let MirrorModulesRequest { overwrite, mode, .. } = *self.request;
         let getter = &self.origins.getter;
         let writer = RepositoryWriter { git: &getter.git, mirror: self.mirror, overwrite, mode };
+
         let dir = self.create_temp_dir().await?;
         let source = GitSource::from_module(module)?.with_locked(expected.commit().as_ref());
         let mut checkout = GitCheckout::new(source, &dir, getter.limits);
-        let (mut identity, mut action, mut entries) = (None, Action::Kept, Vec::new());
+
+        let mut identity = None;
+        let mut action = Action::Kept;
+        let mut entries = Vec::new();
         while let Some(job) = checkout.next_job() {
             let (id, _) = source_id(&job.source)?;
             let mut slot = self.copies.lock(&id).await;
             let added = writer.add(&job, &mut slot).await?;
             let Some(((commit, change), copy)) = added.zip(slot.as_ref()) else { return Ok(None) };
+
             if !job.is_submodule() {
                 expected.check_commit(&commit)?;
             }
             if change == Action::Mirrored {
                 action = change;
             }
+
             checkout.check_out(&job, copy.repository(), &commit).await?;
             identity.get_or_insert(PackageIdentity::Commit(commit));
             entries.push((id, EntryId::Source));
         }
+
         let identity = identity.ok_or_else(source_errors::bad_url)?;
-        let (files, prefix) =
-            (DownloadedModule::new(identity, dir.unchecked().to_owned()), PackageDir::root());
+        let files = DownloadedModule::new(identity, dir.unchecked().to_owned());
+        let prefix = PackageDir::root();
         expected.check(&files, &prefix).await?;
         Ok(Some(StoredPackage { files, prefix, action, entries }))
     }
@@ -218,6 +235,7 @@ impl<'w> ModuleWriter<'w> {
         if module.specified_by == SpecifiedBy::ThirdParty {
             return Err(ModuleFetchError::local_path_in_download().into());
         }
+
         let dir = self.create_temp_dir().await?;
         let locked = expected.commit();
         let files = match self.origins.getter.fetch(module, locked.as_ref(), &dir).await? {
@@ -226,6 +244,7 @@ impl<'w> ModuleWriter<'w> {
             }
             FetchedModule::Symlink(dir) => DownloadedModule::new(PackageIdentity::Directory, dir),
         };
+
         let prefix = PackageDir::root();
         expected.check(&files, &prefix).await?;
         Ok(StoredPackage { files, prefix, action: Action::Skipped, entries: Vec::new() })
@@ -249,12 +268,15 @@ impl<'w> ModuleWriter<'w> {
     /// Writes the new packages and the requests to their catalogs, once for each. Returns the failures.
     pub(crate) async fn flush(&mut self) -> Vec<Diagnostic> {
         self.snapshots = SingleFlightCache::default();
-        let (pending, mut failures) = (mem::take(self.pending.get_mut()), Vec::new());
+        let pending = mem::take(self.pending.get_mut());
+
+        let mut failures = Vec::new();
         if self.request.mode == WriteMode::Write {
             for (id, change) in pending {
                 failures.extend(self.apply(&id, &change).await.err());
             }
         }
+
         failures
     }
 
@@ -262,6 +284,7 @@ impl<'w> ModuleWriter<'w> {
         let mut snapshot = self.mirror.read(id).await?;
         let today = today();
         let replaced = stored_package(&snapshot.catalog, &EntryId::Source).map(|(_, file)| file);
+
         let update = |catalog: &mut Catalog| {
             for contents in &change.added {
                 catalog.merge(contents.clone(), self.request.overwrite)?;
@@ -274,7 +297,8 @@ impl<'w> ModuleWriter<'w> {
         self.mirror.update(&mut snapshot, update).await?;
 
         // The name of an archive's file is its digest, so `--replace` leaves the old one.
-        let current = stored_package(&snapshot.catalog, &EntryId::Source).map(|(it, _)| it.sha256);
+        let current =
+            stored_package(&snapshot.catalog, &EntryId::Source).map(|(package, _)| package.sha256);
         match replaced.filter(|file| Some(file.sha256) != current) {
             Some(file) => self.mirror.backend().delete(id, &[file.other_path(), file.path]).await,
             None => Ok(()),
@@ -292,9 +316,12 @@ pub(crate) async fn mirror_release(
     let request =
         MirrorModulesRequest::empty(origins.tool(), 1, origins.getter.git.temp_dir.clone());
     let mut writer = ModuleWriter::new(origins, mirror, &request);
-    let (package, expected) = (ModulePackage::Release(addr, version), ExpectedModule::default());
+
+    let package = ModulePackage::Release(addr, version);
+    let expected = ExpectedModule::default();
     if let Some(stored) = Box::pin(writer.add(&package, &expected)).await? {
         writer.request(&stored, None);
     }
+
     writer.flush().await.pop().map_or(Ok(()), Err)
 }

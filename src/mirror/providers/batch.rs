@@ -11,9 +11,11 @@ use crate::hash::Sha256Digest;
 use crate::mirror::catalog::{Checksums, PinnedKey, ProviderPackage, ProviderRelease};
 use crate::mirror::index::entry_files;
 use crate::mirror::policy::apply_rules;
-use crate::mirror::providers::run::ProviderMirror;
-use crate::mirror::trust::check_consistency;
-use crate::mirror::{Catalog, Contents, Entry, EntryId, MirrorPath, Overwrite, Snapshot, today};
+use crate::mirror::trust::{TrustPolicy, check_consistency};
+use crate::mirror::{
+    Catalog, Contents, Entry, EntryId, Mirror, MirrorPath, Overwrite, Snapshot, today,
+};
+use crate::provider::PackageSource;
 use crate::signature::Signer;
 
 const MIN_BATCH_LEN: usize = 16;
@@ -28,14 +30,21 @@ pub(super) type Requests = BTreeMap<EntryId, BTreeSet<String>>;
 /// A verified package that is not in the catalog yet.
 #[derive(Debug)]
 pub(super) struct Addition {
-    pub id: PackageId,
-    pub package: ProviderPackage,
-    pub protocols: Vec<String>,
-    pub checksums: Option<Arc<Checksums>>,
-    pub signer: Option<Signer>,
-    pub key: Option<Arc<PinnedKey>>,
+    pub(crate) id: PackageId,
+    pub(crate) package: ProviderPackage,
+    pub(crate) protocols: Vec<String>,
+    pub(crate) checksums: Option<Arc<Checksums>>,
+    pub(crate) signer: Option<Signer>,
+    pub(crate) key: Option<Arc<PinnedKey>>,
     /// The file, if this run has written it.
-    pub written: Option<MirrorPath>,
+    pub(crate) written: Option<MirrorPath>,
+}
+
+/// The mirror that a batch is written to, and the policies that its packages have to pass.
+pub(super) struct BatchContext<'a> {
+    pub(crate) mirror: &'a Mirror,
+    pub(crate) source: &'a dyn PackageSource,
+    pub(crate) trust: &'a TrustPolicy,
 }
 
 /// The changes of one run to the catalog of one provider.
@@ -47,15 +56,15 @@ pub(super) struct CatalogBatch {
     damaged: Vec<EntryId>,
     overwrite: Overwrite,
     pending: Vec<Addition>,
-    /// At how many pending packages the catalog is written.
+    /// The number of pending packages that triggers a write of the catalog.
     batch_len: usize,
-    /// Whether archives are adopted that the index of another program may list.
+    /// Whether the run adopts stray archives, which another program's index may list.
     has_strays: bool,
     /// The keys that were pinned before the run, or have signed its packages.
     keys: BTreeMap<Sha256Digest, Arc<PinnedKey>>,
     /// Files to delete at the end, unless the catalog has them then.
     obsolete: BTreeSet<MirrorPath>,
-    /// The packages that the catalog did not take.
+    /// The packages that could not be added to the catalog.
     rejected: Vec<(PackageId, Diagnostic)>,
 }
 
@@ -78,7 +87,8 @@ impl Addition {
             packages: [(self.id.platform.clone(), self.package.clone())].into(),
         };
         catalog.merge(Contents::Provider(release), overwrite)?;
-        let name = self.checksums.as_ref().and_then(|it| it.key);
+
+        let name = self.checksums.as_ref().and_then(|checksums| checksums.key);
         catalog.keys.extend(name.zip(self.key.clone()));
         Ok(())
     }
@@ -93,20 +103,23 @@ impl CatalogBatch {
     ) -> Self {
         let catalog = &snapshot.catalog;
         // A replaced release loses the packages that its new SHA256SUMS does not list.
-        let replaceable = requests.keys().filter(|_| overwrite == Overwrite::Replace);
-        let obsolete = paths(catalog, replaceable.filter_map(|id| catalog.get(id)));
-        let (keys, pending, rejected) = (catalog.keys.clone(), Vec::new(), Vec::new());
+        let obsolete = match overwrite {
+            Overwrite::Replace => paths(catalog, requests.keys().filter_map(|id| catalog.get(id))),
+            Overwrite::Refuse => BTreeSet::new(),
+        };
+        let keys = catalog.keys.clone();
+
         Self {
             batch_len: batch_len(catalog),
             snapshot,
             requests,
             damaged,
             overwrite,
-            pending,
+            pending: Vec::new(),
             has_strays: false,
             keys,
             obsolete,
-            rejected,
+            rejected: Vec::new(),
         }
     }
 
@@ -116,14 +129,16 @@ impl CatalogBatch {
     }
 
     /// Adds a package, and writes the catalog if the batch is full.
-    pub(super) async fn push(&mut self, mut new: Addition, context: &ProviderMirror<'_>) {
+    pub(super) async fn push(&mut self, mut new: Addition, context: &BatchContext<'_>) {
         if let Some(key) = &mut new.key {
             *key = Arc::clone(self.keys.entry(key.digest()).or_insert_with(|| Arc::clone(key)));
         }
+
         let mut recent = self.pending.iter().rev().take(MAX_LOOKBACK);
-        if let Some(same) = recent.find(|it| it.checksums == new.checksums) {
+        if let Some(same) = recent.find(|addition| addition.checksums == new.checksums) {
             new.checksums.clone_from(&same.checksums);
         }
+
         self.pending.push(new);
         if self.pending.len() >= self.batch_len
             && !self.has_strays
@@ -134,24 +149,27 @@ impl CatalogBatch {
         }
     }
 
-    /// Writes the rest, and returns the packages that the catalog did not take.
+    /// Writes the pending packages, deletes obsolete files, and returns the rejected packages.
     pub(super) async fn finish(
         &mut self,
-        context: &ProviderMirror<'_>,
+        context: &BatchContext<'_>,
     ) -> Result<Vec<(PackageId, Diagnostic)>, Diagnostic> {
         self.commit(context).await?;
+
         if !self.obsolete.is_empty() {
             let catalog = &self.snapshot.catalog;
             let needed = paths(catalog, catalog.entries());
             let obsolete: Vec<MirrorPath> = self.obsolete.difference(&needed).cloned().collect();
             context.mirror.backend().delete(&catalog.id, &obsolete).await?;
         }
+
         Ok(mem::take(&mut self.rejected))
     }
 
-    async fn commit(&mut self, context: &ProviderMirror<'_>) -> Result<(), Diagnostic> {
-        let ProviderMirror { mirror, trust, source, .. } = context;
+    async fn commit(&mut self, context: &BatchContext<'_>) -> Result<(), Diagnostic> {
+        let BatchContext { mirror, source, trust } = context;
         let Self { snapshot, requests, damaged, overwrite, pending, has_strays, keys, .. } = self;
+
         let change = |catalog: &mut Catalog| {
             // Another writer may have pinned a key since the signers were checked.
             let has_new_key = catalog.keys.keys().any(|name| !keys.contains_key(name));
@@ -163,25 +181,31 @@ impl CatalogBatch {
                 new.apply(catalog, *overwrite)
             };
             let results: Vec<Result<(), Diagnostic>> = pending.iter().map(add).collect();
+
             let repaired = damaged.iter().filter_map(|id| catalog.get(id));
             check_consistency(catalog, repaired, context.trust)?;
+
             record_requests(catalog, requests);
-            // Unlike requested versions, those of stray archives have not passed the rules.
+            // Requested versions were checked against the rules, but stray archives were not.
             if *has_strays {
                 apply_rules(catalog, &source.policy().rules);
             }
+
             Ok(results)
         };
         let results = mirror.update(snapshot, change).await;
+
         // After a failure, the next attempt waits for a whole batch as well.
         self.batch_len = batch_len(&self.snapshot.catalog);
         let results = results.inspect_err(|_| self.batch_len += self.pending.len())?;
+
         for (new, result) in mem::take(&mut self.pending).into_iter().zip(results) {
             if let Err(error) = result {
                 self.obsolete.extend(new.written);
                 self.rejected.push((new.id, error));
             }
         }
+
         Ok(())
     }
 }

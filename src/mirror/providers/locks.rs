@@ -9,11 +9,11 @@ use crate::version::Version;
 
 /// The hashes in lock files, by version. A package has to match each of these lists.
 #[derive(Debug, Default)]
-pub(super) struct LockedVersions<'a>(
+pub(super) struct LockedHashes<'a>(
     BTreeMap<(&'a ProviderAddr, &'a Version), Vec<&'a [PackageHash]>>,
 );
 
-impl<'a> LockedVersions<'a> {
+impl<'a> LockedHashes<'a> {
     pub(super) fn new(requirements: &'a [ProviderRequirement]) -> Self {
         let mut locked = BTreeMap::<_, Vec<_>>::new();
         for ProviderRequirement { addr, choice, locked: hashes, .. } in requirements {
@@ -23,6 +23,7 @@ impl<'a> LockedVersions<'a> {
                 locked.entry((addr, version)).or_default().push(hashes.as_slice());
             }
         }
+
         Self(locked)
     }
 

@@ -24,11 +24,11 @@ use crate::provider::{
 use crate::report::{Action, PackageOutcome, Stage};
 use crate::signature::{GpgEnforcement, Signer, SigningKey, Verdict, verify_detached};
 
-/// The outcome for a package, and what its catalog has to learn.
+/// The outcome for a package, and the addition to its catalog, if any.
 type Mirrored = (PackageOutcome, Option<Addition>);
 
 impl Run<'_> {
-    /// Makes the mirror have the package that `meta` describes.
+    /// Adds the package that `meta` describes to the mirror, unless it is already stored.
     pub(super) async fn mirror_package(
         &self,
         job: &Job,
@@ -36,14 +36,16 @@ impl Run<'_> {
         slot: &WorkerSlot,
     ) -> Result<Mirrored, Diagnostic> {
         let ProviderMirror { mirror, fetcher, .. } = self.context;
-        let signer = meta.shasums().and_then(|it| it.verified.signer());
+        let signer = meta.shasums().and_then(|sums| sums.verified.signer());
         job.provider.trust.check_signer(&job.id.addr, signer)?;
         if !matches!(meta.location, PackageLocation::Url(_)) {
             job.provider.trust.check_first_key(&job.provider.catalog, signer)?;
         }
+
         let staging = mirror.backend().staging_path(&provider_archive(&job.id));
         // Waits while another process downloads the package, which may then be there.
         let partial = claim_download_file(meta, &staging, fetcher.reporter).await?;
+
         let mirrored = if let Some(stored) = self.verify_stored(job, meta).await.transpose() {
             partial.discard();
             let is_known = job.state == FileState::Cataloged;
@@ -54,15 +56,17 @@ impl Run<'_> {
             let download = fetcher.fetch(meta, &staging, partial, slot, unpack_mode);
             finished(self.store(job, meta, download.await?).await?, Action::Mirrored)
         };
+
         // Another mirror cannot confirm a key.
         if let (Some(signer), PackageLocation::Url(_)) = (signer, &meta.location) {
             self.signers.lock().add(&job.id.addr, [signer.fingerprint.clone()], &today());
         }
+
         Ok(mirrored)
     }
 
-    /// Keeps what the mirror has of a package whose source fails with `error`, or else fails. A
-    /// mirror also keeps what its registry has withdrawn.
+    /// Handles a package whose source has failed with `error`. Keeps the mirror's copy if there is a
+    /// usable one, even if the registry has withdrawn the package. Otherwise skips it or fails.
     pub(super) async fn without_source(
         &self,
         job: &Job,
@@ -72,16 +76,19 @@ impl Run<'_> {
         if may_keep && self.is_intact(job).await {
             return Ok((self.kept(&job.provider, job.id.clone()), None));
         }
+
         if may_keep && let Some(addition) = self.adopt_unverified(job).await? {
             tracing::warn!(
                 "some archives in the mirror could not be compared with their registry; they stay listed as `unauthenticated`"
             );
             return Ok(finished(addition, Action::Kept));
         }
+
         let skips = self.context.options.missing_platform == MissingPlatformPolicy::Skip;
         if skips && error.is_missing_platform() {
             return Ok((PackageOutcome::new(job.id.clone(), Action::Skipped, None, None), None));
         }
+
         Err(error.into())
     }
 
@@ -95,10 +102,11 @@ impl Run<'_> {
         if self.context.options.check == PresentCheck::Size {
             return true;
         }
+
         let trust = self.context.trust.with_pinned_keys(&provider.catalog);
         let file = package_file(id, package.sha256, package.size);
         verify_release(&provider.catalog, release, &trust).is_ok()
-            && self.context.mirror.digest(&file).await.is_ok_and(|it| it == package.sha256)
+            && self.context.mirror.digest(&file).await.is_ok_and(|digest| digest == package.sha256)
     }
 
     /// Verifies the archive that the mirror has; `None` if the package has to be downloaded.
@@ -114,6 +122,7 @@ impl Run<'_> {
         if fetched.digest != announced {
             return Ok(None);
         }
+
         let package = authenticate(fetched, meta.expectation())?;
         self.context.fetcher.enforce_signature_policy(&package)?;
         self.inspect(job, meta, package).await.map(Some)
@@ -127,11 +136,13 @@ impl Run<'_> {
         if !is_allowed {
             return Ok(None);
         }
+
         // Backends that have stray archives find them by their paths.
         let unknown = Sha256Digest::compute(b"");
         let Some((fetched, _copy)) = self.read_stored(&job.id, unknown).await? else {
             return Ok(None);
         };
+
         let meta = PackageMeta {
             id: job.id.clone(),
             location: PackageLocation::Archive(fetched.path.clone()),
@@ -153,6 +164,7 @@ impl Run<'_> {
         let Some(size) = backend.size(&package_file(id, expected, 0)).await? else {
             return Ok(None);
         };
+
         let copy = backend.fetch(&package_file(id, expected, size)).await?;
         let (digest, copy) = run_cpu_bound(move || (sha256_file(&copy), copy)).await;
         let path = copy.to_path_buf();
@@ -167,6 +179,7 @@ impl Run<'_> {
     ) -> Result<Addition, Diagnostic> {
         let ProviderMirror { mirror, fetcher, options, .. } = self.context;
         fetcher.reporter.on_stage(&job.id, Stage::Verifying);
+
         let file = package_file(&job.id, package.digest(), package.size());
         let addition = match self.inspect(job, meta, package).await {
             Ok(addition) => addition,
@@ -176,6 +189,7 @@ impl Run<'_> {
                 return Err(error);
             }
         };
+
         // The package agrees with the catalog, so a file with other bytes is damaged.
         let is_repair = find_package(&job.provider.catalog, &job.id).is_some();
         let overwrite = if is_repair { Overwrite::Replace } else { options.overwrite };
@@ -183,6 +197,7 @@ impl Run<'_> {
             FileState::Stray => error.hint_first("`--replace` overwrites it with that package"),
             FileState::Missing | FileState::Cataloged => error,
         })?;
+
         Ok(Addition { written: Some(file.path), ..addition })
     }
 
@@ -194,7 +209,10 @@ impl Run<'_> {
         package: VerifiedPackage,
     ) -> Result<Addition, Diagnostic> {
         let ProviderMirror { source, options, .. } = self.context;
-        let (digest, size, verdict) = (package.digest(), package.size(), package.verdict().clone());
+        let digest = package.digest();
+        let size = package.size();
+        let verdict = package.verdict().clone();
+
         let reported = self.reported_h1(meta);
         let (h1, h1_directory) = if let Some(h1) = reported {
             (h1.clone(), h1.clone())
@@ -202,9 +220,11 @@ impl Run<'_> {
             let contents = run_cpu_bound(move || package.content_hashes_or_inspect()).await?;
             (contents.h1_zip, contents.h1_directory)
         };
+
         let hashes = [PackageHash::zh(digest), h1.clone(), h1_directory];
         self.locked.compare(&job.id, &hashes, options.tool);
         source.policy().check_package(meta, &hashes)?;
+
         let mut addition = addition(meta, digest, size, h1, verdict);
         addition.package.h1_reported = reported.is_some();
         addition.check(&job.provider.catalog, options.overwrite)?;
@@ -213,7 +233,11 @@ impl Run<'_> {
 
     /// The `h1:` that `tofu` would take from the registry, so that the package need not be unpacked.
     fn reported_h1<'m>(&self, meta: &'m PackageMeta) -> Option<&'m PackageHash> {
-        meta.reported_h1().filter(|_| self.context.fetcher.enforcement == GpgEnforcement::Lenient)
+        if self.context.fetcher.enforcement == GpgEnforcement::Lenient {
+            meta.reported_h1()
+        } else {
+            None
+        }
     }
 }
 
@@ -229,16 +253,19 @@ pub(crate) fn preview_package(
         return Err(TrustError::Unsigned.into());
     };
     trust.for_adding_to(catalog).check_signer(&meta.id.addr, expected.shasums.signer())?;
+
     let sha256 = expected.announced;
     let addition = addition(meta, sha256, 0, PackageHash::zh(sha256), expected.verdict()?);
     addition.check(catalog, Overwrite::Refuse)?;
+
     let mut preview = Catalog::new(catalog.id.clone());
     addition.apply(&mut preview, Overwrite::Refuse)?;
     Ok(preview)
 }
 
 fn finished(addition: Addition, action: Action) -> Mirrored {
-    let (verdict, size) = (Some(addition.package.verdict.clone()), Some(addition.package.size));
+    let verdict = Some(addition.package.verdict.clone());
+    let size = Some(addition.package.size);
     (PackageOutcome::new(addition.id.clone(), action, verdict, size), Some(addition))
 }
 
@@ -267,14 +294,16 @@ fn addition(
         id.archive_name()
     };
     let package = ProviderPackage { filename, sha256, size, h1, h1_reported: false, verdict };
-    let signer = meta.shasums().and_then(|it| it.verified.signer());
+
+    let signer = meta.shasums().and_then(|sums| sums.verified.signer());
     let key = meta.shasums().zip(signer).and_then(|(sums, signer)| pinned_key(sums, signer));
     let checksums = meta.shasums().map(|sums| Checksums {
         document: sums.verified.document().to_vec(),
         signature: sums.signature.clone(),
         key: key.as_ref().map(PinnedKey::digest),
-        signed_at: signer.and_then(|it| Timestamp::try_from(it.signed_at).ok()),
+        signed_at: signer.and_then(|signer| Timestamp::try_from(signer.signed_at).ok()),
     });
+
     Addition {
         id,
         package,
@@ -286,16 +315,18 @@ fn addition(
     }
 }
 
-/// Of the keys that a registry lists, the one that made the signature. A key may be listed twice,
+/// Finds the key that made the signature among the registry's keys. A key may be listed twice,
 /// before and after it was renewed.
 fn pinned_key(sums: &ReleaseChecksums, signer: &Signer) -> Option<PinnedKey> {
     let has_signed = |key: &&SigningKey| {
-        let (document, now) = (sums.verified.document(), SystemTime::now());
+        let document = sums.verified.document();
+        let now = SystemTime::now();
         let found = verify_detached(document, &sums.signature, slice::from_ref(*key), now);
-        found.is_ok_and(|it| {
-            it.fingerprint == signer.fingerprint && it.expires_at == signer.expires_at
+        found.is_ok_and(|found| {
+            found.fingerprint == signer.fingerprint && found.expires_at == signer.expires_at
         })
     };
+
     let (last, others) = sums.signing_keys.split_last()?;
     let key = others.iter().find(has_signed).unwrap_or(last);
     Some(PinnedKey {

@@ -23,13 +23,13 @@ use crate::version::{Prereleases, VersionConstraints};
 /// The requirements for addresses on the command line, or in the project file `by`.
 pub(crate) fn requirements_from_requests(
     requests: Vec<ProviderRequest>,
-    options: VersionLimit,
+    limit: VersionLimit,
     by: Option<&Path>,
 ) -> Vec<ProviderRequirement> {
     let requirement = |request: ProviderRequest| ProviderRequirement {
         addr: request.addr,
         constraints: request.constraints,
-        choice: options.choice(),
+        choice: limit.choice(),
         previous: None,
         locked: Vec::new(),
         by: by.map(display_path_in_repository),
@@ -42,38 +42,43 @@ pub(crate) fn requirements_from_requests(
 /// constraints and no option asks for more. Other problems are added to `failures`.
 pub(crate) fn requirements_from_root(
     root: &RootModule,
-    options: VersionLimit,
+    limit: VersionLimit,
     failures: &mut Vec<Diagnostic>,
 ) -> Result<Vec<ProviderRequirement>, Diagnostic> {
     let mut required = root_requirements(root, Warnings::Show)?;
     failures.extend(required.missing_module_error(root));
     failures.append(&mut required.failures);
-    requirements_from_required(required, root, options)
+
+    requirements_from_required(required, root, limit)
 }
 
 /// Like [`requirements_from_root`], for requirements that are already known.
 pub(crate) fn requirements_from_required(
     required: RootRequirements,
     root: &RootModule,
-    options: VersionLimit,
+    limit: VersionLimit,
 ) -> Result<Vec<ProviderRequirement>, Diagnostic> {
     let locks = read_locks(root)?;
     let locks = adopt_terraform_locks(locks, root.tool, Warnings::Show);
-    let (mut requirements, by) = (Vec::new(), Some(display_path_in_repository(&root.dir)));
+
+    let by = Some(display_path_in_repository(&root.dir));
+    let mut requirements = Vec::new();
     for (addr, constraints) in required.requirements {
-        let lock = locks.providers.get(&addr).filter(|_| root.is_first_party);
+        let lock = if root.is_first_party { locks.providers.get(&addr) } else { None };
         let previous = lock.map(|lock| lock.version.clone());
+
         let fits = |lock: &&Arc<ProviderLock>| {
-            options == VersionLimit::Default
+            limit == VersionLimit::Default
                 && constraints.allows(&lock.version, Prereleases::ExactOnly)
         };
         let locked = lock.map(|lock| lock.hashes.clone()).unwrap_or_default();
         let choice = match lock.filter(fits) {
             Some(lock) => VersionChoice::Exactly(lock.version.clone()),
-            None => options.choice(),
+            None => limit.choice(),
         };
-        let is_of_others = required.third_party_hosts.contains(addr.hostname());
-        let host_by = if is_of_others { SpecifiedBy::ThirdParty } else { SpecifiedBy::User };
+
+        let is_third_party = required.third_party_hosts.contains(addr.hostname());
+        let host_by = if is_third_party { SpecifiedBy::ThirdParty } else { SpecifiedBy::User };
         requirements.push(ProviderRequirement {
             addr,
             constraints,
@@ -84,15 +89,16 @@ pub(crate) fn requirements_from_required(
             host_by,
         });
     }
+
     Ok(requirements)
 }
 
-/// Which providers are meant by locks for the tools' own registries.
+/// How to read lock entries whose host is one of the two default registries.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum LockedHosts {
-    /// The locked ones.
+    /// Use the host in the lock file.
     AsLocked,
-    /// Those with the same name on the tool's registry, because the lock file is also used with the
+    /// Use the default registry of the current tool, because the lock file is also used with the
     /// other tool.
     ToolDefault,
 }
@@ -107,6 +113,7 @@ pub(crate) fn requirements_from_lock_file(
     if !path.exists() {
         return Err(no_lock_file(path));
     }
+
     let locks = read_lock_file(path, None, tool)?;
     let requirement = |(locked, lock): (&ProviderAddr, &Arc<ProviderLock>)| {
         let addr = match hosts {
@@ -114,6 +121,7 @@ pub(crate) fn requirements_from_lock_file(
             LockedHosts::ToolDefault => locked.with_default_registry(tool),
         };
         let addr = addr.unwrap_or_else(|| locked.clone());
+
         ProviderRequirement {
             constraints: VersionConstraints::default(),
             choice: VersionChoice::Exactly(lock.version.clone()),
@@ -125,6 +133,7 @@ pub(crate) fn requirements_from_lock_file(
             addr,
         }
     };
+
     Ok(locks.providers.iter().map(requirement).collect())
 }
 
@@ -143,12 +152,14 @@ pub(crate) async fn requirements_without_catalog(
             .error(format!("`{location}` is not a mirror: it contains no providers, modules or repositories"))
             .hint("check the location; for a bucket or registry that another program has filled, name the providers"));
     }
+
     let mut versions = BTreeSet::new();
-    for of_provider in packages.chunk_by(|a, b| a.addr == b.addr) {
-        let catalog = source.read(&CatalogId::Provider(of_provider[0].addr.clone())).await?.catalog;
-        let unknown = of_provider.iter().filter(|id| find_package(&catalog, id).is_none());
+    for ids in packages.chunk_by(|a, b| a.addr == b.addr) {
+        let catalog = source.read(&CatalogId::Provider(ids[0].addr.clone())).await?.catalog;
+        let unknown = ids.iter().filter(|id| find_package(&catalog, id).is_none());
         versions.extend(unknown.map(|id| (id.addr.clone(), id.version.clone())));
     }
+
     let requirement = |(addr, version)| ProviderRequirement {
         addr,
         constraints: VersionConstraints::default(),
@@ -163,18 +174,25 @@ pub(crate) async fn requirements_without_catalog(
 
 /// The packages of a filesystem mirror, grouped by provider. Blocks.
 fn packages_in(root: &Path) -> Result<Vec<PackageId>, Diagnostic> {
-    let (mut packages, mut entries) = (Vec::new(), walk(root, WalkLimits::default()));
+    let mut packages = Vec::new();
+    let mut entries = walk(root, WalkLimits::default());
+
     while let Some(entry) = entries.next() {
         let entry = entry?;
         let parts = entry.path().strip_prefix(root).unwrap_or(root).iter();
         let parts: Vec<&str> = parts.map(|part| part.to_str().unwrap_or_default()).collect();
         let [host, namespace, ty] = parts[..] else { continue };
         entries.exclude(&entry);
+
         let Ok(addr) = ProviderAddr::from_parts(host, namespace, ty) else { continue };
         for found in find_packages(root, &addr)? {
-            let (addr, version, platform) = (addr.clone(), found.version, found.platform);
-            packages.push(PackageId { addr, version, platform });
+            packages.push(PackageId {
+                addr: addr.clone(),
+                version: found.version,
+                platform: found.platform,
+            });
         }
     }
+
     Ok(packages)
 }

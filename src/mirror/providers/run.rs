@@ -16,9 +16,9 @@ use crate::hash::PackageHash;
 use crate::mirror::layout::provider_archive;
 use crate::mirror::policy::{check_denied, warn_about_typos};
 use crate::mirror::providers::batch::{
-    Addition, CatalogBatch, Requests, find_package, record_requests,
+    Addition, BatchContext, CatalogBatch, Requests, find_package, record_requests,
 };
-use crate::mirror::providers::locks::LockedVersions;
+use crate::mirror::providers::locks::LockedHashes;
 use crate::mirror::trust::{NewKeyPolicy, TrustPolicy, check_consistency};
 use crate::mirror::{
     Catalog, CatalogId, Contents, Entry, EntryId, IndexCheck, Mirror, MirrorPath, MirrorPlan,
@@ -48,17 +48,17 @@ pub(crate) enum PresentCheck {
 /// How to mirror providers.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct ProviderOptions {
-    pub check: PresentCheck,
+    pub(crate) check: PresentCheck,
     /// Whether a release that its publisher has replaced is accepted.
-    pub overwrite: Overwrite,
-    pub missing_platform: MissingPlatformPolicy,
-    pub mode: WriteMode,
+    pub(crate) overwrite: Overwrite,
+    pub(crate) missing_platform: MissingPlatformPolicy,
+    pub(crate) mode: WriteMode,
     /// Whether to find out who signs the providers that the user's list of keys lacks.
-    pub collects_keys: bool,
+    pub(crate) collects_keys: bool,
     /// How many packages are processed at once.
-    pub jobs: usize,
+    pub(crate) jobs: usize,
     /// The tool that warnings mention.
-    pub tool: Tool,
+    pub(crate) tool: Tool,
 }
 
 impl Default for ProviderOptions {
@@ -77,38 +77,38 @@ impl Default for ProviderOptions {
 
 /// Mirrors provider packages from one source into one mirror.
 pub(crate) struct ProviderMirror<'a> {
-    pub mirror: &'a Mirror,
-    pub source: &'a dyn PackageSource,
-    pub fetcher: &'a ProviderFetcher<'a>,
-    pub trust: &'a TrustPolicy,
-    pub options: ProviderOptions,
+    pub(crate) mirror: &'a Mirror,
+    pub(crate) source: &'a dyn PackageSource,
+    pub(crate) fetcher: &'a ProviderFetcher<'a>,
+    pub(crate) trust: &'a TrustPolicy,
+    pub(crate) options: ProviderOptions,
 }
 
 /// The state that the packages of a run share.
 pub(super) struct Run<'a> {
-    pub context: &'a ProviderMirror<'a>,
-    pub locked: LockedVersions<'a>,
+    pub(crate) context: &'a ProviderMirror<'a>,
+    pub(crate) locked: LockedHashes<'a>,
     /// The keys with which registries have signed the packages that were accepted.
-    pub signers: Mutex<KnownSigners>,
+    pub(crate) signers: Mutex<KnownSigners>,
     summary: Mutex<Summary>,
 }
 
-/// A provider that has packages to look at. Dropped after the last one.
+/// The state that the jobs of one provider share. It is dropped after the last job.
 pub(super) struct Provider {
-    /// As it was before the run.
-    pub catalog: Arc<Catalog>,
-    pub trust: TrustPolicy,
+    /// The catalog as it was before the run.
+    pub(crate) catalog: Arc<Catalog>,
+    pub(crate) trust: TrustPolicy,
     batch: tokio::sync::Mutex<CatalogBatch>,
     open_jobs: AtomicUsize,
 }
 
-/// A package about which the source has to be asked.
+/// A package whose metadata has to be requested from the source.
 pub(super) struct Job {
-    pub provider: Arc<Provider>,
-    pub id: PackageId,
-    pub state: FileState,
-    /// Otherwise the archive was found in the mirror, and only a contradiction is reported.
-    pub is_requested: bool,
+    pub(crate) provider: Arc<Provider>,
+    pub(crate) id: PackageId,
+    pub(crate) state: FileState,
+    /// `false` for a stray archive that nobody requested. It is reported only if it is refused.
+    pub(crate) is_requested: bool,
 }
 
 /// What the mirror has of a package.
@@ -118,7 +118,7 @@ pub(super) enum FileState {
     Missing,
     /// A file with the size in the catalog.
     Cataloged,
-    /// A file that the catalog lacks: of a killed run, or of `terraform providers mirror`.
+    /// A file that the catalog lacks, left by a killed run or by `terraform providers mirror`.
     Stray,
 }
 
@@ -133,9 +133,11 @@ impl ProviderMirror<'_> {
     ) -> (Summary, KnownSigners) {
         let jobs = self.options.jobs;
         let mut resolution = resolve(self.source, requirements, platforms, prereleases, jobs).await;
+
         let rules = &self.source.policy().rules;
         let warned = warn_about_typos(self.mirror, rules, &resolution.offered).await;
         resolution.failures.extend(warned.err());
+
         Run::new(self, requirements).run(resolution).await
     }
 
@@ -143,12 +145,20 @@ impl ProviderMirror<'_> {
     pub(crate) async fn mirror_packages(&self, packages: BTreeSet<PackageId>) -> Summary {
         Run::new(self, &[]).run(Resolution { packages, ..Resolution::default() }).await.0
     }
+
+    fn batch_context(&self) -> BatchContext<'_> {
+        BatchContext { mirror: self.mirror, source: self.source, trust: self.trust }
+    }
 }
 
 impl<'a> Run<'a> {
     fn new(context: &'a ProviderMirror<'a>, requirements: &'a [ProviderRequirement]) -> Self {
-        let (signers, summary) = Default::default();
-        Self { context, locked: LockedVersions::new(requirements), signers, summary }
+        Self {
+            context,
+            locked: LockedHashes::new(requirements),
+            signers: Mutex::default(),
+            summary: Mutex::default(),
+        }
     }
 
     async fn run(self, mut resolution: Resolution) -> (Summary, KnownSigners) {
@@ -157,6 +167,7 @@ impl<'a> Run<'a> {
         if mode == WriteMode::Write {
             self.context.fetcher.reporter.on_plan(resolution.packages.len());
         }
+
         let unlisted = std::mem::take(&mut resolution.unlisted);
         let providers = stream::iter(group_by_provider(resolution));
         let planned = providers.map(|(addr, (ids, requests))| {
@@ -164,15 +175,18 @@ impl<'a> Run<'a> {
             self.plan_or_fail(addr, ids, requests).instrument(span)
         });
         let jobs: Vec<Job> = planned.buffered(limit).concat().await;
+
         match mode {
             WriteMode::Write => self.run_jobs(jobs).await,
             WriteMode::DryRun => self.preview_jobs(jobs, &unlisted).await,
         }
+
         let mut summary = self.summary.into_inner();
         // A package that the catalog rejected has two outcomes, and the failure is the later one.
         summary.packages.reverse();
         summary.sort();
         summary.packages.dedup_by(|a, b| a.id == b.id);
+
         (summary, self.signers.into_inner())
     }
 
@@ -200,6 +214,7 @@ impl<'a> Run<'a> {
         let mut snapshot = mirror.read(&CatalogId::Provider(addr.clone())).await?;
         self.remove_denied(&snapshot.catalog, &mut requests);
         ids.retain(|id| requests.contains_key(&EntryId::Provider(id.version.clone())));
+
         let (plan, damaged) = self.observe(addr, &mut snapshot, &requests).await?;
         let needs_update = !damaged.is_empty() || !are_recorded(&snapshot.catalog, &requests);
         let provider = Arc::new(Provider {
@@ -208,15 +223,18 @@ impl<'a> Run<'a> {
             batch: CatalogBatch::new(snapshot, requests, damaged, options.overwrite).into(),
             open_jobs: AtomicUsize::new(0),
         });
+
         let jobs = self.jobs(&provider, addr, ids, &plan);
         provider.open_jobs.store(jobs.len(), Ordering::Relaxed);
         if jobs.iter().any(|job| job.state == FileState::Stray) {
             provider.batch.lock().await.expect_strays();
         }
+
         // A mirror that needs no changes may be read-only.
         if jobs.is_empty() && needs_update && options.mode == WriteMode::Write {
             self.finish_provider(&provider).await;
         }
+
         Ok(jobs)
     }
 
@@ -230,9 +248,10 @@ impl<'a> Run<'a> {
         });
     }
 
-    /// Lists requested versions again that were pruned, finishes what a killed run has left
-    /// unpublished, and returns what is still wrong. Publishes nothing if entries contradict their
-    /// signatures, and returns these, too: the index files may have the only intact copy.
+    /// Restores requested versions that were pruned, and publishes the changes of a killed run.
+    ///
+    /// Returns the remaining plan, and the entries that contradict their signatures. If there are such
+    /// entries, nothing is published, because the index files may have the only intact copy.
     async fn observe(
         &self,
         addr: &ProviderAddr,
@@ -241,7 +260,8 @@ impl<'a> Run<'a> {
     ) -> Result<(MirrorPlan, Vec<EntryId>), Diagnostic> {
         let ProviderMirror { mirror, options, trust, .. } = self.context;
         let may_write = options.mode == WriteMode::Write && snapshot.revision.is_some();
-        let is_pruned = |id| snapshot.catalog.get(id).is_some_and(|it| it.status.is_pruned());
+
+        let is_pruned = |id| snapshot.catalog.get(id).is_some_and(|entry| entry.status.is_pruned());
         if may_write && requests.keys().any(is_pruned) {
             let request = |catalog: &mut Catalog| {
                 record_requests(catalog, requests);
@@ -249,24 +269,29 @@ impl<'a> Run<'a> {
             };
             mirror.update(snapshot, request).await?;
         }
+
         let compared = match options.check {
             PresentCheck::Size => BTreeSet::new(),
             PresentCheck::Bytes => requests.keys().cloned().collect(),
         };
         let check = IndexCheck::Entries(compared.clone());
         let plan = mirror.backend().plan(&snapshot.catalog, &check).await?;
+
         // The index of another program may list stray archives, so it stays until they are adopted.
         let has_strays = plan.strays.iter().any(|path| archive_at(addr, path).is_some());
         if !may_write || plan.is_published() || (has_strays && compared.is_empty()) {
             return Ok((plan, Vec::new()));
         }
-        let (catalog, trust) =
-            (Arc::clone(&snapshot.catalog), trust.with_pinned_keys(&snapshot.catalog));
+
+        let catalog = Arc::clone(&snapshot.catalog);
+        let trust = trust.with_pinned_keys(&snapshot.catalog);
         let damaged: Vec<_> = run_blocking(move || {
-            let is_damaged = |it: &&Entry| check_consistency(&catalog, [*it], &trust).is_err();
+            let is_damaged =
+                |entry: &&Entry| check_consistency(&catalog, [*entry], &trust).is_err();
             catalog.entries().filter(is_damaged).map(Entry::id).collect()
         })
         .await;
+
         let plan =
             if damaged.is_empty() { mirror.publish(snapshot, compared).await? } else { plan };
         Ok((plan, damaged))
@@ -283,12 +308,14 @@ impl<'a> Run<'a> {
         let broken: BTreeSet<PackageId> = broken.filter_map(PackageFile::package_id).collect();
         let mut strays: BTreeSet<PackageId> =
             plan.strays.iter().filter_map(|path| archive_at(addr, path)).collect();
+
         let job = |id, state, is_requested| Job {
             provider: Arc::clone(provider),
             id,
             state,
             is_requested,
         };
+
         let mut jobs = Vec::new();
         for id in ids {
             if strays.remove(&id) {
@@ -302,7 +329,7 @@ impl<'a> Run<'a> {
             }
         }
 
-        // A server is about to delete these.
+        // Skip the archives of evicted versions, because a server is about to delete them.
         strays.retain(|id| {
             provider.catalog.evicted(&EntryId::Provider(id.version.clone())).is_none()
         });
@@ -310,6 +337,7 @@ impl<'a> Run<'a> {
         let policy = self.context.source.policy();
         let denied = strays.iter().map(|id| policy.rules.check_provider(addr, &id.version));
         policy.record_denied(denied.filter_map(Result::err));
+
         jobs.extend(strays.into_iter().map(|id| job(id, FileState::Stray, false)));
         jobs
     }
@@ -336,13 +364,18 @@ impl<'a> Run<'a> {
     /// Whether the catalog's verdict and signer for a package meet the rules of this run.
     pub(super) fn is_acceptable(&self, provider: &Provider, id: &PackageId) -> bool {
         let Some((release, package)) = find_package(&provider.catalog, id) else { return false };
-        let key = release.checksums.as_ref().and_then(|it| provider.catalog.keys.get(&it.key?));
+
+        let key = release
+            .checksums
+            .as_ref()
+            .and_then(|checksums| provider.catalog.keys.get(&checksums.key?));
         let TrustPolicy { named, enforcement, .. } = self.context.trust;
         let is_trusted = if let Some(key) = key {
             provider.trust.check_key(&id.addr, &key.fingerprint).is_ok()
         } else {
             named.fingerprints(&id.addr).is_empty() && !enforcement.applies_to(id.addr.hostname())
         };
+
         is_trusted && self.context.fetcher.accepts(&package.verdict)
     }
 
@@ -353,7 +386,9 @@ impl<'a> Run<'a> {
             let hashes = [PackageHash::zh(package.sha256), package.h1.clone()];
             self.locked.compare(&id, &hashes, self.context.options.tool);
         }
-        let (verdict, size) = package.map(|it| (it.verdict.clone(), it.size)).unzip();
+
+        let (verdict, size) =
+            package.map(|package| (package.verdict.clone(), package.size)).unzip();
         PackageOutcome::new(id, Action::Kept, verdict, size)
     }
 
@@ -371,10 +406,12 @@ impl<'a> Run<'a> {
                 }
             }
         };
+
         let work = |(job, meta): (Job, Box<_>), slot| async move {
             let result = self.mirror_package(&job, &meta, &slot).await;
             self.finish_job(job, result).await;
         };
+
         let span = |job: &Job| package_span(&job.id);
         run_largest_first(jobs, self.context.options.jobs, span, prepare, work).await;
     }
@@ -387,14 +424,17 @@ impl<'a> Run<'a> {
         let Job { provider, id, is_requested, .. } = job;
         let (outcome, addition) =
             result.unwrap_or_else(|error| (PackageOutcome::failed("mirror", id, error), None));
+
         if is_requested || outcome.is_refused {
             self.report(outcome);
         } else if let Some(error) = &outcome.error {
             let reason = crate::diagnostic::with_causes(error);
             tracing::warn!("an archive in the mirror is not listed: {reason}");
         }
+
         if let Some(addition) = addition {
-            Box::pin(provider.batch.lock().await.push(addition, self.context)).await;
+            let context = self.context.batch_context();
+            Box::pin(provider.batch.lock().await.push(addition, &context)).await;
         }
         if provider.open_jobs.fetch_sub(1, Ordering::Relaxed) == 1 {
             Box::pin(self.finish_provider(&provider)).await;
@@ -402,7 +442,9 @@ impl<'a> Run<'a> {
     }
 
     async fn finish_provider(&self, provider: &Provider) {
-        let finished = provider.batch.lock().await.finish(self.context).await;
+        let context = self.context.batch_context();
+        let finished = provider.batch.lock().await.finish(&context).await;
+
         match finished {
             Ok(rejected) => {
                 for (id, error) in rejected {
@@ -420,6 +462,7 @@ impl<'a> Run<'a> {
     async fn preview_jobs(&self, jobs: Vec<Job>, unlisted: &BTreeSet<PackageId>) {
         let requested = jobs.into_iter().filter(|job| job.is_requested);
         let sizes_left = &AtomicUsize::new(MAX_SIZE_REQUESTS);
+
         let preview = |job: Job| async move {
             let outcome = if job.state == FileState::Stray || self.is_intact(&job).await {
                 self.kept(&job.provider, job.id)
@@ -433,6 +476,7 @@ impl<'a> Run<'a> {
             };
             self.report(outcome);
         };
+
         stream::iter(requested).for_each_concurrent(self.context.options.jobs, preview).await;
     }
 
@@ -451,6 +495,7 @@ impl<'a> Run<'a> {
         if self.context.options.missing_platform == MissingPlatformPolicy::Skip {
             return PackageOutcome::new(id, Action::Skipped, None, None);
         }
+
         let PackageId { addr, version, platform } = &id;
         let message = format!("`{addr}` {version} is not available for `{platform}`");
         let hint = hint!("run ", ["versions", addr], " to list the available versions")
@@ -477,6 +522,7 @@ pub(crate) async fn mirrored_platforms(mirror: &Mirror) -> Result<BTreeSet<Platf
             }
         }
     }
+
     Ok(platforms)
 }
 
@@ -487,6 +533,7 @@ fn group_by_provider(resolution: Resolution) -> BTreeMap<ProviderAddr, (Vec<Pack
         requests.entry(EntryId::Provider(id.version.clone())).or_default();
         ids.push(id);
     }
+
     for (name, needed) in resolution.by {
         for (addr, versions) in needed {
             let Some((_, requests)) = providers.get_mut(&addr) else { continue };
@@ -495,6 +542,7 @@ fn group_by_provider(resolution: Resolution) -> BTreeMap<ProviderAddr, (Vec<Pack
             }
         }
     }
+
     providers
 }
 

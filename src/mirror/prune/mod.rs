@@ -29,17 +29,17 @@ use crate::report::{Action, pluralize};
 
 pub(crate) struct PruneRequest<'a> {
     /// `None` for the configured mirror.
-    pub mirror: Option<&'a str>,
+    pub(crate) mirror: Option<&'a str>,
     /// What to keep besides what the project file needs.
-    pub keep: Targets<'a>,
+    pub(crate) keep: Targets<'a>,
     /// How long an entry stays after its last request.
-    pub unused_for: Duration,
+    pub(crate) unused_for: Duration,
     /// How long the files of a pruned entry stay.
-    pub grace: Duration,
+    pub(crate) grace: Duration,
     /// Whether the mirror may become empty.
-    pub allow_empty: bool,
-    pub mode: UpdateMode,
-    pub confirmation: Confirmation<'a>,
+    pub(crate) allow_empty: bool,
+    pub(crate) mode: UpdateMode,
+    pub(crate) confirmation: Confirmation<'a>,
 }
 
 /// How the user agrees to a removal. A preview needs no confirmation.
@@ -56,22 +56,22 @@ pub(crate) enum Confirmation<'a> {
 #[derive(Debug, Default, Serialize)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
 pub(crate) struct PruneReport {
-    pub dry_run: bool,
+    pub(crate) dry_run: bool,
     /// The entries that clients lose, and those pruned earlier whose files are deleted. Each has its
     /// status from before the run.
     #[serde(flatten)]
-    pub listing: Listing,
+    pub(crate) listing: Listing,
     /// Whether no listed entry remains.
-    pub empties_mirror: bool,
+    pub(crate) empties_mirror: bool,
     /// Whether the previewed command would fail for lack of `--allow-empty`.
     #[serde(skip)]
-    pub needs_allow_empty: bool,
-    /// Whether the user has seen the entries in a question.
+    pub(crate) needs_allow_empty: bool,
+    /// Whether the confirmation prompt has already shown the entries.
     #[serde(skip)]
-    pub was_shown: bool,
+    pub(crate) was_shown: bool,
     /// The error of `--check`.
     #[serde(skip)]
-    pub difference: Option<Diagnostic>,
+    pub(crate) difference: Option<Diagnostic>,
 }
 
 #[derive(Default)]
@@ -93,7 +93,7 @@ pub(crate) async fn prune(
     let access = if is_applied { MirrorAccess::Write } else { MirrorAccess::Read };
     let location = context.required_mirror(request.mirror, access, "--mirror")?;
 
-    // Also if there is nothing to remove, so that a scheduled job fails on its first day.
+    // Fail even if there is nothing to remove, so that a scheduled job fails on its first day.
     if is_applied && matches!(request.confirmation, Confirmation::Unavailable) {
         return Err(ExitCode::Usage
             .error("`--yes` is required without a terminal")
@@ -128,12 +128,15 @@ async fn preview(
     let needs_allow_empty = report.empties_mirror && !request.allow_empty;
 
     let count = report.listing.entries.len();
-    let difference = (request.mode == UpdateMode::Check && count > 0).then(|| {
+    let difference = if request.mode == UpdateMode::Check && count > 0 {
         let options = if needs_allow_empty { "--yes --allow-empty" } else { "--yes" };
-        ExitCode::Difference
+        let error = ExitCode::Difference
             .error(format!("the mirror has {}", pluralize(count, "unused version")))
-            .hint(format!("to prune it, pass `{options}` instead of `--check`"))
-    });
+            .hint(format!("to prune it, pass `{options}` instead of `--check`"));
+        Some(error)
+    } else {
+        None
+    };
 
     Ok(PruneReport { dry_run: true, needs_allow_empty, difference, ..report })
 }
@@ -167,6 +170,7 @@ async fn apply(
         }
         prune_full_disk(mirror, &catalogs, &retention).await?;
     }
+
     Ok(report)
 }
 
@@ -236,6 +240,7 @@ async fn prune_full_disk(
                 entry.files(id).into_iter().flat_map(|file| [file.other_path(), file.path]),
             );
         }
+
         mirror.backend().delete(id, &paths).await?;
     }
 

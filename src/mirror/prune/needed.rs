@@ -14,8 +14,8 @@ use crate::provider::{ProviderRequirement, VersionLimit};
 
 #[derive(Default)]
 pub(super) struct Needed {
-    pub providers: Vec<ProviderRequirement>,
-    pub modules: BTreeSet<(CatalogId, EntryId)>,
+    pub(crate) providers: Vec<ProviderRequirement>,
+    pub(crate) modules: BTreeSet<(CatalogId, EntryId)>,
 }
 
 impl Needed {
@@ -31,13 +31,14 @@ impl Needed {
         if describes_mirror(context).await {
             needed.add_targets(context, mirror, Targets::default()).await?;
 
-            // That has covered all root modules.
+            // The project file's targets already include all root modules.
             targets.is_recursive = false;
         }
 
         if !targets.is_empty() {
             needed.add_targets(context, mirror, targets).await?;
         }
+
         Ok(needed)
     }
 
@@ -65,6 +66,7 @@ impl Needed {
                 self.add_root(&root, completeness)?;
             }
         }
+
         Ok(())
     }
 

@@ -14,19 +14,19 @@ use crate::version::{Prereleases, Version};
 /// What to keep in a mirror.
 #[derive(Debug)]
 pub(super) struct Retention<'a> {
-    /// The versions in the mirror that these select are needed.
-    pub providers: Vec<ProviderRequirement>,
+    /// The provider requirements. The versions that they select in the mirror are kept.
+    pub(crate) providers: Vec<ProviderRequirement>,
     /// The modules, repositories and archives that are needed.
-    pub modules: BTreeSet<(CatalogId, EntryId)>,
-    /// A requirement does not select a version that these deny.
-    pub rules: &'a ReleaseRules,
+    pub(crate) modules: BTreeSet<(CatalogId, EntryId)>,
+    /// The project's rules. A requirement does not select a denied version.
+    pub(crate) rules: &'a ReleaseRules,
     /// How long an entry is needed after a run of `mirror` has requested it.
-    pub unused_for: SignedDuration,
+    pub(crate) unused_for: SignedDuration,
     /// How long the files of a pruned entry are kept.
-    pub grace: SignedDuration,
-    pub now: Timestamp,
+    pub(crate) grace: SignedDuration,
+    pub(crate) now: Timestamp,
     /// If the user has confirmed a plan, its entries. All others stay.
-    pub confirmed: Option<BTreeSet<(CatalogId, EntryId)>>,
+    pub(crate) confirmed: Option<BTreeSet<(CatalogId, EntryId)>>,
 }
 
 /// What happens to an entry.
@@ -88,6 +88,7 @@ impl Retention<'_> {
     /// The versions of a provider that the requirements select among those that clients see.
     fn selected_versions(&self, catalog: &Catalog) -> BTreeSet<EntryId> {
         let CatalogId::Provider(addr) = &catalog.id else { return BTreeSet::new() };
+
         let listed = catalog.entries().rev().filter(|entry| entry.status.is_listed());
         let listed = listed.filter_map(|entry| match entry.id() {
             EntryId::Provider(version) => Some(version),
@@ -130,6 +131,7 @@ mod tests {
             now: day(20),
             confirmed: None,
         };
+
         for (status, requested, is_required, expected) in [
             (Status::Listed, Some(10), false, Step::Keep),
             (Status::Listed, Some(9), false, Step::Hide),
@@ -145,12 +147,13 @@ mod tests {
             let contents = Contents::Provider(ProviderRelease::new(Version::new(1, 0, 0)));
             let requested = requested.map(|day| jiff::civil::date(2026, 3, day));
             let entry = Entry { status, requested, ..Entry::new(contents) };
+
             assert_eq!(retention.step(&entry, is_required), expected, "{entry:?}");
         }
     }
 
     #[test]
-    fn entry_that_arrives_during_the_question_is_kept() {
+    fn entry_added_during_confirmation_is_kept() {
         let addr = ProviderAddr::parse_canonical("example.com/acme/net").unwrap();
         let [shown, later] = [1, 2].map(|major| {
             Entry::new(Contents::Provider(ProviderRelease::new(Version::new(major, 0, 0))))

@@ -11,7 +11,7 @@ use crate::address::Hostname;
 use crate::context::{CredentialsPaths, RunContext};
 use crate::credentials::token_variable_name;
 use crate::diagnostic::{Diagnostic, ExitCode, Hint, hint};
-use crate::http::{GetRequest, Method, RequestBody, Response, RetryPolicy};
+use crate::http::{DocumentRequest, Method, RequestBody, Response, RetryPolicy};
 use crate::mirror::publish::wire::{
     HOST_PARAMETER, UPLOAD_SEGMENT, UploadError, UploadHeader, UploadLimits, UploadResult,
 };
@@ -39,14 +39,16 @@ pub(super) async fn upload(
 
     let url = upload_url(&*discovery.services(id.host()).await?, id)?;
     let token = discovery.token(id.host()).await;
+
     // A redirect must not take private code elsewhere.
-    let request = GetRequest {
+    let request = DocumentRequest {
         bearer: token.as_ref(),
         max_redirects: 0,
-        ..GetRequest::new(url, MAX_RESPONSE_LEN)
+        ..DocumentRequest::new(url, MAX_RESPONSE_LEN)
     };
 
-    let limits = http.get(&GetRequest { retry: RetryPolicy::new(2), ..request.clone() }).await?;
+    let limits =
+        http.get(&DocumentRequest { retry: RetryPolicy::new(2), ..request.clone() }).await?;
     let UploadLimits { max_size } = parse_response(&limits, id.host())?;
 
     let sent = Arc::new(AtomicU64::new(0));
@@ -128,6 +130,7 @@ fn parse_response<T: DeserializeOwned>(
     {
         return Ok(document);
     }
+
     if let Ok(UploadError { error, hints }) = serde_json::from_slice(&response.body) {
         let hints = hints.iter().map(|hint| sanitize_server_text(hint));
         return Err(ExitCode::Verification.error(sanitize_server_text(&error)).with_hints(hints));

@@ -1,6 +1,6 @@
 //! `publish`: collects the files of a release, checks them, and hands them to a server or a mirror.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use serde::Serialize;
 
@@ -12,7 +12,7 @@ use crate::mirror::publish::dist::Dist;
 use crate::mirror::publish::id::ADDRESS_HINT;
 use crate::mirror::publish::links::check_links;
 use crate::mirror::publish::module_files::ModuleSelection;
-use crate::mirror::publish::release::Manifest;
+use crate::mirror::publish::release::LocalFiles;
 use crate::mirror::publish::{CheckedRelease, PublishAction, Release, ReleaseId, StoreError};
 use crate::mirror::trust::{NewKeyPolicy, TrustPolicy};
 use crate::mirror::{MirrorLocation, open_mirror};
@@ -20,34 +20,26 @@ use crate::report::WriteMode;
 
 pub(crate) struct PublishRequest<'a> {
     /// `ADDRESS@VERSION`.
-    pub release: &'a str,
+    pub(crate) release: &'a str,
     /// `None` for `.` with a module, and `dist` with a provider.
-    pub dir: Option<&'a str>,
+    pub(crate) dir: Option<&'a str>,
     /// The file with the public key of a provider.
-    pub key: Option<&'a Path>,
+    pub(crate) key: Option<&'a Path>,
     /// `None` to upload to the host of the address.
-    pub mirror: Option<&'a str>,
-    pub new_keys: NewKeyPolicy,
-    pub mode: WriteMode,
+    pub(crate) mirror: Option<&'a str>,
+    pub(crate) new_keys: NewKeyPolicy,
+    pub(crate) mode: WriteMode,
 }
 
 #[derive(Debug, Serialize)]
 pub(crate) struct PublishReport {
-    pub address: String,
-    pub version: String,
-    pub action: PublishAction,
+    pub(crate) address: String,
+    pub(crate) version: String,
+    pub(crate) action: PublishAction,
     /// Relative to the published directory.
-    pub files: Vec<String>,
-    /// Of all archives, in bytes.
-    pub size: u64,
-}
-
-/// What the publisher's directory yields.
-pub(super) struct LocalFiles {
-    pub(super) manifest: Manifest,
-    pub(super) archives: Vec<PathBuf>,
-    /// The files that went into both.
-    pub(super) names: Vec<String>,
+    pub(crate) files: Vec<String>,
+    /// The total size of the archives, in bytes.
+    pub(crate) size: u64,
 }
 
 /// Fails with exit code 10 if the release is invalid or its version has other content, and with 4
@@ -110,6 +102,7 @@ async fn collect(
     if request.key.is_some() {
         return Err(ExitCode::Usage.error("`--key` is only for providers").hint(ADDRESS_HINT));
     }
+
     let mirror =
         if let Some(MirrorLocation::Dir(dir)) = location { Some(dir.as_path()) } else { None };
 

@@ -14,18 +14,18 @@ use crate::report::WriteMode;
 
 pub(crate) struct DeleteRequest<'a> {
     /// `ADDRESS@VERSION`.
-    pub release: &'a str,
+    pub(crate) release: &'a str,
     /// `None` for the configured mirror.
-    pub mirror: Option<&'a str>,
-    pub mode: WriteMode,
-    pub confirmation: Confirmation<'a>,
+    pub(crate) mirror: Option<&'a str>,
+    pub(crate) mode: WriteMode,
+    pub(crate) confirmation: Confirmation<'a>,
 }
 
 #[derive(Debug, Serialize)]
 pub(crate) struct DeleteReport {
-    pub dry_run: bool,
-    pub address: String,
-    pub version: String,
+    pub(crate) dry_run: bool,
+    pub(crate) address: String,
+    pub(crate) version: String,
 }
 
 /// Fails unless the version was published. A second run finishes an interrupted one (promise 10).

@@ -8,12 +8,12 @@ use crate::address::ProviderAddr;
 use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay as _};
 use crate::fs::{file_names, read_capped};
 use crate::hash::Sha256Digest;
-use crate::mirror::publish::command::LocalFiles;
+use crate::mirror::publish::error::invalid;
 use crate::mirror::publish::id::ADDRESS_HINT;
 use crate::mirror::publish::provider_check::{
     EXPORT_HINT, ProviderManifest, archive_platform, listed_archives,
 };
-use crate::mirror::publish::release::{Manifest, invalid};
+use crate::mirror::publish::release::{LocalFiles, Manifest};
 use crate::signature::Shasums;
 use crate::version::Version;
 
@@ -65,7 +65,8 @@ impl Dist {
         format!("terraform-provider-{}_{}", self.addr.ty(), self.version)
     }
 
-    /// The name in the official provider template, unless only another usual one has a signature.
+    /// The name of the SHA256SUMS file: the first common name that has a signature file, or else the
+    /// name in the official provider template.
     fn shasums_name(&self) -> String {
         let usual = format!("{}_SHA256SUMS", self.prefix());
         let names =
@@ -153,6 +154,7 @@ impl Dist {
             })?;
             return Ok(manifest.metadata.protocol_versions.unwrap_or_default());
         }
+
         Ok(Vec::new())
     }
 }

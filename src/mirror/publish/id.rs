@@ -11,7 +11,7 @@ use crate::version::{ModuleVersion, Version};
 pub(super) const ADDRESS_HINT: &str =
     "a module is `HOST/NAMESPACE/NAME/SYSTEM@1.2.3`, and a provider is `HOST/NAMESPACE/TYPE@1.2.3`";
 
-/// Has a complete semantic version, and a host that is not a public registry.
+/// Identifies a release. Its version is a full semantic version, and its host is not a public registry.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum ReleaseId {
     Module(ModuleAddr, ModuleVersion),
@@ -92,6 +92,7 @@ impl FromStr for ReleaseId {
                 .error(format!("`{}` is a public registry", id.host()))
                 .hint("use the host name of your own server"));
         }
+
         Ok(id)
     }
 }

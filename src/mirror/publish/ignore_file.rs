@@ -49,6 +49,7 @@ impl IgnoreFile {
             builder.add_line(None, &format!("{negation}{depth}{pattern}")).map_err(|_| number)?;
             rules.push(builder.build().map_err(|_| number)?);
         }
+
         Ok(Self(rules))
     }
 
@@ -64,6 +65,7 @@ impl IgnoreFile {
                 return matched.is_ignore();
             }
         }
+
         false
     }
 }

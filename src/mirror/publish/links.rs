@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use crate::context::RunContext;
 use crate::diagnostic::{Diagnostic, UserDisplay as _};
 use crate::fs::{DiskError, canonicalize};
-use crate::mirror::publish::release::invalid;
+use crate::mirror::publish::error::invalid;
 use crate::settings::{find_repository_root, home_dir};
 
 /// Fails if a component of `path` is a symlink that is in a repository and leads out of it.
@@ -29,5 +29,6 @@ pub(super) fn check_links(context: &RunContext<'_>, path: &Path) -> Result<(), D
 
         parent = current;
     }
+
     Ok(())
 }

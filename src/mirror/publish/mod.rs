@@ -10,6 +10,7 @@ mod client;
 mod command;
 mod delete;
 mod dist;
+mod error;
 mod id;
 mod ignore_file;
 mod links;

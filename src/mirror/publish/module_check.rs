@@ -13,7 +13,7 @@ use crate::fs::{DiskError, RootedPath, TempDir, file_names, sha256_file};
 use crate::hash::Sha256Digest;
 use crate::mirror::Contents;
 use crate::mirror::catalog::{ModulePackage, ModuleRelease};
-use crate::mirror::publish::release::invalid;
+use crate::mirror::publish::error::invalid;
 use crate::version::ModuleVersion;
 
 pub(super) const PARENT_HINT: &str =
@@ -47,6 +47,7 @@ pub(super) fn check_module(
     if sha256 != manifest.sha256 {
         return Err(invalid("the archive was damaged on its way").hint("run the command again"));
     }
+
     let subdir = parse_subdir(&manifest.subdir)?;
     check_names(archive)?;
 
@@ -105,6 +106,7 @@ fn check_calls(root: &Path, subdir: &PackageDir) -> Result<(), Diagnostic> {
             pending.extend(called_dir(root, &dir, &source)?);
         }
     }
+
     Ok(())
 }
 
@@ -130,6 +132,7 @@ fn offered_modules(root: &Path, subdir: &PackageDir) -> Result<Vec<PackageDir>, 
             modules.push(dir);
         }
     }
+
     Ok(modules)
 }
 
@@ -169,5 +172,6 @@ fn called_dir(
     if !called.to_path(root).is_dir() {
         return Err(refuse("not in the package").hint(SELECTION_HINT));
     }
+
     Ok(Some(called))
 }

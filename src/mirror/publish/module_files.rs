@@ -12,23 +12,23 @@ use crate::context::{RunContext, not_a_directory};
 use crate::diagnostic::{Diagnostic, ExitCode, ResultExt as _, UserDisplay as _};
 use crate::fs::{DiskError, RootedPath, canonicalize, is_temp_name, sha256_file, to_slash_string};
 use crate::git::GitClient;
-use crate::mirror::publish::command::LocalFiles;
+use crate::mirror::publish::error::invalid;
 use crate::mirror::publish::ignore_file::IgnoreFile;
 use crate::mirror::publish::links::check_links;
 use crate::mirror::publish::module_check::{
     ModuleManifest, PARENT_HINT, SELECTION_HINT, is_never_published, no_configuration, parse_subdir,
 };
-use crate::mirror::publish::release::{Manifest, invalid};
+use crate::mirror::publish::release::{LocalFiles, Manifest};
 use crate::settings::{find_repository_root, home_dir};
 
 /// Decides which files below a directory are published. Names are relative, with `/`, and in NFC.
 pub(super) struct ModuleSelection {
-    /// Has no symlinks.
+    /// The canonical path of the packed directory.
     root: PathBuf,
     subdir: PackageDir,
     /// Whether the user has named the directory.
     is_named: bool,
-    /// Each with the prefix of the names to which it applies.
+    /// The `.terraformignore` files, each with the directory prefix to which it applies.
     ignore_files: Vec<(String, IgnoreFile)>,
     /// The tracked files and their parents; `None` outside a repository.
     tracked: Option<BTreeSet<String>>,
@@ -51,6 +51,7 @@ impl ModuleSelection {
             Some((parent, subdir)) if !parent.is_empty() => (parent, subdir),
             Some(_) | None => (argument, ""),
         };
+
         let subdir = parse_subdir(subdir)?;
         let dir = context.resolve_path(Path::new(dir));
         if !subdir.to_path(&dir).is_dir() {
@@ -78,6 +79,7 @@ impl ModuleSelection {
             let git = GitClient { temp_dir: context.temp_dir(), ..GitClient::default() };
             selection.tracked = Some(selection.find_tracked(&git, work_tree).await?);
         }
+
         Ok(selection)
     }
 
@@ -109,6 +111,7 @@ impl ModuleSelection {
                 }
             }
         }
+
         Ok(tracked)
     }
 
@@ -122,6 +125,7 @@ impl ModuleSelection {
                 .hint(PARENT_HINT)
                 .hint(SELECTION_HINT));
         }
+
         let names = files.names();
         if names.is_empty() {
             return Err(no_configuration());
@@ -143,7 +147,8 @@ impl ModuleSelection {
         Ok(LocalFiles { manifest: Manifest::Module(manifest), archives: vec![archive], names })
     }
 
-    /// Some packages have only submodules, but so has the top of a repository of many modules.
+    /// Checks a directory that has only submodules. It may be a valid package, but also the root of a
+    /// monorepo, so the user has to name it explicitly.
     fn check_top_level(&self, names: &[String]) -> Result<(), Diagnostic> {
         const PROBLEM: &str = "the directory has no configuration at its top, only in `modules`";
 

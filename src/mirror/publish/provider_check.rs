@@ -16,7 +16,7 @@ use crate::mirror::Contents;
 use crate::mirror::catalog::{
     Checksums, PinnedKey, ProviderPackage, ProviderRelease, base64_bytes,
 };
-use crate::mirror::publish::release::invalid;
+use crate::mirror::publish::error::invalid;
 use crate::registry::is_supported_protocol;
 use crate::signature::{Shasums, SignatureError, Signer, SigningKey, Verdict, verify_detached};
 use crate::version::Version;
@@ -48,7 +48,7 @@ pub(super) struct ListedArchive {
     sha256: Sha256Digest,
 }
 
-/// The platform of a file, if its name is that of a package of this release.
+/// The platform in `filename`, if it names a package of this release.
 pub(super) fn archive_platform(
     addr: &ProviderAddr,
     version: &Version,
@@ -136,10 +136,11 @@ fn check_documents(manifest: &ProviderManifest) -> Result<(), Diagnostic> {
         return Err(invalid("the manifest names no plugin protocol that the tools support")
             .hint("set `protocol_versions` in `terraform-registry-manifest.json` to `[\"5.0\"]` or `[\"6.0\"]`"));
     }
+
     Ok(())
 }
 
-/// The usual messages and hints address the users of a registry, not the publisher.
+/// Rewords signature errors for the publisher, since the usual ones address the users of a registry.
 fn verify_signature(manifest: &ProviderManifest) -> Result<Signer, Diagnostic> {
     let keys = [SigningKey { ascii_armor: manifest.key.clone() }];
     let result = verify_detached(&manifest.shasums, &manifest.signature, &keys, SystemTime::now());
@@ -175,6 +176,7 @@ fn check_archive(
         let message = format!("`{name}` has SHA-256 {actual}, but SHA256SUMS lists {sha256}");
         return Err(invalid(message).hint("build and sign the release again"));
     }
+
     let contents =
         inspect(path, addr.ty()).with_context(|| format!("`{name}` is not a provider package"))?;
 

@@ -4,11 +4,12 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
-use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::diagnostic::Diagnostic;
 use crate::fs::{TempDir, run_cpu_bound};
 use crate::mirror::Entry;
 use crate::mirror::catalog::PinnedKey;
 use crate::mirror::publish::ReleaseId;
+use crate::mirror::publish::error::invalid;
 use crate::mirror::publish::module_check::{ModuleManifest, check_module};
 use crate::mirror::publish::provider_check::{ProviderManifest, check_provider};
 use crate::signature::Signer;
@@ -21,11 +22,19 @@ pub(crate) enum Manifest {
     Provider(ProviderManifest),
 }
 
+/// The files that were collected from the publisher's directory.
+pub(super) struct LocalFiles {
+    pub(super) manifest: Manifest,
+    pub(super) archives: Vec<PathBuf>,
+    /// The names of the files that went into the manifest and the archives.
+    pub(super) names: Vec<String>,
+}
+
 /// Untrusted files on this machine's disk.
 pub(crate) struct Release {
     pub(crate) id: ReleaseId,
     pub(crate) manifest: Manifest,
-    /// One for a module. Those of a provider are sorted by platform.
+    /// A module has one archive. A provider's archives are sorted by platform.
     pub(crate) archives: Vec<PathBuf>,
     /// A private directory for the checks, which may also hold the archives.
     pub(crate) scratch: TempDir,
@@ -64,13 +73,8 @@ impl Release {
 }
 
 impl CheckedRelease {
-    /// Of each archive, in bytes.
+    /// The size of each archive, in bytes.
     pub(super) fn sizes(&self) -> Vec<u64> {
         self.entry.files(&self.files.id.catalog()).iter().map(|file| file.size).collect()
     }
-}
-
-/// The error for a release that is at fault.
-pub(super) fn invalid(message: impl Into<String>) -> Diagnostic {
-    ExitCode::Verification.error(message)
 }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::mirror::publish::CheckedRelease;
 use crate::mirror::publish::delete::delete_files;
-use crate::mirror::publish::release::invalid;
+use crate::mirror::publish::error::invalid;
 use crate::mirror::trust::{TrustError, TrustPolicy};
 use crate::mirror::{
     Catalog, CatalogId, Entry, Mirror, Overwrite, PackageFile, Snapshot, StagedFile, today,
@@ -81,6 +81,7 @@ impl CheckedRelease {
         if snapshot.catalog.is_deleted(&id) {
             delete_files(mirror, &snapshot.catalog.id, &self.entry).await?;
         }
+
         added.map(|()| action)
     }
 
@@ -96,6 +97,7 @@ impl CheckedRelease {
             trust.for_adding_to(catalog).check_signer(addr, Some(signer)).map_err(untrusted)?;
             changed.pin(key.clone());
         }
+
         Ok(changed)
     }
 
@@ -111,6 +113,7 @@ impl CheckedRelease {
                 return Err(StoreError::Conflict(error.hint("use that spelling")));
             }
         }
+
         Ok(())
     }
 
@@ -144,11 +147,12 @@ impl CheckedRelease {
             }
             missing.push((file, staged));
         }
+
         Ok(missing)
     }
 }
 
-/// Like [`Mirror::update`], but tells the errors of `change` from those of the storage.
+/// Like [`Mirror::update`], but distinguishes the errors of `change` from storage errors.
 async fn update(
     mirror: &Mirror,
     snapshot: &mut Snapshot,

@@ -16,14 +16,14 @@ pub(crate) const HOST_PARAMETER: &str = "host";
 
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct UploadLimits {
-    /// Of the whole body, in bytes.
+    /// The size limit for the whole body, in bytes.
     pub(crate) max_size: u64,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct UploadHeader {
     pub(crate) manifest: Manifest,
-    /// Of the archives that follow, in bytes.
+    /// The sizes of the archives that follow, in bytes.
     pub(crate) sizes: Vec<u64>,
 }
 

@@ -1,4 +1,4 @@
-//! Builds the sources that read a mirror: that of `--mirror`, or a directory of the CLI
+//! Builds the sources that read a mirror, for `--mirror` or for a `filesystem_mirror` in the CLI
 //! configuration.
 
 use std::path::PathBuf;
@@ -69,6 +69,7 @@ impl SourceBuilder<'_> {
             locks_archive_hash: false,
             locks_signed_hashes: false,
         };
+
         self.directory_providers(&Arc::new(reader), dir, options)
     }
 

@@ -54,15 +54,19 @@ impl MirrorModules {
         addr: &ModuleAddr,
         version: &ModuleVersion,
     ) -> Result<(ModulePackage, PackageFile), Diagnostic> {
-        let (catalog, id) =
-            (CatalogId::Module(addr.clone()), EntryId::Module(version.normalized()));
+        let catalog = CatalogId::Module(addr.clone());
+        let id = EntryId::Module(version.normalized());
         let target = PullTarget::Module(addr.clone(), version.clone());
-        let is_listed = |it: &Catalog| it.get(&id).is_some_and(|it| it.status.is_listed());
+        let is_listed =
+            |catalog: &Catalog| catalog.get(&id).is_some_and(|entry| entry.status.is_listed());
         let catalog = self.reader.catalog_with(&catalog, &target, is_listed).await?;
+
         self.require_module(addr, &catalog)?;
-        if let Some(error) = catalog.get(&id).and_then(|it| self.unlisted(addr, version, it)) {
+        if let Some(error) = catalog.get(&id).and_then(|entry| self.unlisted(addr, version, entry))
+        {
             return Err(error);
         }
+
         let (package, file) = stored_package(&catalog, &id).ok_or_else(|| {
             let location = &self.reader.location;
             ExitCode::NotFound
@@ -72,7 +76,7 @@ impl MirrorModules {
         Ok((package.clone(), file))
     }
 
-    /// Why a version is not offered, if it is not.
+    /// The error for a version that is not listed; `None` if it is listed.
     fn unlisted(
         &self,
         addr: &ModuleAddr,
@@ -93,6 +97,7 @@ impl ModuleMirror for MirrorModules {
                 let Contents::Module(release) = &entry.contents else { return None };
                 Some((release.version.clone(), self.unlisted(addr, &release.version, entry)))
             };
+
             let catalog = self.reader.catalog(&CatalogId::Module(addr.clone())).await?;
             let pullable =
                 self.reader.pullable_versions(&catalog.id, AvailableModuleVersions::parse);
@@ -102,6 +107,7 @@ impl ModuleMirror for MirrorModules {
             if pullable.versions.is_empty() {
                 self.require_module(addr, &catalog)?;
             }
+
             let mut versions: BTreeMap<_, _> = catalog.entries().filter_map(version).collect();
             versions.extend(pullable.versions.into_iter().map(|version| (version, None)));
             Ok(versions.into_iter().collect())

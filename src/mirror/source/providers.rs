@@ -29,7 +29,7 @@ use crate::settings::{BlockedRelease, ReleaseRules};
 use crate::signature::Verdict;
 use crate::version::Version;
 
-/// What a [`MirrorSource`] tells about its packages.
+/// Decides which checksums a [`MirrorSource`] reports for its packages.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct SourceOptions {
     /// With `Archives`, the signature is passed on, for another mirror.
@@ -61,6 +61,7 @@ impl MirrorSource {
         if let Some(pullable) = pullable.await? {
             return Ok(Arc::new(with_cataloged(pullable, &catalog)));
         }
+
         let others = match self.uncataloged.source(&catalog) {
             Some(source) if catalog.is_empty() => return source.available_versions(addr).await,
             Some(source) => match source.available_versions(addr).await {
@@ -69,27 +70,32 @@ impl MirrorSource {
             },
             None => Arc::default(),
         };
+
         Ok(Arc::new(available_versions(&catalog, &others)))
     }
 
     async fn meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
-        let (key, target) =
-            (EntryId::Provider(id.version.clone()), PullTarget::Provider(id.clone()));
+        let key = EntryId::Provider(id.version.clone());
+        let target = PullTarget::Provider(id.clone());
         let is_listed = |catalog: &Catalog| {
-            let listed = catalog.get(&key).filter(|it| it.status.is_listed()).and_then(release);
-            listed.is_some_and(|it| it.packages.contains_key(&id.platform))
+            let listed =
+                catalog.get(&key).filter(|entry| entry.status.is_listed()).and_then(release);
+            listed.is_some_and(|release| release.packages.contains_key(&id.platform))
         };
         let catalog = CatalogId::Provider(id.addr.clone());
         let catalog = self.reader.catalog_with(&catalog, &target, is_listed).await?;
+
         let entry = catalog.get(&key);
-        if let Some(Entry { status, .. }) = entry.filter(|it| !it.status.is_listed()) {
+        if let Some(Entry { status, .. }) = entry.filter(|entry| !entry.status.is_listed()) {
             return Err(SourceError::NotFound(self.reader.unlisted(&id.addr, &id.version, status)));
         }
-        let files = entry.map(|it| it.files(&catalog.id)).unwrap_or_default();
-        let file = files.into_iter().find(|it| it.platform.as_ref() == Some(&id.platform));
+
+        let files = entry.map(|entry| entry.files(&catalog.id)).unwrap_or_default();
+        let file = files.into_iter().find(|file| file.platform.as_ref() == Some(&id.platform));
         if let (Some(release), Some(file)) = (entry.and_then(release), file) {
             return self.cataloged_meta(id, &catalog, release, file).await;
         }
+
         let Some(source) = self.uncataloged.source(&catalog) else {
             return Err(missing_package(&self.reader, id, entry.is_some()));
         };
@@ -105,10 +111,12 @@ impl MirrorSource {
         release: &ProviderRelease,
         file: PackageFile,
     ) -> Result<PackageMeta, SourceError> {
-        let (catalog, signed, trust) =
-            (Arc::clone(catalog), release.clone(), Arc::clone(&self.trust));
+        let catalog = Arc::clone(catalog);
+        let signed = release.clone();
+        let trust = Arc::clone(&self.trust);
         let shasums = run_cpu_bound(move || verify_release(&catalog, &signed, &trust)).await;
         let shasums = shasums.map_err(|error| self.untrusted(id, error))?;
+
         let archive = MirroredArchive { mirror: self.reader.mirror().await?, file };
         Ok(PackageMeta {
             id: id.clone(),
@@ -126,12 +134,13 @@ impl MirrorSource {
         package: &ProviderPackage,
         shasums: Option<ReleaseChecksums>,
     ) -> ExpectedChecksums {
-        let (digest, SourceOptions { layouts, locks_archive_hash, locks_signed_hashes }) =
-            (package.sha256, self.options);
+        let digest = package.sha256;
+        let SourceOptions { layouts, locks_archive_hash, locks_signed_hashes } = self.options;
         let is_passed_on = |shasums: &ReleaseChecksums| {
             layouts == AcceptedLayouts::Archives
                 || (locks_signed_hashes && shasums.verified.signer().is_some())
         };
+
         match shasums.filter(is_passed_on) {
             Some(shasums) => ExpectedChecksums::Registry {
                 filename: package.filename.clone(),
@@ -165,29 +174,34 @@ fn available_versions(catalog: &Catalog, others: &AvailableVersions) -> Availabl
     let cataloged = releases().flat_map(|(_, release)| {
         release.packages.keys().map(|platform| (release.version.clone(), platform.clone()))
     });
-    let others = others
-        .versions
-        .iter()
-        .flat_map(|it| it.platforms.iter().map(|platform| (it.version.clone(), platform.clone())));
+    let others = others.versions.iter().flat_map(|other| {
+        other.platforms.iter().map(|platform| (other.version.clone(), platform.clone()))
+    });
     let mut available: AvailableVersions = cataloged.chain(others).collect();
+
     available.versions.retain_mut(|AvailableVersion { version, protocols, .. }| {
         let entry = catalog.get(&EntryId::Provider(version.clone()));
-        protocols.extend(entry.and_then(release).into_iter().flat_map(|it| it.protocols.clone()));
-        entry.is_none_or(|it| it.status.is_listed())
+        protocols.extend(
+            entry.and_then(release).into_iter().flat_map(|release| release.protocols.clone()),
+        );
+        entry.is_none_or(|entry| entry.status.is_listed())
     });
+
     let unlisted = releases().filter(|(status, _)| !status.is_listed());
     available
         .unlisted
-        .extend(unlisted.map(|(status, it)| (it.version.clone(), status.to_string())));
+        .extend(unlisted.map(|(status, release)| (release.version.clone(), status.to_string())));
+
     available
 }
 
-/// Adds the versions of a catalog to those that a server can pull.
+/// Adds the versions of a catalog to the versions that a pull-through server offers.
 fn with_cataloged(mut pullable: AvailableVersions, catalog: &Catalog) -> AvailableVersions {
     let mut cataloged = available_versions(catalog, &AvailableVersions::default());
     pullable.versions.append(&mut cataloged.versions);
     pullable.versions.sort_by(|a, b| a.version.cmp(&b.version));
     pullable.versions.dedup_by(|a, b| a.version == b.version);
+
     cataloged.unlisted.retain(|version, _| pullable.get(version).is_none());
     AvailableVersions { unlisted: cataloged.unlisted, ..pullable }
 }
@@ -218,7 +232,8 @@ impl PackageSource for MirrorSource {
         version: &'a Version,
     ) -> BoxFuture<'a, Result<Option<Box<BlockedRelease>>, SourceError>> {
         async {
-            let (catalog, entry) = (self.catalog(addr).await?, EntryId::Provider(version.clone()));
+            let catalog = self.catalog(addr).await?;
+            let entry = EntryId::Provider(version.clone());
             Ok(check_denied(&catalog, &entry, &ReleaseRules::none()).err())
         }
         .boxed()

@@ -67,15 +67,15 @@ impl MirrorReader {
         let Some(client) = mirror.pull_client(id).await? else { return Ok(None) };
 
         let document = client.versions().await?;
-        document.map(|it| parse(&it)).transpose().map_err(|cause| {
+        document.map(|bytes| parse(&bytes)).transpose().map_err(|cause| {
             let message =
                 format!("the mirror `{}` sent an invalid list of versions", self.location);
             ExitCode::Remote.error(message).caused_by(&cause).hint("check the mirror's URL")
         })
     }
 
-    /// Like [`Self::catalog`], after a server that pulls through has added `target`, unless
-    /// `is_listed` finds it.
+    /// Like [`Self::catalog`], but asks a pull-through server to add `target` if `is_listed` does not
+    /// find it in the catalog.
     pub(super) async fn catalog_with(
         &self,
         id: &CatalogId,

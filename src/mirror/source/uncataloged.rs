@@ -1,4 +1,4 @@
-//! Provider packages that no catalog describes, such as those of `terraform providers mirror`.
+//! Provider packages that no catalog describes, such as the output of `terraform providers mirror`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -70,6 +70,7 @@ impl ListedArchives {
         let mirror = self.bucket.clone().await?;
         let check = IndexCheck::Entries(BTreeSet::new());
         let strays = mirror.backend().plan(&catalog, &check).await?.strays;
+
         let dir = format!("{}/", catalog.id.package_dir());
         let archive = |path: MirrorPath| {
             Some((parse_packed_name(path.as_str().strip_prefix(&dir)?, addr.ty())?, path))
@@ -84,6 +85,7 @@ impl ListedArchives {
             let hint = hint!("add it with ", ["mirror", addr, "--to", self.reader.location]);
             return Err(SourceError::NotFound(ExitCode::NotFound.error(message).hint(hint)));
         }
+
         Ok(Arc::new(archives.keys().cloned().collect()))
     }
 
@@ -93,6 +95,7 @@ impl ListedArchives {
             let has_version = archives.keys().any(|(version, _)| *version == id.version);
             return Err(missing_package(&self.reader, id, has_version));
         };
+
         let mirror = self.reader.mirror().await?;
         let mut file = PackageFile {
             catalog: CatalogId::Provider(id.addr.clone()),
@@ -104,6 +107,7 @@ impl ListedArchives {
             size: 0,
         };
         file.size = mirror.backend().size(&file).await?.unwrap_or_default();
+
         Ok(PackageMeta {
             id: id.clone(),
             size: Some(file.size),
@@ -127,6 +131,7 @@ pub(super) fn missing_package(
             "list the available versions with ",
             ["versions", id.addr, "--mirror", reader.location]
         ));
+
     if has_version { SourceError::NoPlatform(error) } else { SourceError::NotFound(error) }
 }
 

@@ -25,17 +25,17 @@ const DIGEST_HINT: &str = "pass the digest that `mirror export` printed with `--
 
 #[derive(Debug)]
 pub(crate) struct ReceiptRequest<'a> {
-    pub mirror: Option<&'a str>,
+    pub(crate) mirror: Option<&'a str>,
     /// `None` to return the receipt in the report.
-    pub file: Option<&'a Path>,
+    pub(crate) file: Option<&'a Path>,
 }
 
 /// Has either the name of the written file or the receipt itself.
 #[derive(Debug, Serialize)]
 pub(crate) struct ReceiptReport {
-    pub file: Option<String>,
-    pub packages: usize,
-    pub receipt: Option<Receipt>,
+    pub(crate) file: Option<String>,
+    pub(crate) packages: usize,
+    pub(crate) receipt: Option<Receipt>,
 }
 
 /// Describes what a mirror has. The mirror need not exist yet.
@@ -59,18 +59,18 @@ pub(crate) async fn receipt(
 
 #[derive(Debug)]
 pub(crate) struct ExportRequest<'a> {
-    pub mirror: Option<&'a str>,
-    pub file: &'a Path,
+    pub(crate) mirror: Option<&'a str>,
+    pub(crate) file: &'a Path,
     /// The receipt of the mirror that will import the file.
-    pub since: Option<&'a Path>,
+    pub(crate) since: Option<&'a Path>,
 }
 
 #[derive(Debug, Serialize)]
 pub(crate) struct ExportReport {
     /// As in the request.
-    pub file: String,
+    pub(crate) file: String,
     #[serde(flatten)]
-    pub contents: Export,
+    pub(crate) contents: Export,
 }
 
 /// Writes the contents of a mirror into one file, unless the receipt has all of them.
@@ -101,11 +101,11 @@ fn read_receipt(path: &Path) -> Result<Receipt, Diagnostic> {
 }
 
 pub(crate) struct ImportRequest<'a> {
-    pub mirror: Option<&'a str>,
-    pub file: &'a Path,
-    pub digest: DigestCheck<'a>,
-    pub overwrite: Overwrite,
-    pub mode: UpdateMode,
+    pub(crate) mirror: Option<&'a str>,
+    pub(crate) file: &'a Path,
+    pub(crate) digest: DigestCheck<'a>,
+    pub(crate) overwrite: Overwrite,
+    pub(crate) mode: UpdateMode,
 }
 
 /// How an import learns that its file is unchanged (promise 7).
@@ -153,6 +153,7 @@ pub(crate) async fn import(
         update.changes_status |= policy.changes_status();
         policy.finish(&mut update.summary).await;
     }
+
     Ok(update.into_report(&mirror, request.mode).await)
 }
 
@@ -178,5 +179,6 @@ async fn open_export(
         let message = format!("the digest of `{}` was not confirmed", request.file.user_display());
         return Err(ExitCode::Verification.error(message).hint(DIGEST_HINT));
     }
+
     Ok(file)
 }

@@ -14,10 +14,10 @@ use crate::version::Prereleases;
 /// Where to copy the source mirror of the run.
 #[derive(Debug)]
 pub(crate) struct CopyRequest<'a> {
-    pub destination: Destination<'a>,
+    pub(crate) destination: Destination<'a>,
     /// Whether to take every platform instead of those of the run.
-    pub all_platforms: bool,
-    pub providers_only: bool,
+    pub(crate) all_platforms: bool,
+    pub(crate) providers_only: bool,
 }
 
 /// Verifies and copies the packages of a mirror. Fails if its files cannot be listed.
@@ -72,7 +72,7 @@ fn source_location<'c>(context: &'c RunContext<'_>) -> Result<&'c MirrorLocation
     })
 }
 
-/// Selects among the packages without a catalog what `filter` selects in catalogs.
+/// Translates `filter` for the packages that have no catalog.
 fn select_packages(filter: CopyFilter) -> PackageSelection {
     let missing_platform = match filter.platforms {
         Some(_) => MissingPlatformPolicy::Skip,

@@ -1,4 +1,4 @@
-//! Writes what the mirror of a receipt lacks to one file.
+//! Writes the contents of a mirror to one file, without the packages that a receipt lists.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,17 +16,17 @@ use crate::mirror::{Catalog, Mirror, PackageFile};
 /// The result of an export.
 #[derive(Debug, Default, Serialize)]
 pub(crate) struct Export {
-    /// Of the file, as `sha256:HEX`. `None` if nothing is new, so that no file was written.
-    pub digest: Option<String>,
+    /// The file's digest, as `sha256:HEX`. `None` if nothing is new, so that no file was written.
+    pub(crate) digest: Option<String>,
     /// The packages of providers and modules.
-    pub packages: usize,
-    pub provider_packages: usize,
+    pub(crate) packages: usize,
+    pub(crate) provider_packages: usize,
     /// The module versions, repositories and archives that have one of the packages.
-    pub modules: usize,
-    /// The size of the packages in the file, which has identical ones once.
-    pub bytes: u64,
+    pub(crate) modules: usize,
+    /// The total size of the packages in the file. Identical packages are stored and counted once.
+    pub(crate) bytes: u64,
     /// The listed versions that were left out, because the mirror of the receipt denies them.
-    pub denied: Vec<String>,
+    pub(crate) denied: Vec<String>,
 }
 
 #[derive(Default)]
@@ -45,15 +45,19 @@ pub(super) async fn write_export(
     jobs: usize,
 ) -> Result<Export, Diagnostic> {
     let mut writer = run_blocking(move || ExportWriter::create(target)).await?;
-    let (mut selection, empty) = (Selection::default(), Inventory::default());
+
+    let mut selection = Selection::default();
+    let empty = Inventory::default();
     let mut snapshots = mirror.read_all().await?;
     while let Some(snapshot) = snapshots.try_next().await? {
-        let inventory = since.and_then(|it| it.inventory(&snapshot.catalog.id)).unwrap_or(&empty);
+        let inventory =
+            since.and_then(|receipt| receipt.inventory(&snapshot.catalog.id)).unwrap_or(&empty);
         let catalog = selection.add(&snapshot.catalog, inventory);
         if !catalog.is_empty() {
             writer = write(writer, move |writer| writer.add_catalog(&catalog)).await?;
         }
     }
+
     let Selection { packages, denied, has_news } = selection;
     if !has_news {
         return Ok(Export { denied, ..Export::default() });
@@ -61,17 +65,20 @@ pub(super) async fn write_export(
 
     // Identical packages are written once.
     let distinct: BTreeMap<_, _> = packages.iter().map(|file| (file.sha256, file)).collect();
-    let fetch = |file| async move { mirror.fetch_verified(file).await.map(|it| (file, it)) };
+    let fetch = |file| async move { mirror.fetch_verified(file).await.map(|copy| (file, copy)) };
     let mut copies = stream::iter(distinct.values().copied()).map(fetch).buffered(jobs);
     while let Some((&PackageFile { sha256, .. }, copy)) = copies.try_next().await? {
         writer = write(writer, move |writer| writer.add_package(sha256, &copy)).await?;
     }
+
     let since = since.map(|receipt| receipt.label.clone());
     let digest = run_blocking(move || writer.finish(since)).await?;
+
     let bytes = distinct.values().map(|file| file.size).sum();
     let (providers, modules): (Vec<_>, Vec<_>) =
         packages.iter().partition(|file| file.platform.is_some());
     let modules: BTreeSet<_> = modules.iter().map(|file| (&file.catalog, &file.entry)).collect();
+
     Ok(Export {
         digest: Some(format!("sha256:{digest}")),
         packages: packages.len(),
@@ -100,7 +107,8 @@ impl Selection {
             }
             Difference::Request => true,
             Difference::News => {
-                let files = entry.files(&catalog.id).into_iter().filter(|it| !inventory.has(it));
+                let files =
+                    entry.files(&catalog.id).into_iter().filter(|file| !inventory.has(file));
                 self.packages.extend(files);
                 self.has_news = true;
                 true

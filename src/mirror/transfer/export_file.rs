@@ -25,7 +25,7 @@ const MANIFEST: &str = "export.json";
 const MAX_MANIFEST_LEN: u64 = 64 << 10;
 const BUFFER_LEN: usize = 128 << 10;
 
-/// The last member, so that a file that was cut lacks it.
+/// The last member of the tar file, so that a truncated export is detected.
 #[derive(Debug, Serialize, Deserialize)]
 struct Manifest {
     format: u32,
@@ -94,8 +94,10 @@ impl ExportWriter {
         let manifest = serde_json::to_vec(&Manifest { format: FORMAT, since });
         let manifest = manifest.expect("texts and numbers make JSON");
         self.add(MANIFEST, manifest.len() as u64, &*manifest)?;
-        let file = self.tar.into_inner().and_then(|it| Ok(it.into_inner()?));
+
+        let file = self.tar.into_inner().and_then(|writer| Ok(writer.into_inner()?));
         let file = file.map_err(DiskError::wrap("write", self.target.unchecked()))?;
+
         let digest = file.digest();
         file.inner.persist(&self.target)?;
         Ok(digest)
@@ -105,6 +107,7 @@ impl ExportWriter {
         let mut header = tar::Header::new_gnu();
         header.set_size(size);
         header.set_mode(0o644);
+
         let added = self.tar.append_data(&mut header, name, content);
         added.map_err(DiskError::wrap("write", self.target.unchecked()))
     }
@@ -118,6 +121,7 @@ impl ExportFile {
         let mut reader = BufReader::with_capacity(BUFFER_LEN, Hashing::new(file));
         let members = Members::scan(&mut reader);
         io::copy(&mut reader, &mut io::sink()).map_err(DiskError::wrap("read", path))?;
+
         let digest = reader.get_ref().digest();
         if let Some(expected) = expected.filter(|expected| *expected != digest) {
             let path = path.user_display();
@@ -125,6 +129,7 @@ impl ExportFile {
                 .error(format!("`{path}` has the digest sha256:{digest}, not sha256:{expected}"))
                 .hint("the file was damaged or changed, or the digest is that of another export"));
         }
+
         let members = members.map_err(|error| damaged(path).caused_by(&error))?;
         Ok(Self { path: path.to_owned(), digest, members })
     }
@@ -134,7 +139,7 @@ impl ExportFile {
         self.digest
     }
 
-    /// When the receipt was written that the export is based on, if there is one.
+    /// The creation time of the receipt that the export is based on, if any.
     pub(super) fn receipt_time(&self) -> Option<Timestamp> {
         self.members.since.as_ref().map(|label| label.created)
     }
@@ -179,6 +184,7 @@ impl ExportFile {
             io::copy(&mut BufReader::with_capacity(BUFFER_LEN, file.take(member.size)), &mut to)
         });
         copied.map_err(DiskError::wrap("copy a package from", &self.path))?;
+
         if to.digest() == member.sha256 { Ok(()) } else { Err(damaged(&self.path)) }
     }
 }
@@ -203,10 +209,12 @@ impl Members {
                 }
                 return Ok(Self { since: manifest.since, ..members });
             }
+
             let mut hashing = Hashing::new(io::sink());
             let size = io::copy(&mut entry, &mut hashing)?;
             let member =
                 Member { offset: entry.raw_file_position(), size, sha256: hashing.digest() };
+
             if name == format!("packages/{}", member.sha256) {
                 members.packages.insert(member.sha256, member);
             } else if name.starts_with("catalogs/") && size <= MAX_CATALOG_LEN {
@@ -215,6 +223,7 @@ impl Members {
                 return Err(io::Error::other(format!("`{}` is invalid", name.escape_debug())));
             }
         }
+
         Err(io::Error::other("it ends too early"))
     }
 }

@@ -28,23 +28,23 @@ const DAMAGED_SOURCE_HINT: &str = "the other mirror is damaged or was changed; a
 
 /// Adds the entries of other mirrors to `mirror`.
 pub(crate) struct Importer<'a> {
-    pub mirror: &'a Mirror,
-    pub trust: &'a TrustPolicy,
-    pub signatures: SignaturePolicy,
+    pub(crate) mirror: &'a Mirror,
+    pub(crate) trust: &'a TrustPolicy,
+    pub(crate) signatures: SignaturePolicy,
     /// The `deny` and `allow` blocks of the project file.
-    pub rules: &'a ReleaseRules,
-    pub reporter: &'a dyn Reporter,
-    pub overwrite: Overwrite,
-    pub mode: WriteMode,
-    pub jobs: usize,
+    pub(crate) rules: &'a ReleaseRules,
+    pub(crate) reporter: &'a dyn Reporter,
+    pub(crate) overwrite: Overwrite,
+    pub(crate) mode: WriteMode,
+    pub(crate) jobs: usize,
 }
 
 /// Limits what is copied from another mirror.
 #[derive(Debug, Default)]
 pub(crate) struct CopyFilter {
     /// `None` for all platforms.
-    pub platforms: Option<BTreeSet<Platform>>,
-    pub providers_only: bool,
+    pub(crate) platforms: Option<BTreeSet<Platform>>,
+    pub(crate) providers_only: bool,
 }
 
 /// What one pass over the incoming catalogs does.
@@ -88,6 +88,7 @@ impl Importer<'_> {
             run_blocking(move || export.catalog(index))
         };
         let catalogs = || (0..export.count_catalogs()).map(read);
+
         let verified = self.run(Pass::Verify(&export, temporary), catalogs()).await;
         if verified.exit_code().is_some() {
             return Summary {
@@ -95,6 +96,7 @@ impl Importer<'_> {
                 ..Summary::default()
             };
         }
+
         drop(verified);
         self.run(Pass::Store(&export), catalogs()).await
     }
@@ -107,6 +109,7 @@ impl Importer<'_> {
     ) -> Result<Summary, Diagnostic> {
         let mut ids = source.backend().catalog_ids().await?;
         ids.retain(|id| !filter.providers_only || matches!(id, CatalogId::Provider(_)));
+
         let read = |id| async move {
             let catalog = source.read(&id).await?.catalog;
             Ok(outgoing(&catalog, Timestamp::now(), |entry| filter.apply(entry)))
@@ -122,6 +125,7 @@ impl Importer<'_> {
         let permits = &Semaphore::new(self.jobs);
         let add = |catalog| async move { self.add_catalog(pass, catalog.await?, permits).await };
         let mut results = stream::iter(catalogs.map(add)).buffered(self.jobs);
+
         let mut summary = Summary::default();
         while let Some(result) = results.next().await {
             match result {
@@ -134,6 +138,7 @@ impl Importer<'_> {
                 Err(error) => summary.failures.push(error),
             }
         }
+
         summary.sort();
         summary
     }
@@ -146,12 +151,14 @@ impl Importer<'_> {
     ) -> Result<Summary, Diagnostic> {
         let mut addition = self.plan(pass, &incoming).await?;
         drop(incoming);
+
         if !matches!(pass, Pass::Store(_)) {
             self.verify_signatures(&mut addition).await;
         }
         if self.mode == WriteMode::DryRun {
             return Ok(addition.into_summary(Action::WouldFetch));
         }
+
         // Until its catalog has it, a bundle looks like a leftover to `verify --fix`.
         let mut _lock = None;
         let is_repository = matches!(addition.incoming.id, CatalogId::Repository(_));
@@ -162,6 +169,7 @@ impl Importer<'_> {
         if matches!(pass, Pass::Verify(..)) {
             return Ok(addition.summary);
         }
+
         self.publish(pass, &mut addition).await?;
         let summary = addition.into_summary(Action::Mirrored);
         summary.packages.iter().for_each(|outcome| self.reporter.on_finish(outcome));
@@ -171,9 +179,13 @@ impl Importer<'_> {
     async fn plan(&self, pass: Pass<'_>, incoming: &Catalog) -> Result<Addition, Diagnostic> {
         let snapshot = self.mirror.read(&incoming.id).await?;
         let inventory = Inventory::observe(self.mirror, &snapshot.catalog).await?;
-        let (now, mut summary) = (Timestamp::now(), Summary::default());
+
+        let now = Timestamp::now();
+        let mut summary = Summary::default();
         let mut merged = Catalog::clone(&snapshot.catalog);
-        // Before the entries are added for `allow` blocks, and afterwards for `deny` blocks.
+
+        // Apply the rules twice: `allow` blocks must act before the entries are added, and `deny` blocks
+        // afterwards.
         apply_rules(&mut merged, self.rules);
         lift_denials(&mut merged, incoming, pass.receipt_time());
         let incoming = outgoing(incoming, now, |entry| {
@@ -181,31 +193,39 @@ impl Importer<'_> {
             added.map_err(|error| summary.failures.push(error)).is_ok()
         });
         apply_rules(&mut merged, self.rules);
+
         // A version that the rules deny is recorded without its packages.
         let incoming = outgoing(&incoming, now, |entry| {
-            if let Some(it) = merged.get(&entry.id()).filter(|it| is_denied(it)) {
-                entry.status = it.status.clone();
+            if let Some(planned) = merged.get(&entry.id()).filter(|planned| is_denied(planned)) {
+                entry.status = planned.status.clone();
             }
             true
         });
         let incoming = outgoing(&incoming, now, |_| true);
-        let is_listed = |it: &&Entry| merged.get(&it.id()).is_some_and(|it| it.status.is_listed());
-        let files = incoming.entries().filter(is_listed).flat_map(|it| it.files(&incoming.id));
+
+        let is_listed = |entry: &&Entry| {
+            merged.get(&entry.id()).is_some_and(|planned| planned.status.is_listed())
+        };
+        let files =
+            incoming.entries().filter(is_listed).flat_map(|entry| entry.files(&incoming.id));
         let needed = files.filter(|file| !inventory.has(file)).collect();
+
         Ok(Addition { snapshot, incoming, merged, needed, summary })
     }
 
     /// Verifies the releases that change the mirror, or all if signatures are required (promise 3).
     async fn verify_signatures(&self, addition: &mut Addition) {
-        let (stored, merged) = (Arc::clone(&addition.snapshot.catalog), addition.merged.clone());
-        let (incoming, trust) = (addition.incoming.clone(), self.trust.for_adding_to(&stored));
+        let stored = Arc::clone(&addition.snapshot.catalog);
+        let merged = addition.merged.clone();
+        let incoming = addition.incoming.clone();
+        let trust = self.trust.for_adding_to(&stored);
         let signatures = self.signatures;
 
         let verify = move |entry: &Entry, incoming: &Catalog| {
             let Contents::Provider(release) = &entry.contents else { return None };
             let is_unchanged = stored.keys.keys().eq(merged.keys.keys())
-                && stored.get(&entry.id()).map(|it| &it.contents)
-                    == merged.get(&entry.id()).map(|it| &it.contents);
+                && stored.get(&entry.id()).map(|old| &old.contents)
+                    == merged.get(&entry.id()).map(|new| &new.contents);
             if is_unchanged && signatures == SignaturePolicy::SourceDefault {
                 return None;
             }
@@ -229,6 +249,7 @@ impl Importer<'_> {
             let error = self.add_package(pass, planned, file).await.err()?;
             Some((PackageFile::clone(file).entry, error))
         };
+
         let results = stream::iter(planned.needed.iter().map(add)).buffer_unordered(self.jobs);
         let failures = results.filter_map(std::future::ready).collect().await;
         addition.fail(failures);
@@ -242,6 +263,7 @@ impl Importer<'_> {
     ) -> Result<(), Diagnostic> {
         let staging = self.mirror.backend().staging_path(&file.path);
         let claimed = provider_package(&addition.incoming, file);
+
         let content = match pass {
             Pass::Verify(export, temporary) => {
                 let content = extract(export, file, temporary.join("package")).await?;
@@ -252,20 +274,27 @@ impl Importer<'_> {
                 verify_h1(download(source, file, staging).await?, claimed).await?
             }
         };
-        // A package of a stored entry is damaged, or `merge` has accepted its replacement.
-        let stored = addition.snapshot.catalog.get(&file.entry).map(|it| it.files(&file.catalog));
-        if stored.iter().flatten().any(|it| it.path == file.path || it.path == file.other_path()) {
+
+        // Replace a package that the catalog already has: it is damaged, or `merge` has accepted the change.
+        let stored =
+            addition.snapshot.catalog.get(&file.entry).map(|entry| entry.files(&file.catalog));
+        if stored.iter().flatten().any(|old| old.path == file.path || old.path == file.other_path())
+        {
             return self.mirror.put(file, content, Overwrite::Replace).await;
         }
+
         self.mirror.put(file, content, self.overwrite).await
     }
 
     /// Changes the catalog and the index files, and deletes the packages that were replaced.
     async fn publish(&self, pass: Pass<'_>, addition: &mut Addition) -> Result<(), Diagnostic> {
         let Addition { snapshot, incoming, merged, .. } = addition;
-        let (mut current, now) = (snapshot.clone(), Timestamp::now());
+        let mut current = snapshot.clone();
+        let now = Timestamp::now();
+
         // Frees the planned entries before they are built again.
         *merged = Catalog::new(incoming.id.clone());
+
         let change = |catalog: &mut Catalog| {
             apply_rules(catalog, self.rules);
             lift_denials(catalog, incoming, pass.receipt_time());
@@ -276,9 +305,11 @@ impl Importer<'_> {
             Ok(catalog.clone())
         };
         *merged = self.mirror.update(&mut current, change).await?;
+
         if self.overwrite == Overwrite::Refuse {
             return Ok(());
         }
+
         let paths = |catalog: &Catalog| -> BTreeSet<_> {
             let files = catalog.entries().flat_map(|entry| entry.files(&catalog.id));
             files.flat_map(|file| [file.other_path(), file.path]).collect()
@@ -295,6 +326,7 @@ impl CopyFilter {
         else {
             return true;
         };
+
         release.packages.retain(|platform, _| platforms.contains(platform));
         !(release.packages.is_empty() && entry.status.is_listed())
     }
@@ -309,6 +341,7 @@ impl Addition {
             self.summary.failures.push(error.context(format!("cannot mirror {name}")));
             self.incoming.remove(&id);
         }
+
         self.needed.retain(|file| self.incoming.get(&file.entry).is_some());
     }
 
@@ -316,10 +349,11 @@ impl Addition {
     fn into_summary(mut self, action: Action) -> Summary {
         let needed: BTreeSet<_> = self.needed.iter().map(|file| &file.path).collect();
         let action =
-            |it: &PackageFile| if needed.contains(&it.path) { action } else { Action::Kept };
+            |file: &PackageFile| if needed.contains(&file.path) { action } else { Action::Kept };
+
         for entry in self.incoming.entries() {
             let Some(merged) = self.merged.get(&entry.id()) else { continue };
-            let earlier = self.snapshot.catalog.get(&entry.id()).map(|it| &it.status);
+            let earlier = self.snapshot.catalog.get(&entry.id()).map(|stored| &stored.status);
             if !merged.status.is_listed() {
                 let is_new = earlier != Some(&merged.status);
                 self.summary.policy.extend(is_new.then(|| outcome(&self.merged, merged)));
@@ -328,20 +362,24 @@ impl Addition {
             if matches!(earlier, Some(Status::Denied { .. })) {
                 self.summary.policy.insert(outcome(&self.merged, merged));
             }
+
             let files = entry.files(&self.incoming.id);
             for file in &files {
-                let verdict = provider_package(&self.incoming, file).map(|it| it.verdict.clone());
+                let verdict =
+                    provider_package(&self.incoming, file).map(|package| package.verdict.clone());
                 let outcome = |id| PackageOutcome::new(id, action(file), verdict, Some(file.size));
                 self.summary.packages.extend(file.package_id().map(outcome));
             }
+
             let modules = files.iter().filter(|file| file.platform.is_none());
-            if let Some(action) = modules.map(action).min_by_key(|it| *it == Action::Kept) {
+            if let Some(action) = modules.map(action).min_by_key(|action| *action == Action::Kept) {
                 let outcome = ModuleOutcome::new("", self.incoming.name(), None, action);
                 self.summary
                     .modules
                     .push(ModuleOutcome { version: entry.id().version(), ..outcome });
             }
         }
+
         self.summary
     }
 }
@@ -379,7 +417,10 @@ async fn extract(
     file: &PackageFile,
     beside: RootedPath,
 ) -> Result<TempFile, Diagnostic> {
-    let (export, sha256, size) = (Arc::clone(export), file.sha256, file.size);
+    let export = Arc::clone(export);
+    let sha256 = file.sha256;
+    let size = file.size;
+
     run_cpu_bound(move || {
         let content = TempFile::create_beside(&beside)?;
         export.copy_package(sha256, size, content.file()).map(|()| content)
@@ -397,12 +438,15 @@ async fn download(
     let error = |problem: &str| {
         ExitCode::Verification.error(format!("`{path}` {problem}")).hint(DAMAGED_SOURCE_HINT)
     };
+
     let found = source.locate(file).await?.ok_or_else(|| error("is missing"))?;
     let original = source.backend().fetch(&found).await?;
+
     let content = run_blocking(move || TempFile::create_beside(&beside)).await?;
     if copy_hashed_to(&original, &content).await? != (file.sha256, file.size) {
         return Err(error("differs from its catalog"));
     }
+
     Ok(content)
 }
 
@@ -412,11 +456,13 @@ async fn verify_h1(
     claimed: Option<&ProviderPackage>,
 ) -> Result<TempFile, Diagnostic> {
     let Some(ProviderPackage { h1: claimed, .. }) = claimed else { return Ok(content) };
+
     let (h1, content) = run_cpu_bound(move || (hash_zip(content.path()), content)).await;
     let h1 = h1?;
     if h1 == *claimed {
         return Ok(content);
     }
+
     let message = format!("its package has the hash `{h1}`, but its catalog has `{claimed}`");
     Err(ExitCode::Verification.error(message).hint(DAMAGED_SOURCE_HINT))
 }

@@ -4,7 +4,7 @@
 //! - `receipt` describes what a mirror has.
 //! - `export` writes what a receipt lacks to a file, whose format is in `export_file`.
 //! - `import` verifies such a file, or another mirror, and adds it.
-//! - `rules` decides which entries cross, and what they change.
+//! - `rules` decides which entries are transferred, and what they change.
 
 mod air_gap;
 mod copy;

@@ -19,7 +19,8 @@ use crate::settings::format_utc_minute;
 
 const FORMAT: u32 = 1;
 
-/// From this delay on, a request alone is worth an export. `mirror prune` keeps a version for 90 days.
+/// A request date that is this much newer than the receipt's justifies an export by itself, because
+/// `mirror prune` keeps an unrequested version for only 90 days.
 const MAX_REQUEST_DELAY: SignedDuration = SignedDuration::from_hours(30 * 24);
 
 /// The entries of a mirror, and the packages that exist there. Has no names of root modules.
@@ -65,7 +66,7 @@ enum StatusKind {
     Pruned,
 }
 
-/// What an entry would bring to the mirror of a receipt.
+/// What importing an entry would change in the mirror that wrote a receipt.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Difference {
     None,
@@ -88,19 +89,25 @@ impl Receipt {
             Ok::<_, Diagnostic>((catalog.id.clone(), Inventory::observe(mirror, &catalog).await?))
         });
         let catalogs = inventories.buffer_unordered(jobs).try_collect().await?;
-        // The receipt is read in another directory.
+
+        // Do not shorten the path, because the receipt is read in another working directory.
         let dir = mirror.backend().local_dir().map(|dir| dir.display().to_string());
         let location = dir.unwrap_or_else(|| mirror.backend().location());
         let label = ReceiptLabel { mirror: location, created: Timestamp::now() };
         Ok(Self { format: FORMAT, label, catalogs })
     }
 
-    /// Reads a receipt. Fails if it has another format.
+    /// Reads a receipt.
+    ///
+    /// # Errors
+    ///
+    /// Fails for invalid JSON or another format version.
     pub fn parse(document: &[u8]) -> Result<Self, JsonError> {
         let receipt: Self = serde_json::from_slice(document).map_err(JsonError::Syntax)?;
         if receipt.format != FORMAT {
             return Err(JsonError::FormatVersion { found: receipt.format.to_string() });
         }
+
         Ok(receipt)
     }
 
@@ -112,7 +119,8 @@ impl Receipt {
 
     /// The number of packages.
     pub(crate) fn count_packages(&self) -> usize {
-        self.catalogs.values().flat_map(|it| it.0.values()).map(|it| it.packages.len()).sum()
+        let entries = self.catalogs.values().flat_map(|inventory| inventory.0.values());
+        entries.map(|entry| entry.packages.len()).sum()
     }
 
     pub(super) fn inventory(&self, id: &CatalogId) -> Option<&Inventory> {
@@ -134,11 +142,13 @@ impl Inventory {
         if catalog.is_empty() && !catalog.has_own_releases() {
             return Ok(Self::default());
         }
+
         let plan = mirror.backend().plan(catalog, &IndexCheck::Entries(BTreeSet::new())).await?;
         let damaged = plan.damaged.iter().map(|(file, _)| file);
         let mut absent: BTreeSet<_> =
             plan.missing.iter().chain(damaged).map(|file| file.path.clone()).collect();
-        // A plan does not miss the packages of entries that are not listed.
+
+        // The plan reports missing packages only for listed entries, so check the other entries here.
         for entry in catalog.entries().filter(|entry| !entry.status.is_listed()) {
             for file in entry.files(&catalog.id) {
                 if mirror.locate(&file).await?.is_none() {
@@ -146,6 +156,7 @@ impl Inventory {
                 }
             }
         }
+
         Ok(Self::new(catalog, plan.is_published(), |file| !absent.contains(&file.path)))
     }
 
@@ -176,15 +187,17 @@ impl Inventory {
 
     pub(super) fn has(&self, file: &PackageFile) -> bool {
         let entry = self.0.get(&file.entry.version().unwrap_or_default());
-        entry.is_some_and(|it| it.packages.contains(&(file.platform.clone(), file.sha256)))
+        entry.is_some_and(|entry| entry.packages.contains(&(file.platform.clone(), file.sha256)))
     }
 
     /// Predicts what [`add_entry`](super::rules::add_entry) would do with an outgoing entry.
     pub(super) fn compare(&self, catalog: &CatalogId, entry: &Entry) -> Difference {
         use StatusKind::{Denied, HeldBack, ImportedDenial, Listed, Pruned};
+
         let Some(stored) = self.0.get(&entry.id().version().unwrap_or_default()) else {
             return Difference::News;
         };
+
         let is_requested = entry.requested > stored.requested;
         match (StatusKind::new(entry), stored.status) {
             (Listed, Denied) => Difference::Denied,
@@ -200,6 +213,7 @@ impl Inventory {
                     .is_some_and(|(new, old)| new.duration_since(old) >= MAX_REQUEST_DELAY);
                 let is_stored = stored.metadata == Some(metadata_digest(&entry.contents))
                     && entry.files(catalog).iter().all(|file| self.has(file));
+
                 match (is_stored && !is_overdue, is_requested) {
                     (true, false) => Difference::None,
                     (true, true) => Difference::Request,
@@ -227,7 +241,8 @@ fn metadata_digest(contents: &Contents) -> Sha256Digest {
     let metadata = match contents {
         Contents::Provider(release) => serde_json::to_vec(&release.checksums),
         Contents::Repository(repository) => {
-            let refs = repository.refs.iter().filter(|(it, _)| !it.starts_with(KEPT_TAG_PREFIX));
+            let refs =
+                repository.refs.iter().filter(|(name, _)| !name.starts_with(KEPT_TAG_PREFIX));
             serde_json::to_vec(&(&repository.urls, &repository.head, refs.collect::<Vec<_>>()))
         }
         Contents::Module(_) | Contents::Archive(_) => Ok(Vec::new()),

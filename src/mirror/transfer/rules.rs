@@ -1,4 +1,4 @@
-//! Which entries cross from one mirror to another, and what they change there. Has no I/O.
+//! Which entries are transferred between mirrors, and what they change at the destination. No I/O.
 
 use std::collections::BTreeSet;
 
@@ -10,11 +10,11 @@ use crate::mirror::catalog::{ModuleRelease, ProviderRelease};
 use crate::mirror::policy::is_old_enough;
 use crate::mirror::{Catalog, Contents, Entry, Overwrite, Status};
 
-/// The part of a catalog that crosses, with the keys that it needs. `select` may change an entry,
-/// and returns whether to take it.
+/// The part of a catalog that is transferred, with the keys that it needs. `select` may change an
+/// entry, and returns whether to take it.
 ///
-/// A version that is denied or held back crosses without its packages. A pruned one does not cross:
-/// each mirror prunes by the requests that it knows.
+/// A version that is denied or held back is transferred without its packages. A pruned version is
+/// left out, because each mirror prunes according to its own request dates.
 pub(super) fn outgoing(
     catalog: &Catalog,
     now: Timestamp,
@@ -24,17 +24,20 @@ pub(super) fn outgoing(
     let mut outgoing = catalog.clone();
     outgoing.keys.clear();
     outgoing.forget_evicted();
+
     for stored in catalog.entries() {
         let entry = outgoing_entry(stored, now);
-        let Some(entry) = entry.and_then(|mut it| select(&mut it).then_some(it)) else {
+        let Some(entry) = entry.and_then(|mut entry| select(&mut entry).then_some(entry)) else {
             outgoing.remove(&stored.id());
             continue;
         };
+
         copy_key(catalog, &entry, &mut outgoing);
         if entry != *stored {
             outgoing.insert(entry);
         }
     }
+
     outgoing
 }
 
@@ -44,11 +47,14 @@ fn outgoing_entry(entry: &Entry, now: Timestamp) -> Option<Entry> {
         (Status::Pruned { .. }, _) | (_, Contents::Repository(_) | Contents::Archive(_)) => {
             return None;
         }
-        (_, Contents::Provider(it)) => Contents::Provider(ProviderRelease::new(it.version.clone())),
-        (_, Contents::Module(it)) => {
-            Contents::Module(ModuleRelease { version: it.version.clone(), package: None })
+        (_, Contents::Provider(release)) => {
+            Contents::Provider(ProviderRelease::new(release.version.clone()))
+        }
+        (_, Contents::Module(release)) => {
+            Contents::Module(ModuleRelease { version: release.version.clone(), package: None })
         }
     };
+
     let status = entry.status.clone();
     (!is_old_enough(entry, now)).then(|| Entry { status, ..Entry::new(contents) })
 }
@@ -79,8 +85,8 @@ pub(super) fn add_entry(
 
     let is_published = entry.published && catalog.id.may_have_own_releases();
     let stored = catalog.get(&id);
-    let last_request = stored.and_then(|it| it.requested);
-    match (&entry.status, stored.map(|it| &it.status)) {
+    let last_request = stored.and_then(|stored| stored.requested);
+    match (&entry.status, stored.map(|stored| &stored.status)) {
         (Status::Listed, Some(Status::Pruned { .. }))
             if !is_published && entry.requested <= last_request => {}
         (_, Some(Status::Denied { .. }))
@@ -101,21 +107,22 @@ pub(super) fn add_entry(
             }
             catalog.host_has_other_services |= from.host_has_other_services;
 
-            // A mirror does not serve the days of its requests.
+            // Public catalogs have no request dates, so default to today.
             let day = entry.requested.unwrap_or_else(|| Offset::UTC.to_datetime(now).date());
             let no_names = BTreeSet::new();
             let required_by = if Some(day) < last_request { &no_names } else { &entry.required_by };
             catalog.request(&id, day, required_by);
         }
     }
+
     Ok(())
 }
 
 /// Lifts the imported denials of the versions that the export `from` lists. `receipt` is when this
 /// mirror wrote the receipt for that export, so an old export cannot bring a denied version back.
 pub(super) fn lift_denials(catalog: &mut Catalog, from: &Catalog, receipt: Option<Timestamp>) {
-    let is_lifted = |it: &&Entry| it.denial_imported.is_some_and(|time| Some(time) < receipt);
-    for entry in from.entries().filter(|it| it.status.is_listed()) {
+    let is_lifted = |entry: &&Entry| entry.denial_imported.is_some_and(|time| Some(time) < receipt);
+    for entry in from.entries().filter(|entry| entry.status.is_listed()) {
         if let Some(stored) = catalog.get(&entry.id()).filter(is_lifted).cloned() {
             catalog.insert(Entry { status: Status::Listed, denial_imported: None, ..stored });
         }
@@ -174,22 +181,26 @@ mod tests {
             ("held_back", 2, "listed", "listed", None),
             ("held_back", 2, "denied", "denied", None),
         ] {
-            let (case, now) = (format!("{sent} on day {day} to {stored}"), Timestamp::UNIX_EPOCH);
-            let (from, before) = (outgoing(&catalog(sent, day), now, |_| true), catalog(stored, 1));
+            let case = format!("{sent} on day {day} to {stored}");
+            let now = Timestamp::UNIX_EPOCH;
+            let from = outgoing(&catalog(sent, day), now, |_| true);
+            let before = catalog(stored, 1);
+
             let entry = from.entries().next().unwrap();
             let inventory = Inventory::new(&before, true, |_| true);
             assert_eq!(inventory.compare(&from.id, entry), difference, "{case}");
 
             let mut after = before.clone();
             add_entry(&mut after, &from, entry, Overwrite::Refuse, now).unwrap();
-            let status = |it: &Catalog| it.get(&entry.id()).unwrap().status.clone();
+
+            let status = |catalog: &Catalog| catalog.get(&entry.id()).unwrap().status.clone();
             assert_eq!(status(&after), status(&catalog(result, 1)), "{case}");
             assert_eq!(after != before, matches!(difference, News | Request), "{case}");
         }
     }
 
     #[test]
-    fn only_listed_versions_cross_with_their_packages() {
+    fn only_listed_versions_are_transferred_with_their_packages() {
         for (status, packages) in [("listed", Some(1)), ("denied", Some(0)), ("pruned", None)] {
             let sent = outgoing(&catalog(status, 1), Timestamp::UNIX_EPOCH, |_| true);
             let count = sent.entries().next().map(|entry| entry.files(&sent.id).len());

@@ -17,9 +17,9 @@ use crate::mirror::index::status_warnings;
 use crate::mirror::layout::{MirrorPath, PackageFile};
 use crate::mirror::plan::MirrorPlan;
 use crate::mirror::trust::{TrustError, TrustPolicy, verify_release};
-use crate::mirror::verify::fix::Repair;
 use crate::mirror::verify::hashes::ArchiveHashes;
-use crate::mirror::verify::run::VerifyMirrorRequest;
+use crate::mirror::verify::input::VerifyMirrorRequest;
+use crate::mirror::verify::repairs::Repair;
 use crate::mirror::verify::uncataloged::is_leftover;
 use crate::project::VerifyResults;
 use crate::report::{
@@ -31,7 +31,7 @@ use crate::signature::{ExpiredKeyPolicy, Signer, Verdict};
 /// How often a catalog with problems is verified while a writer keeps changing it.
 const MAX_ATTEMPTS: usize = 3;
 
-/// What remains of a catalog after its check.
+/// The results of verifying one catalog.
 pub(super) struct CheckedCatalog {
     pub(super) results: VerifyResults,
     pub(super) modules: Vec<ModuleOutcome>,
@@ -52,6 +52,7 @@ pub(super) async fn verify_catalog(
         let (mut snapshot, plan) = request.mirror.observe(id).await?;
         let check = CatalogCheck::new(request, &snapshot.catalog);
         let checked = check.run(plan, permits).instrument(labelled_span(id)).await;
+
         let is_intact = checked.repair.is_none() && checked.results.failures.is_empty();
         let is_final = is_intact || attempt == MAX_ATTEMPTS;
         if is_final || !request.mirror.refresh(&mut snapshot).await? {
@@ -74,20 +75,30 @@ struct CatalogCheck<'a> {
 
 impl<'a> CatalogCheck<'a> {
     fn new(request: &'a VerifyMirrorRequest, catalog: &'a Arc<Catalog>) -> Self {
-        let (signers, failed, results, repair) = Default::default();
-        Self { request, catalog, signers, failed, results, repair }
+        Self {
+            request,
+            catalog,
+            signers: BTreeMap::new(),
+            failed: BTreeSet::new(),
+            results: VerifyResults::default(),
+            repair: Repair::default(),
+        }
     }
 
     async fn run(mut self, plan: MirrorPlan, permits: &Semaphore) -> CheckedCatalog {
-        let (request, catalog) = (self.request, self.catalog);
+        let request = self.request;
+        let catalog = self.catalog;
+
         self.check_signatures().await;
         let files = files_to_read(catalog, &plan);
         self.report_plan(plan);
+
         let hashes = stream::iter(files).map(|file| async move {
             let _permit = permits.acquire().await;
             let hashes = read_package(request, catalog, &file).await;
             (file, hashes)
         });
+
         let mut hashes = hashes.buffer_unordered(request.jobs);
         while let Some((file, hashes)) = hashes.next().await {
             match hashes {
@@ -99,6 +110,7 @@ impl<'a> CatalogCheck<'a> {
                 }
             }
         }
+
         self.finish()
     }
 
@@ -125,24 +137,28 @@ impl<'a> CatalogCheck<'a> {
         if let Some(Signer { key_id, expired: Some(_), .. }) = signer
             && self.request.trust.expired_keys == ExpiredKeyPolicy::Warn
         {
-            let (name, version) = (self.catalog.name(), entry.version().unwrap_or_default());
+            let name = self.catalog.name();
+            let version = entry.version().unwrap_or_default();
             tracing::warn!("`{name}` {version} is signed by key `{key_id}`, which has expired");
         }
     }
 
     fn report_plan(&mut self, plan: MirrorPlan) {
         self.report_index_files(&plan);
+
         for file in plan.missing {
             let finding = self.package_finding(FindingKind::Missing, &file);
             self.fail(&file, finding.because("the catalog lists it"));
             self.repair.missing.push(file);
         }
+
         for (file, found) in plan.damaged {
             let finding = self.package_finding(FindingKind::Mismatch, &file);
             let [got, expected] = [found.size, file.size].map(|size| format!("{size} bytes"));
             self.fail(&file, finding.actual(&got).expected(&expected));
             self.repair.damaged.push(file);
         }
+
         for path in plan.strays {
             let is_leftover = is_leftover(path.as_ref());
             let kind =
@@ -160,14 +176,15 @@ impl<'a> CatalogCheck<'a> {
                 "its location does not match the version's status",
             )
         });
-        let writes = plan.writes.iter().map(|it| {
-            let why = if it.exists { "it does not match the catalog" } else { "it is missing" };
-            (it.entry.as_ref(), it.path.clone(), why)
+        let writes = plan.writes.iter().map(|change| {
+            let why = if change.exists { "it does not match the catalog" } else { "it is missing" };
+            (change.entry.as_ref(), change.path.clone(), why)
         });
         let deletes = plan
             .deletes
             .iter()
-            .map(|it| (None, it.clone(), "the catalog does not list its contents"));
+            .map(|path| (None, path.clone(), "the catalog does not list its contents"));
+
         for (entry, path, why) in moves.chain(writes).chain(deletes) {
             let finding = self.finding(FindingKind::WrongIndex, entry, &path);
             self.results.findings.push(finding.because(why));
@@ -181,6 +198,7 @@ impl<'a> CatalogCheck<'a> {
             self.fail(&file, finding.actual(&got).expected(&expected));
             return self.repair.damaged.push(file);
         }
+
         match (hashes.contents, provider_package(self.catalog, &file)) {
             (Some(Err(reason)), _) => {
                 let finding = self.package_finding(FindingKind::Damaged, &file).manual();
@@ -197,14 +215,16 @@ impl<'a> CatalogCheck<'a> {
                 self.fail(&file, finding.because(why));
                 self.repair.hashes.push((file, contents.h1_zip));
             }
-            (_, package) => self.record(&file, package.and_then(|it| self.verdict(&file, it))),
+            (_, package) => {
+                self.record(&file, package.and_then(|package| self.verdict(&file, package)));
+            }
         }
     }
 
     fn verdict(&self, file: &PackageFile, package: &ProviderPackage) -> Option<Verdict> {
         Some(match self.signers.get(&file.entry)? {
-            Some(it) => {
-                Verdict::Signed { key_id: it.key_id.clone(), expired: it.expired.is_some() }
+            Some(signer) => {
+                Verdict::Signed { key_id: signer.key_id.clone(), expired: signer.expired.is_some() }
             }
             None => package.verdict.clone(),
         })
@@ -234,17 +254,21 @@ impl<'a> CatalogCheck<'a> {
             }
             (CatalogId::Provider(addr), _) => FindingSubject::provider(addr),
             (CatalogId::Module(_) | CatalogId::Repository(_) | CatalogId::Archive(_), _) => {
-                let (source, version) = (self.catalog.name(), entry.and_then(EntryId::version));
+                let source = self.catalog.name();
+                let version = entry.and_then(EntryId::version);
                 let module = Some(ModuleSubject { key: String::new(), source, version });
                 FindingSubject { module, ..FindingSubject::default() }
             }
         };
+
         let path = self.request.mirror.backend().display_path(path);
         Finding::new(kind, subject).at(Path::new(&path))
     }
 
     fn finish(self) -> CheckedCatalog {
-        let (id, name) = (&self.catalog.id, self.catalog.name());
+        let id = &self.catalog.id;
+        let name = self.catalog.name();
+
         let is_module = |entry: &&Entry| {
             !matches!(entry.contents, Contents::Provider(_)) && entry.status.is_listed()
         };
@@ -255,6 +279,7 @@ impl<'a> CatalogCheck<'a> {
             ModuleOutcome { version, ..ModuleOutcome::new("", &name, None, action) }
         };
         let modules = self.catalog.entries().filter(is_module).map(outcome).collect();
+
         let notes = status_warnings(self.catalog).into_iter();
         CheckedCatalog {
             modules,
@@ -265,16 +290,18 @@ impl<'a> CatalogCheck<'a> {
     }
 }
 
-/// The packages that the plan does not rule out, where they are now, the largest first.
+/// The packages to hash, at their current paths, largest first. Skips missing and damaged ones.
 fn files_to_read(catalog: &Catalog, plan: &MirrorPlan) -> Vec<PackageFile> {
     let damaged = plan.damaged.iter().map(|(file, _)| file);
-    let skipped: BTreeSet<_> = plan.missing.iter().chain(damaged).map(|it| &it.path).collect();
-    let moved: BTreeSet<_> = plan.moves.iter().map(|it| &it.path).collect();
-    let mut files: Vec<_> = catalog.entries().flat_map(|it| it.files(&catalog.id)).collect();
+    let skipped: BTreeSet<_> = plan.missing.iter().chain(damaged).map(|file| &file.path).collect();
+    let moved: BTreeSet<_> = plan.moves.iter().map(|file| &file.path).collect();
+
+    let mut files: Vec<_> = catalog.entries().flat_map(|entry| entry.files(&catalog.id)).collect();
     files.retain(|file| !skipped.contains(&file.path));
     for file in files.iter_mut().filter(|file| moved.contains(&file.path)) {
         file.path = file.other_path();
     }
+
     files.sort_by_key(|file| Reverse(file.size));
     files
 }
@@ -290,6 +317,7 @@ async fn read_package(
     if !is_listed && backend.size(file).await?.is_none() {
         return Ok(None);
     }
+
     let copy = backend.fetch(file).await?;
     let id = file.package_id();
     let compute = move || ArchiveHashes::compute(&copy, id.as_ref().map(|id| id.addr.ty()));
@@ -309,8 +337,11 @@ pub(super) fn signers(
     let verify = |entry: &Entry| {
         let Contents::Provider(release) = &entry.contents else { return None };
         let checksums = verify_release(catalog, release, trust);
-        Some((entry.id(), checksums.map(|it| it.and_then(|it| it.verified.signer().cloned()))))
+        let signer = checksums
+            .map(|checksums| checksums.and_then(|checksums| checksums.verified.signer().cloned()));
+        Some((entry.id(), signer))
     };
+
     catalog.entries().filter_map(verify).collect()
 }
 

@@ -4,45 +4,26 @@
 //! it. If the origin or the signature contradicts the catalog, nothing is deleted (promise 10).
 //! A published version has no origin, and is left as it is.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs::{DiskError, run_blocking};
 use crate::hash::PackageHash;
-use crate::mirror::catalog::{Catalog, CatalogId, Contents, EntryId};
-use crate::mirror::layout::{MirrorPath, PackageFile};
+use crate::mirror::catalog::{Catalog, CatalogId, Contents};
+use crate::mirror::layout::PackageFile;
 use crate::mirror::modules::repair_module;
 use crate::mirror::plan::IndexCheck;
 use crate::mirror::providers::ProviderMirror;
 use crate::mirror::store::Mirror;
 use crate::mirror::trust::TrustPolicy;
 use crate::mirror::verify::catalog::signers;
+use crate::mirror::verify::repairs::{Repair, Repairs};
 use crate::mirror::verify::uncataloged::cataloged_dirs;
 use crate::module::ModuleResolver;
 
 const AIR_GAP_HINT: &str =
     "in an air gap, the next receipt asks for this package, and the next import restores it";
-
-/// What `--fix` does about the problems of a mirror.
-#[derive(Debug, Default)]
-pub struct Repairs {
-    pub(super) catalogs: BTreeMap<CatalogId, Repair>,
-    /// The files to delete outside of the catalogs' directories.
-    pub(super) leftovers: Vec<PathBuf>,
-}
-
-/// The problems of one catalog. Those of its index files are planned again.
-#[derive(Debug, Default)]
-pub(super) struct Repair {
-    pub(super) missing: Vec<PackageFile>,
-    pub(super) damaged: Vec<PackageFile>,
-    /// Provider versions whose signature does not verify.
-    pub(super) untrusted: BTreeSet<EntryId>,
-    /// The `h1:` hashes of intact packages for which the catalog has another.
-    pub(super) hashes: Vec<(PackageFile, PackageHash)>,
-    pub(super) leftovers: Vec<MirrorPath>,
-}
 
 impl Repair {
     /// Says how to restore each published version that lacks an intact package.
@@ -85,17 +66,19 @@ impl MirrorRepairer<'_> {
             let result = self.repair(id, repair, &mut failures).await;
             failures.extend(result.err());
         }
+
         failures
     }
 
     /// A running writer stores a bundle before its catalog has it. So leftovers are only deleted while
     /// writers are excluded, and if the latest catalogs do not explain them.
     async fn delete_leftovers(&self, repairs: &Repairs) -> Result<(), Diagnostic> {
-        let cataloged = repairs.catalogs.iter().filter(|(_, it)| !it.leftovers.is_empty());
+        let cataloged = repairs.catalogs.iter().filter(|(_, repair)| !repair.leftovers.is_empty());
         let cataloged: Vec<_> = cataloged.collect();
         if cataloged.is_empty() && repairs.leftovers.is_empty() {
             return Ok(());
         }
+
         let backend = self.mirror.backend();
         let Some(_lock) = backend.exclude_writers().await else {
             return Err(ExitCode::Difference
@@ -105,16 +88,19 @@ impl MirrorRepairer<'_> {
                 ))
                 .hint("delete them yourself while nothing writes to the mirror"));
         };
+
         for (id, repair) in cataloged {
             let catalog = self.mirror.read(id).await?.catalog;
             let mut plan = backend.plan(&catalog, &IndexCheck::Entries(BTreeSet::new())).await?;
             plan.strays.retain(|path| repair.leftovers.contains(path));
             backend.delete(id, &plan.strays).await?;
         }
+
         let Some(root) = backend.local_dir() else { return Ok(()) };
         let known = cataloged_dirs(root, &backend.catalog_ids().await?);
         let mut paths = repairs.leftovers.clone();
         paths.retain(|path| !path.ancestors().any(|dir| known.contains(dir)));
+
         let delete =
             |path: &PathBuf| std::fs::remove_file(path).map_err(DiskError::wrap("delete", path));
         Ok(run_blocking(move || paths.iter().try_for_each(delete)).await?)
@@ -126,40 +112,48 @@ impl MirrorRepairer<'_> {
         repair: &Repair,
         failures: &mut Vec<Diagnostic>,
     ) -> Result<(), Diagnostic> {
-        let (mirror, backend) = (self.mirror, self.mirror.backend());
+        let mirror = self.mirror;
+        let backend = mirror.backend();
         let mut snapshot = mirror.read(id).await?;
         failures.extend(repair.errors_for_published(&snapshot.catalog));
 
         let errors = self.refetch(&snapshot.catalog, repair).await;
-        let is_unavailable =
-            !errors.is_empty() && errors.iter().all(|it| it.exit_code() != ExitCode::Verification);
+        let is_unavailable = !errors.is_empty()
+            && errors.iter().all(|error| error.exit_code() != ExitCode::Verification);
         if is_unavailable {
             failures.extend(errors.into_iter().map(|error| error.hint_first(AIR_GAP_HINT)));
             self.delete_damaged(&snapshot.catalog, repair).await?;
         } else {
             failures.extend(errors);
         }
+
         mirror.refresh(&mut snapshot).await?;
-        let (catalog, trust) =
-            (snapshot.catalog.clone(), self.trust.with_pinned_keys(&snapshot.catalog));
-        // The index files may have the only intact copy of a signature.
-        if run_blocking(move || signers(&catalog, &trust).iter().any(|it| it.1.is_err())).await {
+        let catalog = snapshot.catalog.clone();
+        let trust = self.trust.with_pinned_keys(&snapshot.catalog);
+        // Stop if a signature is still invalid, because the index files may have its only intact copy.
+        if run_blocking(move || signers(&catalog, &trust).iter().any(|(_, signer)| signer.is_err()))
+            .await
+        {
             return Ok(());
         }
+
         let correct = |catalog: &mut Catalog| {
             repair.hashes.iter().for_each(|(file, h1)| _ = set_h1(catalog, file, h1));
             Ok(())
         };
         mirror.update(&mut snapshot, correct).await?;
+
         let plan = backend.plan(&snapshot.catalog, &IndexCheck::All).await?;
-        let changed = plan.writes.into_iter().filter_map(|it| it.entry).collect();
+        let changed = plan.writes.into_iter().filter_map(|change| change.entry).collect();
         mirror.publish(&mut snapshot, changed).await.map(drop)
     }
 
     async fn refetch(&self, catalog: &Catalog, repair: &Repair) -> Vec<Diagnostic> {
         let untrusted = repair.untrusted.iter().filter_map(|id| catalog.get(id));
         let untrusted: Vec<_> = untrusted.flat_map(|entry| entry.files(&catalog.id)).collect();
-        let (mut packages, mut errors) = (BTreeSet::new(), Vec::new());
+
+        let mut packages = BTreeSet::new();
+        let mut errors = Vec::new();
         for file in repair.missing.iter().chain(&repair.damaged).chain(&untrusted) {
             if catalog.is_published(&file.entry) {
                 continue;
@@ -172,16 +166,18 @@ impl MirrorRepairer<'_> {
                 errors.extend(repaired.await.err());
             }
         }
+
         if !packages.is_empty() {
             let summary = self.providers.mirror_packages(packages).await;
-            errors.extend(summary.packages.into_iter().filter_map(|it| it.error));
+            errors.extend(summary.packages.into_iter().filter_map(|outcome| outcome.error));
             errors.extend(summary.failures);
         }
+
         errors
     }
 
     async fn delete_damaged(&self, catalog: &Catalog, repair: &Repair) -> Result<(), Diagnostic> {
-        for file in repair.damaged.iter().filter(|it| !repair.untrusted.contains(&it.entry)) {
+        for file in repair.damaged.iter().filter(|file| !repair.untrusted.contains(&file.entry)) {
             if catalog.is_published(&file.entry) {
                 continue;
             }
@@ -196,6 +192,7 @@ impl MirrorRepairer<'_> {
                 );
             }
         }
+
         Ok(())
     }
 }
@@ -206,5 +203,11 @@ fn set_h1(catalog: &mut Catalog, file: &PackageFile, h1: &PackageHash) -> Option
         return None;
     };
     let package = release.packages.get_mut(file.platform.as_ref()?)?;
-    (package.sha256 == file.sha256).then(|| (package.h1, package.h1_reported) = (h1.clone(), false))
+    if package.sha256 != file.sha256 {
+        return None;
+    }
+
+    package.h1.clone_from(h1);
+    package.h1_reported = false;
+    Some(())
 }

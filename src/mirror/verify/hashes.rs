@@ -22,8 +22,9 @@ impl ArchiveHashes {
             Some(Err(error)) if error.exit_code() != ExitCode::Verification => {
                 return Err(error.into());
             }
-            contents => contents.map(|it| it.map_err(|error| with_causes(&error))),
+            contents => contents.map(|result| result.map_err(|error| with_causes(&error))),
         };
+
         Ok(Self { sha256, contents })
     }
 }

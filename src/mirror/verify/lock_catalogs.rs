@@ -29,21 +29,25 @@ pub(super) async fn compare_with_catalogs(
             by_provider.entry(addr).or_default().push((file, lock));
         }
     }
+
     let mut findings = Vec::new();
     for (addr, locks) in by_provider {
         let catalog = mirror.read(&CatalogId::Provider(addr.clone())).await?.catalog;
         for (file, lock) in locks {
             let published = signed_hashes(&catalog, lock, trust).unwrap_or_default();
-            findings
-                .extend(unpublished(addr, lock, &published).into_iter().map(|it| file.label(it)));
+            findings.extend(
+                unpublished(addr, lock, &published).into_iter().map(|finding| file.label(finding)),
+            );
         }
     }
+
     let ids = mirror.backend().catalog_ids().await?;
     if ids.iter().any(|id| !matches!(id, CatalogId::Provider(_))) {
         for file in &files.locks {
             warn_about_missing_modules(mirror, &file.location).await?;
         }
     }
+
     Ok(findings)
 }
 
@@ -55,6 +59,7 @@ fn signed_hashes(
 ) -> Option<Vec<PackageHash>> {
     let entry = catalog.get(&EntryId::Provider(lock.version.clone()))?;
     let Contents::Provider(release) = &entry.contents else { return None };
+
     // The check of the packages reports an invalid signature.
     let checksums = verify_release(catalog, release, trust).ok()??;
     checksums.verified.signer().and(checksums.parsed.package_hashes())
@@ -70,6 +75,7 @@ fn unpublished(
     if !locked.iter().any(|hash| published.contains(hash)) {
         return Vec::new();
     }
+
     let finding = |hash| {
         Finding::new(FindingKind::UnpublishedHash, FindingSubject::version(addr, &lock.version))
             .actual(hash)
@@ -86,13 +92,21 @@ async fn warn_about_missing_modules(
 ) -> Result<(), Diagnostic> {
     let dir = location.path.parent().unwrap_or(Path::new(""));
     let Some(lock) = read_module_lock_in(dir, location.read_root.as_ref())? else { return Ok(()) };
+
     let mut missing = Vec::new();
     for (key, module) in &lock.calls {
         let Some((id, entry)) = entry_of(module, location.tool) else { continue };
-        if !mirror.read(&id).await?.catalog.get(&entry).is_some_and(|it| it.status.is_listed()) {
+        if !mirror
+            .read(&id)
+            .await?
+            .catalog
+            .get(&entry)
+            .is_some_and(|entry| entry.status.is_listed())
+        {
             missing.push(format!("`{key}`"));
         }
     }
+
     if !missing.is_empty() {
         tracing::warn!(
             "the mirror does not have these modules of `{}`: {}; add them with `provender mirror --root DIR`",
@@ -100,6 +114,7 @@ async fn warn_about_missing_modules(
             missing.join(", "),
         );
     }
+
     Ok(())
 }
 
@@ -110,6 +125,7 @@ fn entry_of(module: &LockedModule, tool: Tool) -> Option<(CatalogId, EntryId)> {
         let Ok(ModuleSource::Registry(source)) = source else { return None };
         return Some((CatalogId::Module(source.addr), EntryId::Module(version.normalized())));
     }
+
     let source = ModuleSource::parse(&module.source, tool);
     let Ok(ModuleSource::Remote(source)) = source else { return None };
     let is_git = source.getter().eq_ignore_ascii_case("git");

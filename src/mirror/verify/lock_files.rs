@@ -22,9 +22,9 @@ use crate::hash::{HashScheme, PackageHash};
 use crate::http::SingleFlightCache;
 use crate::lockfile::ProviderLock;
 use crate::mirror::catalog::{CatalogId, EntryId};
-use crate::mirror::store::{Mirror, Snapshot};
 use crate::mirror::trust::TrustPolicy;
 use crate::mirror::verify::lock_catalogs::compare_with_catalogs;
+use crate::mirror::{Mirror, Snapshot};
 use crate::package::UnpackedPackage;
 use crate::project::{
     LockFileSet, PackageLocks, ParsedLockFile, VerifyLocksRequest, VerifyResults,
@@ -67,11 +67,13 @@ pub(crate) async fn verify_mirrored(
         hashes: SingleFlightCache::default(),
         results: Mutex::default(),
     };
+
     let locked = files.locked_packages(&request.platforms);
     check.fetcher.reporter.on_plan(locked.len());
     let prepare = |(id, locks)| run.prepare(id, locks);
     let work = |work, slot| run.examine(work, slot);
     run_largest_first(locked, request.jobs, |(id, _)| package_span(id), prepare, work).await;
+
     let VerifyResults { checked, mut findings, mut failures } = run.results.into_inner();
     if let Some(mirror) = check.mirror {
         match compare_with_catalogs(mirror, check.trust, &files).await {
@@ -79,6 +81,7 @@ pub(crate) async fn verify_mirrored(
             Err(error) => failures.push(error),
         }
     }
+
     findings.extend(files.findings);
     failures.splice(..0, files.failures);
     VerifyReport::new(checked, findings, failures)
@@ -148,6 +151,7 @@ impl LockCheckRun<'_> {
                 return Prepared::Done(());
             }
         };
+
         let finding = Finding::new(kind, &id).because(reason);
         let findings = locks.iter().map(|(lock, _)| lock.label(finding.clone())).collect();
         self.record(id, CheckedDetails::default(), findings);
@@ -157,23 +161,27 @@ impl LockCheckRun<'_> {
     /// Whether the list of versions lacks the package, so that the tools do not find it.
     async fn is_unlisted(&self, id: &PackageId) -> bool {
         let offered = self.source.available_versions(&id.addr).await;
-        offered.is_ok_and(|offered| offered.versions.iter().all(|it| it.version != id.version))
+        offered
+            .is_ok_and(|offered| offered.versions.iter().all(|listed| listed.version != id.version))
     }
 
     /// Whether a catalog lists the package although its file is gone.
     async fn lacks_file(&self, id: &PackageId) -> bool {
         let Some(mirror) = self.mirror else { return false };
+
         let catalog_id = CatalogId::Provider(id.addr.clone());
         let read = async || mirror.read(&catalog_id).await;
-        // Reading the package reports the errors.
+        // Ignore errors here. They are reported when the package is read.
         let Ok(snapshot) = self.catalogs.get_or_try_init(catalog_id.clone(), read).await else {
             return false;
         };
+
         let entry = snapshot.catalog.get(&EntryId::Provider(id.version.clone()));
         let mut files = entry.into_iter().flat_map(|entry| entry.files(&catalog_id));
-        let Some(file) = files.find(|it| it.platform.as_ref() == Some(&id.platform)) else {
+        let Some(file) = files.find(|file| file.platform.as_ref() == Some(&id.platform)) else {
             return false;
         };
+
         matches!(mirror.backend().size(&file).await, Ok(None))
     }
 
@@ -184,6 +192,7 @@ impl LockCheckRun<'_> {
             Ok(examined) => examined,
             Err(failure) => return self.fail(&id, failure),
         };
+
         let mut found = Vec::new();
         let known = match &*examined {
             CheckResult::Invalid(kind, text) => {
@@ -211,7 +220,8 @@ impl LockCheckRun<'_> {
                 known.clone()
             }
         };
-        let found = found.into_iter().map(|it| it.at(Path::new(&path))).collect();
+
+        let found = found.into_iter().map(|finding| finding.at(Path::new(&path))).collect();
         self.record(id, known, found);
     }
 
@@ -226,6 +236,7 @@ impl LockCheckRun<'_> {
         if has_signed_hashes(lock) {
             return None;
         }
+
         let mut left = comparable_hashes(lock, |hash| hash.scheme() != HashScheme::Other);
         let mut platforms = Vec::new();
         for platform in self.other_platforms(id).await {
@@ -233,6 +244,7 @@ impl LockCheckRun<'_> {
             let Ok(meta) = self.source.package_meta(&other).await else {
                 continue;
             };
+
             let examined = self.hashes(&meta, slot).await.ok();
             if let Some(CheckResult::Hashes(hashes, _)) = examined.as_deref() {
                 let count = left.len();
@@ -240,6 +252,7 @@ impl LockCheckRun<'_> {
                 platforms.extend((left.len() < count).then_some(platform));
             }
         }
+
         left.is_empty().then_some(platforms)
     }
 
@@ -248,9 +261,10 @@ impl LockCheckRun<'_> {
     async fn other_platforms(&self, id: &PackageId) -> BTreeSet<Platform> {
         let mut platforms = self.platforms.clone();
         if let Ok(offered) = self.source.available_versions(&id.addr).await {
-            let same = offered.versions.iter().filter(|it| it.version == id.version);
-            platforms.extend(same.flat_map(|it| it.platforms.iter().cloned()));
+            let same = offered.versions.iter().filter(|listed| listed.version == id.version);
+            platforms.extend(same.flat_map(|listed| listed.platforms.iter().cloned()));
         }
+
         platforms.remove(&id.platform);
         platforms
     }
@@ -293,16 +307,19 @@ impl LockCheckRun<'_> {
         let dir = TempDir::create_private_in(&self.temp_dir)?;
         let target = dir.path().join("package.zip");
         let file = open_download_file(meta, &target)?;
+
         let fetching = self.fetcher.fetch(meta, &target, file, slot, UnpackMode::HashesOnly);
         let fetched = match fetching.await {
             Ok(fetched) => fetched,
             Err(failure) => return invalid_or_error(failure),
         };
+
         let known = CheckedDetails {
             verdict: Some(fetched.package.verdict().clone()),
             size: Some(fetched.package.size()),
         };
         let zh = PackageHash::zh(fetched.package.digest());
+
         let contents = run_blocking(move || {
             let contents = fetched.package.inspect();
             drop((fetched, dir));
@@ -322,9 +339,9 @@ impl LockCheckRun<'_> {
 
     fn record(&self, id: PackageId, known: CheckedDetails, findings: Vec<Finding>) {
         let action = if findings.is_empty() { Action::Verified } else { Action::Failed };
-        let (verdict, size) = (known.verdict.clone(), known.size);
-        let outcome = PackageOutcome::new(id.clone(), action, verdict, size);
+        let outcome = PackageOutcome::new(id.clone(), action, known.verdict.clone(), known.size);
         self.fetcher.reporter.on_finish(&outcome);
+
         let mut results = self.results.lock();
         results.checked.insert(id, known);
         results.findings.extend(findings);
@@ -338,7 +355,7 @@ fn is_absent(error: &SourceError) -> bool {
 
 fn size_on_disk(location: &PackageLocation) -> u64 {
     let PackageLocation::Archive(path) = location else { return 0 };
-    path.metadata().map_or(0, |it| it.len())
+    path.metadata().map_or(0, |metadata| metadata.len())
 }
 
 /// An invalid package is a result. A package that could not be obtained is an error.
@@ -346,6 +363,7 @@ fn invalid_or_error(failure: PackageError) -> Result<CheckResult, PackageError> 
     if failure.exit_code() != ExitCode::Verification {
         return Err(failure);
     }
+
     Ok(CheckResult::Invalid(finding_kind(&failure), with_causes(&failure)))
 }
 
@@ -355,6 +373,7 @@ fn hash_archive(id: &PackageId, path: &Path) -> Result<CheckResult, PackageError
         verdict: Some(Verdict::Unauthenticated),
         size: path.metadata().ok().map(|found| found.len()),
     };
+
     match inspect(path, id.addr.ty()) {
         Ok(contents) => Ok(CheckResult::Hashes(Hashes::Archive { zh, contents }, known)),
         Err(error) => invalid_or_error(error.into()),
@@ -383,6 +402,7 @@ fn compare(id: &PackageId, hashes: &Hashes, lock: &ProviderLock, path: &str) -> 
     if got.iter().any(|hash| is_locked(hash)) {
         return None;
     }
+
     let finding = |kind| Finding::new(kind, id).actual(&format_hashes(&got));
     let known = comparable_hashes(lock, scheme_fits);
     Some(match hashes {
@@ -411,7 +431,7 @@ fn has_signed_hashes(lock: &ProviderLock) -> bool {
 /// Reports that a platform is not locked, instead of a mismatch. The locked hashes belong to the
 /// platforms `others`.
 fn never_locked(mismatch: Finding, others: &[Platform]) -> Finding {
-    let others: Vec<String> = others.iter().map(|it| format!("`{it}`")).collect();
+    let others: Vec<String> = others.iter().map(|platform| format!("`{platform}`")).collect();
     let finding = Finding { kind: FindingKind::Unlocked, ..mismatch };
     finding.because(format!(
         "the lock file only has the hashes of other platforms: {}",

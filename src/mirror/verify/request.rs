@@ -7,9 +7,11 @@ use crate::context::{Clients, MirrorAccess, Purpose, RunContext};
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::mirror::providers::{PresentCheck, ProviderMirror, ProviderOptions};
 use crate::mirror::trust::TrustPolicy;
-use crate::mirror::verify::fix::{MirrorRepairer, Repairs};
+use crate::mirror::verify::fix::MirrorRepairer;
+use crate::mirror::verify::input::VerifyMirrorRequest;
 use crate::mirror::verify::lock_files::{LockCheck, verify_mirrored};
-use crate::mirror::verify::run::{VerifyMirrorRequest, verify_mirror};
+use crate::mirror::verify::repairs::Repairs;
+use crate::mirror::verify::run::verify_mirror;
 use crate::mirror::{Mirror, MirrorLocation, existing_mirror};
 use crate::project::{LockFileLocation, find_lock_files, hashing_jobs, locks_request};
 use crate::provider::{ProviderFetcher, SignaturePolicy};
@@ -18,9 +20,9 @@ use crate::report::{Finding, FixState, Fixability, Reporter, VerifyReport};
 #[derive(Debug)]
 pub(crate) struct VerifyRequest<'a> {
     /// `None` for the configured mirror.
-    pub mirror: Option<&'a str>,
-    pub scope: VerifyScope<'a>,
-    pub fix: bool,
+    pub(crate) mirror: Option<&'a str>,
+    pub(crate) scope: VerifyScope<'a>,
+    pub(crate) fix: bool,
 }
 
 /// What to verify in a mirror.
@@ -106,6 +108,7 @@ impl<'a> Verifier<'a> {
             report = after.after_fix(&report);
             report.summary.failures.extend(failures);
         }
+
         Ok(report)
     }
 

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::sync::Arc;
 
 use futures_util::{StreamExt, stream};
 use tokio::sync::Semaphore;
@@ -10,38 +9,37 @@ use tokio::sync::Semaphore;
 use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use crate::mirror::layout::CATALOGS_DIR;
 use crate::mirror::store::Mirror;
-use crate::mirror::trust::TrustPolicy;
 use crate::mirror::verify::catalog::verify_catalog;
-use crate::mirror::verify::fix::Repairs;
+use crate::mirror::verify::input::VerifyMirrorRequest;
+use crate::mirror::verify::repairs::Repairs;
 use crate::mirror::verify::uncataloged::verify_uncataloged;
 use crate::project::VerifyResults;
 use crate::provider::SignaturePolicy;
 use crate::report::{Finding, FindingKind, Reporter, VerifiedAgainst, VerifyReport};
 use crate::signature::Verdict;
 
-/// A mirror to verify, and how.
-#[derive(Debug, Clone)]
-pub struct VerifyMirrorRequest {
-    pub mirror: Mirror,
-    pub trust: Arc<TrustPolicy>,
-    pub signatures: SignaturePolicy,
-    /// How many packages are read at once.
-    pub jobs: usize,
-}
-
 /// Verifies everything in a mirror, and says what `--fix` would do. Changes nothing, and asks no
-/// origin. Fails if the location has nothing of a mirror.
+/// origin.
+///
+/// # Errors
+///
+/// Fails if the catalogs cannot be listed, or the location has nothing of a mirror. Damaged
+/// packages are findings in the report.
 pub async fn verify_mirror(
     request: &VerifyMirrorRequest,
     reporter: &dyn Reporter,
 ) -> Result<(VerifyReport, Repairs), Diagnostic> {
     let ids = request.mirror.backend().catalog_ids().await?;
-    let (mut results, mut repairs) = (VerifyResults::default(), Repairs::default());
+
+    let mut results = VerifyResults::default();
+    let mut repairs = Repairs::default();
     let has_uncataloged = verify_uncataloged(request, &ids, &mut results, &mut repairs).await;
     if ids.is_empty() && !has_uncataloged && results.failures.is_empty() {
         return Err(not_a_mirror(&request.mirror));
     }
-    let (permits, mut modules) = (Semaphore::new(request.jobs), Vec::new());
+
+    let permits = Semaphore::new(request.jobs);
+    let mut modules = Vec::new();
     let catalogs = stream::iter(&ids).map(|id| verify_catalog(request, id, &permits));
     let mut catalogs = catalogs.buffered(request.jobs);
     while let Some(checked) = catalogs.next().await {
@@ -57,9 +55,11 @@ pub async fn verify_mirror(
             Err(error) => results.failures.push(error),
         }
     }
+
     if request.signatures == SignaturePolicy::Required {
         report_unsigned(&mut results);
     }
+
     let mut report = VerifyReport::new(results.checked, results.findings, results.failures);
     report.verified_against = VerifiedAgainst::Signatures;
     report.summary.modules = modules;

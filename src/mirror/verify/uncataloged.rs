@@ -15,9 +15,9 @@ use crate::hash::{HashScheme, PackageHash};
 use crate::json::JsonError;
 use crate::mirror::catalog::{CatalogId, MAX_CATALOG_LEN};
 use crate::mirror::layout::CATALOGS_DIR;
-use crate::mirror::verify::fix::Repairs;
 use crate::mirror::verify::hashes::ArchiveHashes;
-use crate::mirror::verify::run::VerifyMirrorRequest;
+use crate::mirror::verify::input::VerifyMirrorRequest;
+use crate::mirror::verify::repairs::Repairs;
 use crate::project::VerifyResults;
 use crate::registry::{MirrorIndex, VersionDocument};
 use crate::report::{CheckedDetails, Finding, FindingKind, FindingSubject};
@@ -26,7 +26,7 @@ use crate::signature::Verdict;
 /// The files without a catalog.
 #[derive(Default)]
 struct Listing {
-    /// Those in `HOST/NAMESPACE/TYPE`, by that directory.
+    /// The files below each `HOST/NAMESPACE/TYPE` directory, keyed by that directory.
     providers: BTreeMap<PathBuf, (ProviderAddr, BTreeSet<PathBuf>)>,
     others: Vec<PathBuf>,
     failures: Vec<Diagnostic>,
@@ -39,10 +39,11 @@ struct IndexedArchive {
     hashes: Vec<PackageHash>,
 }
 
-/// Whether a file that no catalog explains is of a run that is unfinished or was interrupted.
+/// Whether a file that is in no catalog was left by a running or interrupted writer.
 pub(super) fn is_leftover(path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
-    name.starts_with(".terraform-provider-") || path.extension().is_some_and(|it| it == "bundle")
+    name.starts_with(".terraform-provider-")
+        || path.extension().is_some_and(|extension| extension == "bundle")
 }
 
 /// Returns whether there are providers without a catalog.
@@ -53,7 +54,9 @@ pub(super) async fn verify_uncataloged(
     repairs: &mut Repairs,
 ) -> bool {
     let Some(root) = request.mirror.backend().local_dir() else { return false };
-    let (known, dir) = (cataloged_dirs(root, ids), root.to_owned());
+
+    let known = cataloged_dirs(root, ids);
+    let dir = root.to_owned();
     let mut listing = run_blocking(move || Listing::read(&dir, &known)).await;
     if !listing.providers.is_empty() {
         // A writer may have added a provider meanwhile. Its catalog is older than its index files.
@@ -65,7 +68,9 @@ pub(super) async fn verify_uncataloged(
             Err(error) => results.failures.push(error),
         }
     }
-    let (mut strays, mut archives) = (listing.others, Vec::new());
+
+    let mut strays = listing.others;
+    let mut archives = Vec::new();
     let has_providers = listing.providers.values().any(|(_, files)| is_provider_dir(files));
     results.failures.extend(listing.failures);
     for (dir, (addr, files)) in listing.providers {
@@ -79,12 +84,14 @@ pub(super) async fn verify_uncataloged(
         archives.extend(index.archives);
         strays.extend(index.files);
     }
+
     for path in strays {
         let is_leftover = is_leftover(&path) && path.parent() != Some(root);
         let kind = if is_leftover { FindingKind::Leftover } else { FindingKind::UnexpectedFile };
         results.findings.push(Finding::new(kind, FindingSubject::default()).at(&path));
         repairs.leftovers.extend(is_leftover.then_some(path));
     }
+
     check_archives(request, archives, results).await;
     has_providers
 }
@@ -98,13 +105,15 @@ pub(super) fn cataloged_dirs(root: &Path, ids: &[CatalogId]) -> BTreeSet<PathBuf
 /// Many paths can be read as `HOST/NAMESPACE/TYPE`, such as `1.0.0/download/linux`.
 fn is_provider_dir(files: &BTreeSet<PathBuf>) -> bool {
     let mut names = files.iter().filter_map(|path| path.file_name()?.to_str());
-    files.is_empty() || names.any(|it| it == "index.json" || it.contains("terraform-provider-"))
+    files.is_empty()
+        || names.any(|name| name == "index.json" || name.contains("terraform-provider-"))
 }
 
 impl Listing {
     /// Lists the files below `root`, without the `known` directories. Blocks.
     fn read(root: &Path, known: &BTreeSet<PathBuf>) -> Self {
-        let (mut listing, mut entries) = (Self::default(), walk(root, WalkLimits::default()));
+        let mut listing = Self::default();
+        let mut entries = walk(root, WalkLimits::default());
         while let Some(entry) = entries.next() {
             match entry {
                 Ok(entry) if known.contains(entry.path()) || is_ignored(root, entry.path()) => {
@@ -118,6 +127,7 @@ impl Listing {
                 Err(error) => listing.failures.push(error.into()),
             }
         }
+
         listing
     }
 
@@ -132,10 +142,14 @@ impl Listing {
     /// The files of the provider whose directory is `dir` or contains it. Adds the provider.
     fn provider_files(&mut self, root: &Path, dir: &Path) -> Option<&mut BTreeSet<PathBuf>> {
         let mut parts = dir.strip_prefix(root).ok()?.iter().map_while(|part| part.to_str());
-        let (host, namespace, ty) = (parts.next()?, parts.next()?, parts.next()?);
+        let host = parts.next()?;
+        let namespace = parts.next()?;
+        let ty = parts.next()?;
         let addr = ProviderAddr::from_parts(host, namespace, ty).ok()?;
+
         let dir = root.join(host).join(namespace).join(ty);
-        Some(&mut self.providers.entry(dir).or_insert((addr, BTreeSet::new())).1)
+        let (_, files) = self.providers.entry(dir).or_insert((addr, BTreeSet::new()));
+        Some(files)
     }
 }
 
@@ -161,6 +175,7 @@ impl ToolIndex {
         if !self.files.contains(&self.dir.join("index.json")) {
             return;
         }
+
         let subject = FindingSubject::provider(&self.addr);
         let index = self.parse("index.json", subject, MirrorIndex::parse);
         for version in index.unwrap_or_default().versions {
@@ -183,6 +198,7 @@ impl ToolIndex {
             let finding = Finding::new(FindingKind::Missing, subject).at(&path).manual();
             self.findings.push(finding.because("the index lists it"));
         }
+
         found
     }
 
@@ -193,11 +209,12 @@ impl ToolIndex {
         parse: fn(&[u8]) -> Result<T, JsonError>,
     ) -> Option<T> {
         let path = self.take(name, subject.clone())?;
-        let reason = match read_capped(&path, MAX_CATALOG_LEN).map(|it| parse(&it)) {
+        let reason = match read_capped(&path, MAX_CATALOG_LEN).map(|bytes| parse(&bytes)) {
             Ok(Ok(document)) => return Some(document),
             Ok(Err(error)) => with_causes(&error),
             Err(error) => with_causes(&error),
         };
+
         let finding = Finding::new(FindingKind::WrongIndex, subject).at(&path).manual();
         self.findings.push(finding.because(reason));
         None
@@ -216,10 +233,13 @@ async fn check_archives(
         let unsigned = request.trust.requires_signature(&id.addr).then(|| {
             Finding::new(FindingKind::Unsigned, &id).because("this provider must be signed")
         });
+
         match finding {
             Ok(finding) => {
-                results.findings.extend(finding.or(unsigned).map(|it| it.at(&path).manual()));
-                let size = path.metadata().ok().map(|it| it.len());
+                results
+                    .findings
+                    .extend(finding.or(unsigned).map(|finding| finding.at(&path).manual()));
+                let size = path.metadata().ok().map(|metadata| metadata.len());
                 let verdict = Some(Verdict::Unauthenticated);
                 results.checked.insert(id, CheckedDetails { verdict, size });
             }
@@ -236,16 +256,17 @@ impl IndexedArchive {
 
         let computed = ArchiveHashes::compute(&self.path, Some(self.id.addr.ty()))?;
         let h1 = match computed.contents.transpose() {
-            Ok(contents) => contents.map(|it| it.h1_zip),
+            Ok(contents) => contents.map(|contents| contents.h1_zip),
             Err(reason) => return Ok(Some(finding(FindingKind::Damaged).because(reason))),
         };
         if !has(HashScheme::Zh) && !has(HashScheme::H1) {
             let why = "the index has no hash for the archive, so clients accept any file";
             return Ok(Some(finding(FindingKind::WrongIndex).because(why)));
         }
+
         let mismatch = |got: PackageHash| {
             let listed =
-                self.hashes.iter().find(|it| it.scheme() == got.scheme() && **it != got)?;
+                self.hashes.iter().find(|hash| hash.scheme() == got.scheme() && **hash != got)?;
             Some(finding(FindingKind::Mismatch).actual(&got).expected(listed))
         };
         Ok(h1.into_iter().chain([PackageHash::zh(computed.sha256)]).find_map(mismatch))

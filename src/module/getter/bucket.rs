@@ -32,8 +32,8 @@ const MAX_CONCURRENT_DOWNLOADS: usize = 16;
 #[derive(Debug)]
 pub(super) struct BucketGetter {
     reader: ObjectReader,
-    /// The server, if requests go without credentials because this machine's are not allowed for
-    /// it.
+    /// The server, if requests are anonymous because this machine's credentials are not allowed
+    /// for that server.
     unauthenticated_server: Option<Url>,
 }
 
@@ -42,9 +42,9 @@ pub(super) struct BucketGetter {
 enum BucketCredentials {
     /// Everything that `object_store` finds, including credentials from instance metadata servers.
     Any,
-    /// Those in the environment and in files, for the cloud to which they belong.
+    /// The credentials in the environment and in files, for the cloud to which they belong.
     Environment,
-    /// Those that the source names.
+    /// The credentials that the module source names.
     Inline(InlineCredentials),
     None,
 }
@@ -59,13 +59,15 @@ impl BucketGetter {
         let source = &module.module;
         let url = Url::parse(source.url()).map_err(|_| ModuleFetchError::bad_url())?;
         let address = ObjectAddress::parse(&source.getter(), &url)?;
-        // Everybody's buckets are on the hosts of Amazon and Google, so that naming these allows
-        // nothing.
+
+        // All customers' buckets share the hosts of Amazon and Google, so allowing such a host
+        // allows no bucket.
         let server = address.allowlist_url();
         let access = server
             .as_ref()
             .map(|server| http.access_rules().access_to_bucket(module.specified_by, server));
         let access = access.unwrap_or(AccessLevel::PublicNetwork);
+
         let credentials =
             BucketCredentials::select(&address, module.specified_by, access, environment).await?;
         let settings = credentials.settings(address.location.kind, environment).await?;
@@ -73,14 +75,16 @@ impl BucketGetter {
             BucketCredentials::Any | BucketCredentials::Inline(_) => SpecifiedBy::User,
             BucketCredentials::Environment | BucketCredentials::None => SpecifiedBy::ThirdParty,
         };
-        let unauthenticated_server = server.filter(|_| credentials == BucketCredentials::None);
+
+        let unauthenticated_server =
+            if credentials == BucketCredentials::None { server } else { None };
         let reader = ObjectReader::open(address, settings, &http.with_specified_by(specified_by))?;
         Ok(Self { reader, unauthenticated_server })
     }
 
     /// Writes the object to a file. Blocks while it writes.
-    pub(super) async fn download(&self, to: &File, cap: u64) -> Result<(), ModuleFetchError> {
-        self.reader.download(to, cap).await.map_err(|error| self.map_error(error))
+    pub(super) async fn download(&self, to: &File, max_size: u64) -> Result<(), ModuleFetchError> {
+        self.reader.download(to, max_size).await.map_err(|error| self.map_error(error))
     }
 
     /// Writes all objects below the directory to the empty directory `dest`. Returns the digest in
@@ -97,17 +101,20 @@ impl BucketGetter {
             let hint = "for an archive without a known extension, add `?archive=zip` or another format to the module source";
             return Err(ExitCode::NotFound.error(error).hint(hint).into());
         }
+
         let mut writer = ModuleWriter::new(dest, limits)?;
-        // Before anything is downloaded.
+        // Check the limits before anything is downloaded.
         for object in &objects {
             writer.count_entry()?;
             writer.add_bytes(object.size)?;
         }
+
         let files =
             objects.into_iter().map(|object| Ok((create_file(&mut writer, &object)?, object)));
         let files = stream::iter(files).map(|file| self.download_object(file));
         files.buffer_unordered(MAX_CONCURRENT_DOWNLOADS).try_collect::<()>().await?;
         writer.finish()?;
+
         let dir = dest.unchecked().to_path_buf();
         let digest = run_blocking(move || digest_module(&dir)).await;
         Ok(digest.map_err(|error| error.exit_code().error(error.to_string()))?)
@@ -120,15 +127,16 @@ impl BucketGetter {
         let (Some(file), object) = file? else {
             return Ok(());
         };
+
         let result = self.reader.download_listed(&object, &file).await;
         result.map_err(|error| self.map_error(error))
     }
 
     fn map_error(&self, error: DiskError) -> ModuleFetchError {
         let is_denied = error.exit_code() == ExitCode::Authentication;
-        match self.unauthenticated_server.as_ref().filter(|_| is_denied) {
-            Some(server) => ModuleFetchError::credentials_not_allowed(server),
-            None => error.into(),
+        match &self.unauthenticated_server {
+            Some(server) if is_denied => ModuleFetchError::credentials_not_allowed(server),
+            Some(_) | None => error.into(),
         }
     }
 }

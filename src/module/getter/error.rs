@@ -68,35 +68,35 @@ impl From<OciError> for ModuleFetchError {
 
 impl ModuleFetchError {
     /// Whether the package lacks the requested subdirectory, or that directory is outside it.
-    pub fn is_subdir_error(&self) -> bool {
+    pub(crate) fn is_subdir_error(&self) -> bool {
         matches!(self, Self::Subdir(_))
     }
 
     /// The error for a compressed file that is not an archive.
-    pub fn single_file() -> Self {
+    pub(crate) fn single_file() -> Self {
         let message = "the source is a single compressed file, but a module is a directory";
         ExitCode::Local.error(message).into()
     }
 
     /// The error for a source on the disk that is missing, or neither a directory nor an archive.
-    pub fn no_local(path: &Path) -> Self {
+    pub(crate) fn no_local(path: &Path) -> Self {
         ExitCode::NotFound
             .error(format!("there is nothing to install at `{}`", path.user_display()))
             .into()
     }
 
     /// The error for a source whose URL cannot be parsed.
-    pub fn bad_url() -> Self {
+    pub(crate) fn bad_url() -> Self {
         source_errors::bad_url().into()
     }
 
     /// The error for a chain of more than `limit` redirects.
-    pub fn too_many_hops(limit: usize) -> Self {
+    pub(crate) fn too_many_hops(limit: usize) -> Self {
         source_errors::too_many_redirects(limit).into()
     }
 
     /// The error for a source on the disk that a downloaded module names (promise 5).
-    pub fn local_path_in_download() -> Self {
+    pub(crate) fn local_path_in_download() -> Self {
         source_errors::local_path_in_download().into()
     }
 

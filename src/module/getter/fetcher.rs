@@ -12,7 +12,6 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::address::{PackageDir, RemoteModule, Tool};
-
 use crate::archive::{ModuleLimits, unpack_module};
 use crate::diagnostic::ExitCode;
 use crate::fs::{DiskError, RootedPath, TempDir, TempFile, run_blocking};
@@ -29,7 +28,7 @@ use crate::oci::OciClient;
 use crate::registry::{DirectArchive, SpecifiedModule};
 use crate::settings::Environment;
 
-/// The maximum number of redirects (facts 2.5).
+/// The maximum number of redirects (facts/modules 2.5).
 const MAX_REDIRECTS: usize = 10;
 
 /// Downloads the packages of remote module sources, without the cache.
@@ -39,11 +38,13 @@ pub struct ModuleFetcher {
     pub http: Option<Client>,
     /// `None` with `--offline`.
     pub oci: Option<OciClient>,
+    /// How often to try again after a transient error.
     pub retry: RetryPolicy,
     /// Determines the available formats and getters.
     pub tool: Tool,
     /// The limits for archives and repositories.
     pub limits: ModuleLimits,
+    /// Fetches `git::` sources and their shorthands.
     pub git: GitClient,
     /// Supplies the credentials for buckets.
     pub environment: Environment,
@@ -51,7 +52,7 @@ pub struct ModuleFetcher {
 
 /// The result of a fetch.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum FetchedModule {
+pub(crate) enum FetchedModule {
     /// The package's files are in the destination directory. The value is its commit or archive
     /// digest.
     Files(PackageIdentity),
@@ -60,7 +61,7 @@ pub enum FetchedModule {
 }
 
 impl FetchedModule {
-    pub fn identity(&self) -> PackageIdentity {
+    pub(crate) fn identity(&self) -> PackageIdentity {
         match self {
             Self::Files(identity) => identity.clone(),
             Self::Symlink(_) => PackageIdentity::Directory,
@@ -69,9 +70,9 @@ impl FetchedModule {
 }
 
 impl ModuleFetcher {
-    /// Fetches the whole package of `module` into the empty directory `dest`. If it leads to a git
-    /// branch, that is the `locked` commit.
-    pub async fn fetch(
+    /// Fetches the whole package of `module` into the empty directory `dest`. If the source is a
+    /// git branch, fetches the `locked` commit.
+    pub(crate) async fn fetch(
         &self,
         module: &SpecifiedModule,
         locked: Option<&LockedCommit>,
@@ -83,18 +84,20 @@ impl ModuleFetcher {
             let Some(next) = self.resolve_redirect(&module).await? else {
                 return Box::pin(self.fetch_subdir(&module, locked, &subdirs, dest)).await;
             };
+
             let subdir: PackageDir = next.module.subdir().parse()?;
             if !subdir.is_root() {
                 subdirs.insert(0, subdir);
             }
             module = next.without_subdir();
         }
+
         Err(ModuleFetchError::too_many_hops(MAX_REDIRECTS))
     }
 
     /// The server's redirect for an http source that is not an archive; `None` for all other
     /// sources.
-    pub async fn resolve_redirect(
+    pub(crate) async fn resolve_redirect(
         &self,
         module: &SpecifiedModule,
     ) -> Result<Option<SpecifiedModule>, ModuleFetchError> {
@@ -102,6 +105,7 @@ impl ModuleFetcher {
         if !matches!(source.getter().as_str(), "http" | "https") {
             return Ok(None);
         }
+
         let getter = self.http_getter(module.specified_by)?;
         getter.resolve_redirect(source.url(), self.tool).await
     }
@@ -116,11 +120,14 @@ impl ModuleFetcher {
         if subdirs.is_empty() {
             return self.fetch_package(module, locked, dest).await;
         }
+
         // A redirect named a subdirectory, which becomes the module's package.
         let staging = TempDir::create_beside(dest)?;
         let fetched = self.fetch_package(module, locked, staging.path()).await?;
         let identity = fetched.identity();
-        let (subdirs, dest) = (subdirs.to_vec(), dest.to_owned());
+
+        let subdirs = subdirs.to_vec();
+        let dest = dest.to_owned();
         run_blocking(move || {
             let mut from = staging.path().unchecked().to_path_buf();
             for subdir in subdirs {
@@ -129,6 +136,7 @@ impl ModuleFetcher {
             move_children(&from, &dest)
         })
         .await?;
+
         Ok(FetchedModule::Files(identity))
     }
 
@@ -172,20 +180,19 @@ impl ModuleFetcher {
         module: &RemoteModule,
         dest: &RootedPath,
     ) -> Result<FetchedModule, ModuleFetchError> {
-        let (url, tool) = (module.url().to_owned(), self.tool);
-        match file::resolve_file_url(&url, tool)? {
+        match file::resolve_file_url(module.url(), self.tool)? {
             LocalModule::Directory(dir) => Ok(FetchedModule::Symlink(dir)),
             LocalModule::Archive(archive) => {
-                let (dest, limits) = (dest.to_owned(), self.limits);
-                let unpack = move || file::unpack(&archive, &dest, limits);
-                let digest = run_blocking(unpack).await?;
+                let dest = dest.to_owned();
+                let limits = self.limits;
+                let digest = run_blocking(move || file::unpack(&archive, &dest, limits)).await?;
                 Ok(FetchedModule::Files(PackageIdentity::Archive(digest)))
             }
         }
     }
 
-    /// Fetches an archive whose content determines its format (facts 2.4).
-    pub async fn fetch_direct(
+    /// Fetches an archive whose content determines its format (facts/modules 2.4).
+    pub(crate) async fn fetch_direct(
         &self,
         archive: &DirectArchive,
         dest: &RootedPath,
@@ -196,7 +203,7 @@ impl ModuleFetcher {
 
     /// Downloads the archive of the http or bucket source `module` to a file next to `near`, and
     /// checks it against the `checksum` of the source.
-    pub async fn fetch_archive(
+    pub(crate) async fn fetch_archive(
         &self,
         module: &SpecifiedModule,
         near: &RootedPath,
@@ -207,7 +214,7 @@ impl ModuleFetcher {
     }
 
     /// Unpacks `archive`, the archive of `module`, into the empty directory `dest`. Blocks.
-    pub fn unpack(
+    pub(crate) fn unpack(
         &self,
         module: &RemoteModule,
         archive: &Path,
@@ -219,8 +226,12 @@ impl ModuleFetcher {
 
     fn http_getter(&self, specified_by: SpecifiedBy) -> Result<HttpGetter, ModuleFetchError> {
         let http = self.http.as_ref().ok_or(ModuleFetchError::Offline)?;
-        let (retry, limits) = (self.retry, self.limits);
-        Ok(HttpGetter { http: http.with_specified_by(specified_by), retry, limits, bucket: None })
+        Ok(HttpGetter {
+            http: http.with_specified_by(specified_by),
+            retry: self.retry,
+            limits: self.limits,
+            bucket: None,
+        })
     }
 
     async fn archive_getter(
@@ -232,6 +243,7 @@ impl ModuleFetcher {
             getter.bucket =
                 Some(BucketGetter::open(module, &getter.http, &self.environment).await?);
         }
+
         Ok(getter)
     }
 }
@@ -248,6 +260,7 @@ fn unsupported_getter(getter: &str) -> ModuleFetchError {
             "convert the repository to git, or install this module with `terraform` or `tofu`";
         return ExitCode::Local.error("`hg` sources are not supported yet").hint(hint).into();
     }
+
     let error = ExitCode::Local.error(format!("unknown getter `{getter}`"));
     error.hint("`terraform` and `tofu` support `git::`, `hg::`, `s3::`, `gcs::`, and http, https and file URLs; `tofu` also supports `oci://`").into()
 }
@@ -261,5 +274,6 @@ fn move_children(from: &Path, to: &RootedPath) -> Result<(), ModuleFetchError> {
         let target = to.join(&name);
         fs::rename(from.join(name), &target).map_err(DiskError::wrap("move to", &target))?;
     }
+
     Ok(())
 }

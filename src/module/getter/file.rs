@@ -28,9 +28,14 @@ pub(crate) fn local_directory(source: &str, tool: Tool) -> Option<PathBuf> {
     let Ok(ModuleSource::Remote(module)) = ModuleSource::parse(source, tool) else {
         return None;
     };
-    match module.is_local_path().then(|| resolve_file_url(module.url(), tool)) {
-        Some(Ok(LocalModule::Directory(dir))) => Some(dir),
-        Some(Ok(LocalModule::Archive(_)) | Err(_)) | None => None,
+
+    if !module.is_local_path() {
+        return None;
+    }
+
+    match resolve_file_url(module.url(), tool) {
+        Ok(LocalModule::Directory(dir)) => Some(dir),
+        Ok(LocalModule::Archive(_)) | Err(_) => None,
     }
 }
 
@@ -41,6 +46,7 @@ pub(super) fn resolve_file_url(url: &str, tool: Tool) -> Result<LocalModule, Mod
     let pairs = query_pairs(query).unwrap_or_default();
     let value =
         |key: &str| pairs.iter().find(|(name, _)| name == key).map(|(_, value)| value.as_str());
+
     let url_format = UrlFormat::detect(path, value("archive"), tool);
     let checksum = match value("checksum") {
         None => None,
@@ -52,10 +58,12 @@ pub(super) fn resolve_file_url(url: &str, tool: Tool) -> Result<LocalModule, Mod
             }
         },
     };
+
     let path = PathBuf::from(path);
     if !path.is_absolute() {
         return Err(ModuleFetchError::no_local(&path));
     }
+
     match url_format {
         UrlFormat::Archive(format) => local_archive(&path, format, checksum),
         UrlFormat::SingleFile => Err(ModuleFetchError::single_file()),
@@ -73,6 +81,7 @@ fn local_archive(
     if !path.is_file() {
         return Err(ModuleFetchError::no_local(path));
     }
+
     let path = fs::real_path(path).map_err(DiskError::wrap("read", path))?;
     Ok(LocalModule::Archive(ArchiveFile { path, format, checksum }))
 }
@@ -89,6 +98,7 @@ pub(super) fn unpack(
         *source = ErrorKind::InvalidData.into();
     }
     unpacked?;
+
     verify_checksum(&archive.path, archive.checksum.as_ref())?;
     Ok(fs::sha256_file(&archive.path)?)
 }

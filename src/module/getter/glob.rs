@@ -23,7 +23,8 @@ enum GlobToken {
 impl Glob {
     /// `None` if the pattern is malformed.
     pub(super) fn parse(text: &str) -> Option<Self> {
-        let (mut parts, mut rest) = (Vec::new(), text.chars().peekable());
+        let mut parts = Vec::new();
+        let mut rest = text.chars().peekable();
         while let Some(c) = rest.next() {
             parts.push(match c {
                 '*' => GlobToken::AnyText,
@@ -36,25 +37,30 @@ impl Glob {
                 _ => GlobToken::literal(c),
             });
         }
+
         Some(Self(parts))
     }
 
     pub(super) fn is_match(&self, name: &str) -> bool {
-        let (mut parts, mut rest) = (&self.0[..], name.chars());
+        let mut parts = &self.0[..];
+        let mut rest = name.chars();
         // The tokens and the text after the last `*`.
         let mut retry = None;
+
         loop {
             if let [GlobToken::AnyText, after @ ..] = parts {
                 parts = after;
                 retry = Some((parts, rest.clone()));
                 continue;
             }
+
             let Some(c) = rest.next() else { return parts.is_empty() };
             match (parts.split_first(), &mut retry) {
                 (Some((part, after)), _) if part.matches(c) => parts = after,
                 (_, Some((after, from))) => {
                     from.next();
-                    (parts, rest) = (after, from.clone());
+                    parts = *after;
+                    rest = from.clone();
                 }
                 (_, None) => return false,
             }
@@ -78,22 +84,25 @@ impl GlobToken {
 
 /// Reads a set up to its `]`.
 fn parse_ranges(rest: &mut Peekable<Chars<'_>>) -> Option<Vec<RangeInclusive<char>>> {
-    /// A name is compared with each of them.
+    /// Limits the time for a match, since a character is compared with each range.
     const MAX_RANGES: usize = 100;
-    let end = |rest: &mut Peekable<Chars<'_>>| match rest.next()? {
+
+    let next_bound = |rest: &mut Peekable<Chars<'_>>| match rest.next()? {
         '-' | ']' => None,
         '\\' => rest.next(),
         c => Some(c),
     };
+
     let mut ranges = Vec::new();
     while ranges.len() < MAX_RANGES {
-        let first = end(rest)?;
-        let last = if rest.next_if_eq(&'-').is_some() { end(rest)? } else { first };
+        let first = next_bound(rest)?;
+        let last = if rest.next_if_eq(&'-').is_some() { next_bound(rest)? } else { first };
         ranges.push(first..=last);
         if rest.next_if_eq(&']').is_some() {
             return Some(ranges);
         }
     }
+
     None
 }
 
@@ -118,6 +127,7 @@ mod tests {
             assert!(parsed.is_match(matching), "{pattern}");
             assert!(!parsed.is_match(other), "{pattern}");
         }
+
         for malformed in ["[", "[]", "[]a]", "[a-]", "[-a]", "[^]", "a\\"] {
             assert!(Glob::parse(malformed).is_none(), "{malformed}");
         }

@@ -12,18 +12,22 @@ pub(super) fn find_meta_location(page: &[u8]) -> Option<String> {
             rest = &comment[comment.find("-->")?..];
             continue;
         }
+
         let end = tag_end(rest)?;
         let (tag, after) = rest.split_at(end);
         rest = after;
+
         let name = tag.split([' ', '\t', '\r', '\n', '/']).next().unwrap_or_default();
         if name.eq_ignore_ascii_case("body") || is_end_of_head(tag) {
             return None;
         }
+
         let attributes = || attributes(tag.get(name.len()..).unwrap_or_default());
         if name.eq_ignore_ascii_case("meta") && attribute(attributes(), "name") == "terraform-get" {
             return Some(attribute(attributes(), "content")).filter(|value| !value.is_empty());
         }
     }
+
     None
 }
 
@@ -61,11 +65,13 @@ fn attributes(mut text: &str) -> impl Iterator<Item = (String, String)> {
         if text.is_empty() {
             return None;
         }
+
         let (key, rest) = text.split_at(end);
         let Some(value) = rest.trim_start().strip_prefix('=') else {
             text = rest.get(usize::from(rest.starts_with('='))..).unwrap_or_default();
             return Some((key.to_owned(), String::new()));
         };
+
         let value = value.trim_start();
         let (value, rest) = match value.chars().next() {
             Some(quote @ ('"' | '\'')) => value[1..].split_once(quote).unwrap_or((&value[1..], "")),
@@ -92,9 +98,11 @@ fn unescape_entities(text: &str) -> String {
 fn decode_entity(name: &str) -> Option<char> {
     const NAMED: [(&str, char); 5] =
         [("amp", '&'), ("apos", '\''), ("gt", '>'), ("lt", '<'), ("quot", '"')];
-    let Some(number) = name.strip_prefix('#').filter(|it| !it.contains('+')) else {
-        return NAMED.iter().find(|(it, _)| *it == name).map(|(_, character)| *character);
+
+    let Some(number) = name.strip_prefix('#').filter(|number| !number.contains('+')) else {
+        return NAMED.iter().find(|(entity, _)| *entity == name).map(|(_, character)| *character);
     };
+
     let (digits, radix) = number.strip_prefix('x').map_or((number, 10), |digits| (digits, 16));
     char::from_u32(u32::from_str_radix(digits, radix).ok()?)
 }

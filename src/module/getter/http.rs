@@ -20,7 +20,7 @@ use crate::fs::{DiskError, RootedPath, TempFile, run_blocking};
 use crate::git::source_errors;
 use crate::hash::Sha256Digest;
 use crate::http::{
-    Client, DownloadRequest, GetRequest, HttpError, NoProgress, OverflowPolicy, RetryPolicy,
+    Client, DocumentRequest, DownloadRequest, HttpError, NoProgress, OverflowPolicy, RetryPolicy,
     SpecifiedBy, is_safe_reference,
 };
 use crate::module::getter::bucket::BucketGetter;
@@ -30,11 +30,11 @@ use crate::registry::{DirectArchive, SpecifiedModule};
 use crate::secret::{RedactedUrl, Secret, excerpt, redact_url};
 
 /// The maximum size of an archive.
-const ARCHIVE_CAP: u64 = 2 << 30;
+const MAX_ARCHIVE_SIZE: u64 = 2 << 30;
 /// How much of a page is read. The location is in its head.
-const PAGE_CAP: u64 = 1 << 20;
+const MAX_PAGE_SIZE: u64 = 1 << 20;
 /// The maximum size of a checksum file.
-const CHECKSUM_FILE_CAP: u64 = 1 << 20;
+const MAX_CHECKSUM_FILE_SIZE: u64 = 1 << 20;
 /// The default of Go's HTTP client, which `terraform` and `tofu` use for packages.
 const MAX_REDIRECTS: usize = 10;
 
@@ -73,14 +73,17 @@ impl HttpGetter {
         if source.is_archive()? {
             return Ok(None);
         }
+
         let mut url = self.http.url_with_credentials(&source.url);
         let (location, final_url) = self.fetch_location(&mut url).await?;
+
         let module = RemoteModule::parse_url(&location, tool);
         let module = module.map_err(|_| {
             let to = redact_and_truncate(&location);
             ExitCode::Remote
                 .error(format!("the server redirects to `{to}`, which is not a complete URL"))
         })?;
+
         let specified_by = SpecifiedBy::ThirdParty;
         validate_redirect(final_url.as_str(), SpecifiedModule { module, specified_by }).map(Some)
     }
@@ -92,12 +95,14 @@ impl HttpGetter {
         pairs.push(("terraform-get".to_owned(), "1".to_owned()));
         pairs.sort();
         url.set_query(Some(&encode_pairs(&pairs)));
-        let request = GetRequest {
+
+        let request = DocumentRequest {
             retry: self.retry,
             overflow: OverflowPolicy::Truncate,
-            ..GetRequest::new(url.clone(), PAGE_CAP)
+            ..DocumentRequest::new(url.clone(), MAX_PAGE_SIZE)
         };
         let response = self.http.get(&request).await.map_err(source_errors::request_failed)?;
+
         if self.needs_forbidden_credentials(&response.final_url, response.status) {
             return Err(ModuleFetchError::credentials_not_allowed(&response.final_url));
         }
@@ -108,10 +113,12 @@ impl HttpGetter {
             )
             .into());
         }
-        let header_location = response.header("x-terraform-get").filter(|it| !it.is_empty());
+
+        let header_location =
+            response.header("x-terraform-get").filter(|location| !location.is_empty());
         let location =
             header_location.map(str::to_owned).or_else(|| find_meta_location(&response.body));
-        location.map(|it| (it, response.final_url.clone())).ok_or_else(|| {
+        location.map(|location| (location, response.final_url.clone())).ok_or_else(|| {
             let url = RedactedUrl::new(&response.final_url);
             let error = format!("`{url}` does not look like an archive, and its response names no module: it has neither an `X-Terraform-Get` header nor a `terraform-get` meta element");
             let hint = "for an archive, add `?archive=zip` or another format to the module source; for a git repository, start the source with `git::`";
@@ -207,7 +214,7 @@ impl HttpGetter {
     ) -> Result<(TempFile, Sha256Digest), ModuleFetchError> {
         let file = TempFile::create_beside(dest)?;
         if let Some(bucket) = &self.bucket {
-            bucket.download(file.file(), ARCHIVE_CAP).await?;
+            bucket.download(file.file(), MAX_ARCHIVE_SIZE).await?;
 
             let path = file.path().to_owned();
             let digest = run_blocking(move || fs::sha256_file(&path)).await?;
@@ -219,10 +226,11 @@ impl HttpGetter {
             digest: None,
             expected_size: None,
             bearer,
-            max_size: ARCHIVE_CAP,
+            max_size: MAX_ARCHIVE_SIZE,
             max_redirects: MAX_REDIRECTS,
             retry: self.retry,
         };
+
         let downloaded = self.http.download(&request, &file, &NoProgress).await;
         match downloaded {
             Ok(downloaded) => Ok((file, downloaded.digest)),
@@ -242,7 +250,9 @@ impl HttpGetter {
         checksum: Option<ModuleChecksum>,
         dest: &RootedPath,
     ) -> Result<(), ModuleFetchError> {
-        let (dest, limits) = (dest.to_owned(), self.limits);
+        let dest = dest.to_owned();
+        let limits = self.limits;
+
         run_blocking(move || {
             let path = file.path().to_owned();
             let archive = ArchiveFile { path, format, checksum };
@@ -260,10 +270,11 @@ impl HttpGetter {
         checksum_file: &str,
     ) -> Result<ModuleChecksum, ModuleFetchError> {
         let name = url.path().rsplit('/').next().unwrap_or_default();
-        let bad = || {
+        let no_checksum = || {
             let file = redact_and_truncate(checksum_file);
             ExitCode::Remote.error(format!("`{file}` has no checksum for `{name}`"))
         };
+
         let checksum_url =
             Url::parse(checksum_file).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
         let not_http = || {
@@ -274,8 +285,11 @@ impl HttpGetter {
             ExitCode::Local.error(error).hint("use an https URL, or write `checksum=sha256:DIGEST`")
         };
         let checksum_url = self.http.url_with_credentials(&checksum_url.ok_or_else(not_http)?);
-        let request =
-            GetRequest { retry: self.retry, ..GetRequest::new(checksum_url, CHECKSUM_FILE_CAP) };
+
+        let request = DocumentRequest {
+            retry: self.retry,
+            ..DocumentRequest::new(checksum_url, MAX_CHECKSUM_FILE_SIZE)
+        };
         let response = self.http.get(&request).await.map_err(source_errors::request_failed)?;
         if !response.is_success() {
             return Err(source_errors::unexpected_status(
@@ -284,8 +298,9 @@ impl HttpGetter {
             )
             .into());
         }
+
         ModuleChecksum::from_checksum_file(&String::from_utf8_lossy(&response.body), name)
-            .ok_or_else(|| bad().into())
+            .ok_or_else(|| no_checksum().into())
     }
 }
 
@@ -299,7 +314,7 @@ impl SourceUrl {
         }
     }
 
-    /// Whether the URL is that of an archive, and not of a page or directory.
+    /// Whether the URL points to an archive, and not to a page or directory.
     fn is_archive(&self) -> Result<bool, ModuleFetchError> {
         match (self.format, &self.checksum) {
             (UrlFormat::Archive(_), _) => Ok(true),
@@ -312,18 +327,23 @@ impl SourceUrl {
     /// Removes `archive`, `checksum` and `filename` from the query. The remaining keys are sorted
     /// and encoded again.
     fn parse(text: &str, tool: Tool) -> Result<Self, ModuleFetchError> {
-        let bad = ModuleFetchError::bad_url;
-        let mut url = Url::parse(text).map_err(|_| bad())?;
-        let mut pairs = query_pairs(url.query().unwrap_or_default()).ok_or_else(bad)?;
+        let mut url = Url::parse(text).map_err(|_| ModuleFetchError::bad_url())?;
+        let mut pairs =
+            query_pairs(url.query().unwrap_or_default()).ok_or_else(ModuleFetchError::bad_url)?;
+
         let mut take = |key: &str| {
             let first = pairs.iter().find(|(name, _)| name == key).map(|(_, value)| value.clone());
             pairs.retain(|(name, _)| name != key);
             first
         };
-        let (archive, checksum, _) = (take("archive"), take("checksum"), take("filename"));
+        let archive = take("archive");
+        let checksum = take("checksum");
+        take("filename");
+
         pairs.sort_by(|a, b| a.0.cmp(&b.0));
         let query = encode_pairs(&pairs);
         url.set_query(Some(query.as_str()).filter(|query| !query.is_empty()));
+
         let format = UrlFormat::detect(url.path(), archive.as_deref(), tool);
         let checksum = checksum.map(|text| ChecksumSource::parse(&text)).transpose()?;
         Ok(Self { url, format, checksum })
@@ -362,10 +382,12 @@ pub(crate) fn verify_checksum(
     let Some(expected) = expected else {
         return Ok(());
     };
+
     let got = expected.digest_file(path).map_err(DiskError::wrap("read", path))?;
     if got == expected.hex() {
         return Ok(());
     }
+
     let error = format!("the archive has the checksum `{got}`, expected `{expected}`");
     Err(ExitCode::Verification.error(error).into())
 }
@@ -379,6 +401,7 @@ fn detect_format(path: &Path) -> Result<ModuleFormat, ModuleFetchError> {
     let mut start = Vec::new();
     let file = File::open(path).map_err(DiskError::wrap("open", path))?;
     file.take(6).read_to_end(&mut start).map_err(DiskError::wrap("read", path))?;
+
     match &start[..] {
         [b'P', b'K', ..] => Ok(ModuleFormat::Zip),
         [0x1f, 0x8b, ..] => Ok(ModuleFormat::TarGz),

@@ -10,7 +10,7 @@ use crate::module::getter::error::ModuleFetchError;
 use crate::oci::{ArtifactType, OciClient, OciManifest, PulledManifest};
 
 /// The maximum size of an archive.
-const ARCHIVE_CAP: u64 = 2 << 30;
+const MAX_ARCHIVE_SIZE: u64 = 2 << 30;
 
 /// The tag or digest in a source.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -35,12 +35,13 @@ pub(super) async fn fetch(
         let error = format!("`{repository}` does not exist, or does not have this tag or digest");
         ExitCode::NotFound.error(error)
     })?;
+
     let (digest, size) = find_package_layer(&repository, &pulled)?;
     let archive = TempFile::create_beside(dest)?;
     registry.pull_file(&repository, (digest, size), &archive).await?;
+
     let dest = dest.to_owned();
-    let unpack = move || unpack_module(archive.path(), ModuleFormat::Zip, &dest, limits);
-    run_blocking(unpack).await?;
+    run_blocking(move || unpack_module(archive.path(), ModuleFormat::Zip, &dest, limits)).await?;
     Ok(digest)
 }
 
@@ -48,8 +49,10 @@ fn find_package_layer(
     repository: &OciRepository,
     pulled: &PulledManifest,
 ) -> Result<(Sha256Digest, u64), Diagnostic> {
-    let manifest = pulled.manifest.as_ref().filter(|it| it.artifact_type == ArtifactType::Module);
-    let package = manifest.and_then(OciManifest::package).filter(|it| it.size <= ARCHIVE_CAP);
+    let manifest =
+        pulled.manifest.as_ref().filter(|manifest| manifest.artifact_type == ArtifactType::Module);
+    let package =
+        manifest.and_then(OciManifest::package).filter(|layer| layer.size <= MAX_ARCHIVE_SIZE);
     let package = package.map(|package| (package.digest, package.size));
     package.ok_or_else(|| {
         let error =
@@ -62,6 +65,7 @@ fn parse(url: &str) -> Result<(OciRepository, Reference), Diagnostic> {
     let (address, query) = split_query(url);
     let repository = address.strip_prefix("oci://").unwrap_or_default().parse();
     let repository: OciRepository = repository.map_err(|_| bad_source())?;
+
     let pairs = query_pairs(query).unwrap_or_default();
     let reference = match pairs.as_slice() {
         [] if query.is_empty() => Reference::Tag("latest".to_owned()),
@@ -72,6 +76,7 @@ fn parse(url: &str) -> Result<(OciRepository, Reference), Diagnostic> {
         }
         _ => return Err(bad_source()),
     };
+
     Ok((repository, reference))
 }
 
@@ -113,6 +118,7 @@ mod tests {
             let parsed = parse(&format!("oci://r.example/a/b{query}")).ok();
             assert_eq!(parsed.map(|(_, reference)| reference), reference, "{query}");
         }
+
         assert!(parse("oci://r.example").is_err() && parse("https://r.example/a").is_err());
     }
 }

@@ -23,9 +23,9 @@ const MAX_NAMES: usize = 20_000;
 /// The directory of a module in its package: the part of the source after `//`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Subdir {
-    /// By a registry; taken literally.
+    /// The directory of a registry module, taken literally.
     Literal(PackageDir),
-    /// By any other source; may contain wildcards, and must match exactly one directory.
+    /// The directory of any other source. It may contain wildcards, and must have exactly one match.
     Pattern(PackageDir),
 }
 
@@ -74,9 +74,12 @@ pub(crate) fn find_subdir(
         let message = format!("the package has {count} directories that match `{pattern}`");
         ModuleFetchError::Subdir(ExitCode::NotFound.error(message))
     };
-    let (mut matches, mut names) = (vec![String::new()], 0);
+
+    let mut matches = vec![String::new()];
+    let mut names = 0;
     for part in pattern.parts() {
-        let (pattern, mut next) = (Glob::parse(part), Vec::new());
+        let pattern = Glob::parse(part);
+        let mut next = Vec::new();
         for dir in &matches {
             next.extend(matching_entries(root, dir, part, pattern.as_ref(), &mut names));
             if next.len() > MAX_MATCHES || names > MAX_NAMES {
@@ -85,6 +88,7 @@ pub(crate) fn find_subdir(
         }
         matches = next;
     }
+
     match &matches[..] {
         [one] if !root.join(one).is_file() => check_inside(root, one.parse()?),
         [] | [_] => Err(no_subdir(pattern)),
@@ -103,14 +107,17 @@ fn matching_entries(
     let join = |name: &str| {
         if dir.is_empty() { name.to_owned() } else { format!("{dir}/{name}") }
     };
+
     if !part.contains(PackageDir::WILDCARDS) {
         let path = join(part);
         let exists = root.join(&path).exists();
         return exists.then_some(path).into_iter().collect();
     }
+
     let (Some(pattern), Ok(entries)) = (pattern, fs::read_dir(root.join(dir))) else {
         return Vec::new();
     };
+
     let entries = entries.flatten().inspect(|_| *names += 1);
     let names = entries.filter_map(|entry| entry.file_name().into_string().ok());
     names.filter(|name| pattern.is_match(name)).map(|name| join(&name)).collect()
@@ -138,13 +145,16 @@ mod tests {
             let result = find_subdir(dir.path(), &subdir.parse().unwrap());
             result.ok().map(|result| result.to_string())
         };
+
         assert_eq!(find("top-*").as_deref(), Some("top-1.0"));
         assert_eq!(find("*/sub").as_deref(), Some("top-1.0/sub"));
         assert_eq!(find("o?her").as_deref(), Some("other"));
+
         fs::create_dir(dir.path().join("[o]ther")).unwrap();
         assert_eq!(find("[o]ther").as_deref(), Some("other"));
         assert_eq!(find("*"), None);
         assert_eq!(find("nope"), None);
+
         fs::write(dir.path().join("main.tf"), "").unwrap();
         assert_eq!(find("m*"), None);
     }
@@ -156,7 +166,9 @@ mod tests {
         for number in 0..300 {
             std::os::unix::fs::symlink(".", dir.path().join(number.to_string())).unwrap();
         }
+
         let result = find_subdir(dir.path(), &"*/*/*/*/*/*".parse().unwrap());
+
         let message = result.unwrap_err().to_string();
         let count: usize = message.split(' ').find_map(|word| word.parse().ok()).unwrap();
         assert!(count < 2 * MAX_MATCHES, "{count}");
@@ -171,6 +183,7 @@ mod tests {
             fs::write(dir.path().join(format!("large/{number}")), "").unwrap();
             std::os::unix::fs::symlink("large", dir.path().join(format!("l{number}"))).unwrap();
         }
+
         let result = find_subdir(dir.path(), &"l*/z*".parse().unwrap());
         assert!(result.unwrap_err().to_string().contains("directories that match"));
     }
@@ -183,11 +196,13 @@ mod tests {
         fs::create_dir_all(root.join("in")).unwrap();
         std::os::unix::fs::symlink("..", root.join("up")).unwrap();
         std::os::unix::fs::symlink("in", root.join("near")).unwrap();
+
         for subdir in ["up", "u*"] {
             let result = find_subdir(&root, &subdir.parse().unwrap());
             let error = crate::diagnostic::Diagnostic::from(result.unwrap_err());
             assert_eq!(error.exit_code(), ExitCode::Verification);
         }
+
         let literal = |subdir: &str| Subdir::Literal(subdir.parse().unwrap()).find(&root);
         assert!(literal("up").is_err());
         let near: PackageDir = "near".parse().unwrap();

@@ -4,7 +4,7 @@ use crate::secret::Secret;
 
 /// A login for an OCI registry. It is sent only to this registry and to its token server.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum OciCredential {
+pub(crate) enum OciCredential {
     Password {
         username: String,
         password: Secret,

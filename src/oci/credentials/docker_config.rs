@@ -18,11 +18,11 @@ use crate::secret::Secret;
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(crate) struct DockerConfig {
     /// User names and passwords by `DOMAIN` or `DOMAIN/PATH`.
-    pub logins: BTreeMap<String, (String, Secret)>,
+    pub(crate) logins: BTreeMap<String, (String, Secret)>,
     /// The names of credentials helpers by domain.
-    pub helpers: BTreeMap<String, String>,
+    pub(crate) helpers: BTreeMap<String, String>,
     /// The credentials helper for all other domains.
-    pub default_helper: Option<String>,
+    pub(crate) default_helper: Option<String>,
 }
 
 #[derive(Default, Deserialize)]
@@ -46,9 +46,10 @@ impl DockerConfig {
     /// password.
     pub(crate) fn parse(bytes: &[u8]) -> Result<Self, JsonError> {
         let RawDockerConfig { auths, cred_helpers, creds_store } = json::from_slice(bytes)?;
+
         let mut logins = BTreeMap::new();
         for (name, entry) in auths {
-            let decoded = STANDARD.decode(entry.and_then(|it| it.auth).unwrap_or_default());
+            let decoded = STANDARD.decode(entry.and_then(|entry| entry.auth).unwrap_or_default());
             let decoded = decoded.map_err(|_| {
                 JsonError::invalid(&format!("auths.{name}.auth"), &"expected base64")
             })?;
@@ -56,9 +57,11 @@ impl DockerConfig {
                 logins.insert(name, (user.to_owned(), Secret::new(password)));
             }
         }
+
         let non_empty = |helper: Option<String>| helper.filter(|name| !name.is_empty());
-        let helpers =
-            cred_helpers.into_iter().filter_map(|(domain, it)| Some((domain, non_empty(it)?)));
+        let helpers = cred_helpers
+            .into_iter()
+            .filter_map(|(domain, helper)| Some((domain, non_empty(helper)?)));
         Ok(Self { logins, helpers: helpers.collect(), default_helper: non_empty(creds_store) })
     }
 }
@@ -79,6 +82,7 @@ mod tests {
             ("null", None),
         ] {
             let text = format!(r#"{{"auths": {{"x.example/a": {entry}}}, "detachKeys": 1}}"#);
+
             let config = DockerConfig::parse(text.as_bytes()).unwrap();
             let login = config.logins.get("x.example/a");
             let login = login.map(|(user, password)| (user.as_str(), password.expose()));

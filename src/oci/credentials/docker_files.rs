@@ -23,6 +23,7 @@ pub(super) fn read_default_entries(environment: &Environment) -> Vec<CredentialE
     let results = files.iter().map(|file| read_entries(file));
     let results = results.filter(|result| !result.as_ref().is_err_and(is_missing));
     let entries: Result<Vec<_>, _> = results.collect();
+
     let entries = entries.unwrap_or_else(|error| {
         let reason = with_causes(&error);
         tracing::warn!("like `tofu`, not using the logins of Docker and Podman: {reason}");
@@ -43,14 +44,19 @@ fn default_files(environment: &Environment) -> Vec<PathBuf> {
     let directory = |name| environment.non_empty(name).map(PathBuf::from);
     let home = home_dir(environment);
     let in_home = |name| home.as_ref().map(|home| home.join(name));
+
     let first = if cfg!(any(windows, target_os = "macos")) {
         in_home(".config")
+    } else if cfg!(target_os = "linux") {
+        directory(environment::XDG_RUNTIME_DIR)
     } else {
-        directory(environment::XDG_RUNTIME_DIR).filter(|_| cfg!(target_os = "linux"))
+        None
     };
     let second = directory(environment::XDG_CONFIG_HOME).or_else(|| in_home(".config"));
+
     let podman_dirs = [first, second].into_iter().flatten();
-    let mut files: Vec<_> = podman_dirs.map(|it| it.join("containers").join("auth.json")).collect();
+    let mut files: Vec<_> =
+        podman_dirs.map(|dir| dir.join("containers").join("auth.json")).collect();
     files.dedup();
     files.extend([in_home(".docker/config.json"), in_home(".dockercfg")].into_iter().flatten());
     files
@@ -60,11 +66,13 @@ fn read_entries(file: &Path) -> Result<Vec<CredentialEntry>, DiskError> {
     let bytes = fs::read_capped(file, MAX_FILE_SIZE)?;
     let config = DockerConfig::parse(&bytes)
         .map_err(|error| DiskError::wrap("read", file)(io::Error::other(error)))?;
+
     let helper = |name| EntrySource::Helper(DockerCredentialHelper { name, file: file.to_owned() });
     let logins = config.logins.into_iter().map(|(prefix, (username, password))| CredentialEntry {
         prefix: Some(prefix),
         source: EntrySource::Static(OciCredential::Password { username, password }),
     });
+
     let helpers = config.helpers.into_iter();
     // A helper is for a whole registry.
     let helpers = helpers.filter(|(domain, _)| !domain.contains('/'));
@@ -72,6 +80,7 @@ fn read_entries(file: &Path) -> Result<Vec<CredentialEntry>, DiskError> {
         .map(|(domain, name)| CredentialEntry { prefix: Some(domain), source: helper(name) });
     let default =
         config.default_helper.map(|name| CredentialEntry { prefix: None, source: helper(name) });
+
     Ok(logins.chain(helpers).chain(default).collect())
 }
 
@@ -84,6 +93,7 @@ mod tests {
     fn podman_files_come_before_docker_files() {
         let docker = ["/h/.docker/config.json", "/h/.dockercfg"];
         let home = ("HOME", "/h");
+
         for (variables, podman) in [
             (vec![home], vec!["/h/.config"]),
             (
@@ -95,7 +105,7 @@ mod tests {
             (vec![home, ("DOCKER_CONFIG", "/d")], vec!["/h/.config"]),
         ] {
             let pairs = variables.iter().map(|(name, value)| ((*name).into(), (*value).into()));
-            let podman = podman.iter().map(|it| Path::new(it).join("containers/auth.json"));
+            let podman = podman.iter().map(|dir| Path::new(dir).join("containers/auth.json"));
             let expected: Vec<_> = podman.chain(docker.map(PathBuf::from)).collect();
             assert_eq!(default_files(&pairs.collect()), expected, "{variables:?}");
         }

@@ -39,22 +39,26 @@ impl DockerCredentialHelper {
         environment: &Environment,
     ) -> Result<Option<OciCredential>, Diagnostic> {
         let program = format!("docker-credential-{}", self.name);
-        let path = environment.find_program(&program).filter(|_| is_safe_helper_name(&self.name));
+        let path =
+            if is_safe_helper_name(&self.name) { environment.find_program(&program) } else { None };
         let Some(path) = path else {
             let file = self.file.user_display();
             let hint =
                 format!("install `{program}` in a directory of `PATH`, or remove it from `{file}`");
             return Err(ExitCode::Local.error(format!("`{program}` is not installed")).hint(hint));
         };
+
         tracing::info!("asking `{program}` for the login for `{registry}`");
         let output = run_helper(&path, ["get"], Some(&format!("https://{registry}"))).await;
         let output = output.map_err(|cause| {
             ExitCode::Local.error(format!("cannot run `{program}`")).caused_by(&cause)
         })?;
+
         if output.status.success() {
             return parse_credential(&output.stdout)
                 .map_err(|_| ExitCode::Local.error(format!("`{program}` did not return a login")));
         }
+
         let message = helper_error_message(&output);
         if message == NOT_FOUND_MESSAGE {
             return Ok(None);
@@ -80,6 +84,7 @@ fn parse_credential(output: &[u8]) -> Result<Option<OciCredential>, JsonError> {
     if username == IDENTITY_TOKEN_USERNAME {
         return Ok(Some(OciCredential::Token { access: None, refresh: Some(secret) }));
     }
+
     let is_empty = username.is_empty() && secret.expose().is_empty();
     Ok((!is_empty).then_some(OciCredential::Password { username, password: secret }))
 }

@@ -17,7 +17,7 @@ use crate::settings::{Environment, OciAuthMethod, OciSettings, SettingLocation};
 
 /// Finds logins as `tofu` does: `oci_credentials` and `oci_default_credentials` blocks, then the
 /// files of Podman and Docker, with their helpers.
-pub struct OciCredentialStore {
+pub(crate) struct OciCredentialStore {
     settings: OciSettings,
     environment: Environment,
     entries: OnceCell<Result<Vec<CredentialEntry>, Diagnostic>>,
@@ -27,7 +27,7 @@ pub struct OciCredentialStore {
 
 impl OciCredentialStore {
     /// Reads no file yet.
-    pub fn new(settings: OciSettings, environment: &Environment) -> Self {
+    pub(crate) fn new(settings: OciSettings, environment: &Environment) -> Self {
         let environment = environment.clone();
         Self {
             settings,
@@ -42,7 +42,7 @@ impl OciCredentialStore {
     ///
     /// May run a helper that asks the user to unlock a keyring, so call this only if the registry
     /// requires a login. Each result is cached, even if it is an error.
-    pub async fn find(
+    pub(crate) async fn find(
         &self,
         registry: &str,
         repository: &str,
@@ -62,7 +62,9 @@ impl OciCredentialStore {
     /// All entries, the preferred ones first.
     async fn load_entries(&self) -> Result<Vec<CredentialEntry>, Diagnostic> {
         let mut entries = cli_config_entries(&self.settings);
-        let configured_files = self.settings.defaults.as_ref().and_then(|it| it.files.clone());
+
+        let configured_files =
+            self.settings.defaults.as_ref().and_then(|defaults| defaults.files.clone());
         let environment = self.environment.clone();
         let stored = run_blocking(move || match configured_files {
             Some(files) => read_configured_entries(&files),
@@ -70,6 +72,7 @@ impl OciCredentialStore {
         });
         let hint = "correct the file, or `docker_style_config_files` in the CLI configuration";
         entries.extend(stored.await.map_err(|error| Diagnostic::from(error).hint(hint))?);
+
         Ok(entries)
     }
 }
@@ -89,6 +92,7 @@ fn cli_config_entries(settings: &OciSettings) -> Vec<CredentialEntry> {
             file: location.file.clone(),
         })
     };
+
     let blocks = settings.credentials.iter().map(|(label, block)| {
         let source = match &block.auth {
             OciAuthMethod::Password { username, password } => {
@@ -107,16 +111,18 @@ fn cli_config_entries(settings: &OciSettings) -> Vec<CredentialEntry> {
         };
         CredentialEntry { prefix: Some(label.clone()), source }
     });
+
     let default = settings.defaults.iter().filter_map(|block| {
         Some(CredentialEntry {
             prefix: None,
             source: helper(block.helper.as_ref()?, &block.location),
         })
     });
+
     blocks.chain(default).collect()
 }
 
-/// The login for the longest matching prefix, or the first of them.
+/// The source of the entry with the longest matching prefix. On a tie, the earlier entry wins.
 fn find_most_specific<'e>(
     entries: &'e [CredentialEntry],
     registry: &str,
@@ -124,9 +130,11 @@ fn find_most_specific<'e>(
 ) -> Option<&'e EntrySource> {
     let matching = entries.iter().filter_map(|entry| {
         let prefix = entry.prefix.as_deref();
-        let matched = prefix.map_or(Some(0), |it| matching_segments(it, registry, repository))?;
+        let matched =
+            prefix.map_or(Some(0), |prefix| matching_segments(prefix, registry, repository))?;
         Some((matched, &entry.source))
     });
+
     matching.min_by_key(|(matched, _)| Reverse(*matched)).map(|(_, source)| source)
 }
 
@@ -160,6 +168,7 @@ mod tests {
         ] {
             assert_eq!(matching_segments(prefix, "x.example:5000", "a/b"), matched, "{prefix}");
         }
+
         assert_eq!(matching_segments("x.example/a", "x.example", "ab"), None);
     }
 }
@@ -199,6 +208,7 @@ mod lookup_tests {
         let path = format!("{home}/bin");
         let environment = [("HOME".to_owned(), home.clone()), ("PATH".to_owned(), path)];
         let environment = environment.into_iter().collect();
+
         let config = CliConfig::load(Tool::Terraform, &environment, None, Path::new(&home));
         assert_eq!(config.warnings, []);
         OciCredentialStore::new(config.oci, &environment)
@@ -241,6 +251,7 @@ mod lookup_tests {
         ]);
         let home = home(&[(".terraformrc", block), (PODMAN, &podman), (DOCKER, &docker)]);
         let credential_store = credential_store(home.path());
+
         for (registry, repository, expected) in [
             ("x.example", "c", "block"),
             ("x.example", "a/c", "podman-a"),
@@ -254,6 +265,7 @@ mod lookup_tests {
                 "{repository}"
             );
         }
+
         assert_eq!(format!("{credential_store:?}"), "OciCredentialStore { .. }");
     }
 
@@ -268,6 +280,7 @@ mod lookup_tests {
             (list, ["a", "other"], "cannot read"),
         ] {
             let home = home(&[(".terraformrc", settings), (files[0], &good), (files[1], "{")]);
+
             let actual = find_username(&credential_store(home.path()), "x.example", "a").await;
             assert!(actual.starts_with(expected), "{files:?}: {actual}");
         }
@@ -291,9 +304,11 @@ mod lookup_tests {
         let config = r#"{"credsStore": "fake", "credHelpers": {"g.example": "gone", "h.example": "../bin/fake", "i.example/a": "gone"}}"#;
         let home = home(&[(DOCKER, config), ("bin/docker-credential-fake", script)]);
         let credential_store = credential_store(home.path());
+
         let token = OciCredential::Token { access: None, refresh: Some(Secret::new("t")) };
         let actual = credential_store.find("b.example", "a").await.unwrap();
         assert_eq!(actual, Some(token));
+
         let cases = [
             ("a.example:5000", "u"),
             ("c.example", "None"),
@@ -311,6 +326,7 @@ mod lookup_tests {
             let actual = find_username(&credential_store, registry, "a").await;
             assert!(actual.starts_with(expected), "{registry}: {actual}");
         }
+
         let calls = std::fs::read_to_string(home.path().join("bin/asked")).unwrap();
         let calls: Vec<_> = calls.lines().collect();
         assert_eq!(calls.len(), 7, "{calls:?}");

@@ -52,17 +52,21 @@ fn authenticate_from_registry(
         reported: ReportedEntry::Nothing,
     };
     change(&mut expectation);
+
     authenticate(missing_package(), PackageExpectation::Registry(expectation))
 }
 
 #[test]
 fn registry_package_needs_document_metadata_and_archive_to_agree() {
     assert_eq!(*authenticate_from_registry(|_| {}).unwrap().verdict(), Verdict::Checksum);
+
     let unlisted = authenticate_from_registry(|expected| expected.listed = &UNLISTED);
     assert!(matches!(unlisted, Err(AuthenticationError::NotListed(_))));
+
     let contradiction =
         authenticate_from_registry(|expected| expected.listed = &Ok(Sha256Digest([2; 32])));
     assert!(matches!(contradiction, Err(AuthenticationError::ChecksumsDisagree { .. })));
+
     let other = authenticate_from_registry(|expected| {
         expected.listed = &Ok(Sha256Digest([2; 32]));
         expected.announced = digest(2);
@@ -76,10 +80,12 @@ fn registry_package_needs_document_metadata_and_archive_to_agree() {
 fn checks_come_in_the_order_of_the_tools() {
     // Everything is wrong; the first problem is reported.
     let all = authenticate_from_registry(|expected| {
-        (expected.listed, expected.announced) = (&UNLISTED, digest(2));
+        expected.listed = &UNLISTED;
+        expected.announced = digest(2);
         expected.reported = ReportedEntry::OtherPlatforms;
     });
     assert!(matches!(all, Err(AuthenticationError::PlatformNotReported)));
+
     let document_first = authenticate_from_registry(|expected| {
         expected.listed = &Ok(Sha256Digest([3; 32]));
         expected.announced = digest(2);
@@ -94,6 +100,7 @@ fn reported_package_must_match_in_size_and_hash() {
         authenticate_from_registry(|expected| expected.reported = leak_reported(hashes, size))
     };
     let one = std::slice::from_ref(&good);
+
     assert!(with(&[good.clone(), hash("h1:unchecked=")], 294).is_ok());
     assert!(matches!(with(one, 0), Err(AuthenticationError::ReportedSize(0))));
     assert!(matches!(with(one, -1), Err(AuthenticationError::ReportedSize(-1))));
@@ -116,6 +123,7 @@ fn existing_package() -> (tempfile::TempDir, FetchedPackage, PackageHash) {
     let mut writer = zip::ZipWriter::new(fs::File::create(&path).unwrap());
     writer.start_file("terraform-provider-net", zip::write::SimpleFileOptions::default()).unwrap();
     writer.finish().unwrap();
+
     let h1 = hash_zip(&path).unwrap();
     (directory, fetched(path), h1)
 }
@@ -127,7 +135,9 @@ fn one_matching_mirror_hash_suffices() {
         authenticate(package.clone(), PackageExpectation::Mirror(hashes))
             .map(|package| package.verdict().clone())
     };
-    let (zh, wrong) = (PackageHash::zh(digest(1)), hash("zh:00"));
+    let zh = PackageHash::zh(digest(1));
+    let wrong = hash("zh:00");
+
     assert_eq!(with(&[]).unwrap(), Verdict::Unauthenticated);
     for hashes in [
         vec![zh.clone()],
@@ -137,6 +147,7 @@ fn one_matching_mirror_hash_suffices() {
     ] {
         assert_eq!(with(&hashes).unwrap(), Verdict::Checksum, "{hashes:?}");
     }
+
     assert!(matches!(with(&[hash("x:y")]).unwrap_err(), AuthenticationError::NoKnownScheme(_)));
     for hashes in
         [vec![wrong.clone()], vec![hash("h1:wrong")], vec![wrong, hash("h1:wrong"), hash("x:y")]]
@@ -151,6 +162,7 @@ fn one_matching_mirror_hash_suffices() {
 fn archive_is_not_read_if_its_zh_hash_matches() {
     let zh = [PackageHash::zh(digest(1)), hash("h1:other")];
     assert!(authenticate(missing_package(), PackageExpectation::Mirror(&zh)).is_ok());
+
     let error = authenticate(missing_package(), PackageExpectation::Mirror(&zh[1..])).unwrap_err();
     assert!(matches!(error, AuthenticationError::Archive(_)));
     assert_eq!(error.exit_code(), ExitCode::Local);
@@ -168,6 +180,7 @@ fn locked_hashes_are_compared_by_known_schemes_only() {
     let (_directory, package, h1) = existing_package();
     let verified = authenticate(package, PackageExpectation::Nothing).unwrap();
     let zh = PackageHash::zh(digest(1));
+
     assert_eq!(verified.hashes(), std::slice::from_ref(&zh));
     for (locked, expected) in [
         (vec![], LockMatch::NothingToCompare),
@@ -181,6 +194,7 @@ fn locked_hashes_are_compared_by_known_schemes_only() {
     ] {
         assert_eq!(verified.matches_any(&locked).unwrap(), expected, "{locked:?}");
     }
+
     assert_eq!(verified.hashes(), [zh, h1]);
 }
 
@@ -188,6 +202,7 @@ fn locked_hashes_are_compared_by_known_schemes_only() {
 fn unpacking_a_verified_package_computes_its_hashes() {
     let (directory, package, h1) = existing_package();
     let verified = authenticate(package, PackageExpectation::Nothing).unwrap();
+
     let contents = verified.unpack(&RootedPath::new(directory.path()).join("target")).unwrap();
     assert_eq!(contents.h1_zip, h1);
     assert_eq!(verified.hashes().len(), 2);

@@ -4,8 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::address::CallKey;
 use crate::project::candidates::choice::Choice;
-use crate::project::candidates::dependency::{Constraint, Dependency};
-use crate::project::candidates::goals::{Goal, Selection};
+use crate::project::candidates::dependency::{Constraint, Dependency, Goal, Selection};
 use crate::version::ModuleConstraints;
 
 /// A call whose new version has to be rejected.
@@ -15,13 +14,13 @@ pub(super) struct Conflict {
     pub(super) reason: String,
 }
 
-/// Which conflicts to look for. Those of single modules come first, because rejecting these
-/// modules may remove the others.
+/// Which conflicts to look for. Conflicts caused by a single module come first, because rejecting
+/// that module may also resolve the combined conflicts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Search {
     /// A new constraint fails even without the other new ones.
     Single,
-    /// It fails together with the other new ones, or with those of other root modules.
+    /// A new constraint fails together with other new constraints, or with other root modules.
     Combined,
 }
 
@@ -84,7 +83,7 @@ impl MovedCalls {
         conflicts.collect()
     }
 
-    /// The new ones among `constraints` that cannot be added to the rest, each with its call.
+    /// Finds the new constraints that conflict with the rest, each with the call that introduced it.
     fn find_causes<'c>(
         &self,
         constraints: &'c [Constraint],
@@ -105,6 +104,7 @@ impl MovedCalls {
                 Some(_) | None => accepted.push(constraint.clone()),
             }
         }
+
         if new.is_empty() || is_satisfiable(constraints) || !is_satisfiable(&accepted) {
             return Vec::new();
         }
@@ -117,6 +117,7 @@ impl MovedCalls {
             }
             is_cause
         });
+
         new
     }
 }

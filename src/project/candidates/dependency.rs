@@ -6,7 +6,6 @@ use crate::address::{CallKey, ProviderAddr, Tool};
 use crate::diagnostic::Diagnostic;
 use crate::module::prerelease_syntax;
 use crate::project::candidates::files::VersionSpans;
-use crate::project::candidates::goals::{Goal, Selection};
 use crate::project::candidates::release::{Package, Release, ReleaseKind};
 use crate::version::{
     ModuleConstraints, ModuleVersion, PrereleaseSyntax, Prereleases, UpperBounds,
@@ -34,11 +33,32 @@ impl DependencyId {
     }
 }
 
+/// How far a dependency may be upgraded.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Goal {
+    /// Within its major version, or below 1.0 within its minor version.
+    Compatible,
+    Newest,
+    Exactly(ModuleVersion),
+}
+
+/// When a dependency is upgraded.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Selection {
+    /// Whenever possible. Its constraints may be edited.
+    Selected,
+    /// Only if its constraints rule out the current version, since the user named other
+    /// dependencies. Its constraints are not edited.
+    IfNeeded,
+    /// Never.
+    Excepted,
+}
+
 /// A version constraint, which may be empty, or the version in a tag.
 #[derive(Debug, Clone)]
 pub(crate) struct Constraint {
     pub(super) text: String,
-    /// Says which module has it, and where.
+    /// Says which module declares the constraint, and where.
     pub(super) explanation: String,
     pub(super) access: Access,
 }
@@ -47,9 +67,9 @@ pub(crate) struct Constraint {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Access {
     Editable(VersionSpans),
-    /// It is the user's own. The text says why it stays.
-    Refused(String),
-    /// It is in a downloaded file of the module with this key.
+    /// The constraint is the user's own, but cannot be edited. The text says why.
+    ReadOnly(String),
+    /// The constraint is in a downloaded file of the module with this key.
     Downloaded(CallKey),
 }
 
@@ -59,7 +79,7 @@ impl Constraint {
         Some(spans)
     }
 
-    /// The downloaded module that has it; `None` if it is the user's own.
+    /// The downloaded module that declares the constraint; `None` if it is the user's own.
     pub(super) fn owner(&self) -> Option<&CallKey> {
         let Access::Downloaded(key) = &self.access else { return None };
         Some(key)
@@ -202,7 +222,8 @@ impl Dependency {
     pub(super) fn find_base(&self) -> Option<ModuleVersion> {
         // A downloaded module cannot take a provider to another major version.
         let is_call = self.id.key().is_some();
-        let deciding = self.constraints.iter().filter(|one| is_call || one.owner().is_none());
+        let deciding =
+            self.constraints.iter().filter(|constraint| is_call || constraint.owner().is_none());
         let texts: Vec<&str> = deciding.map(|constraint| constraint.text.as_str()).collect();
 
         let minimums = texts.iter().copied().filter_map(lower_bound);

@@ -89,6 +89,7 @@ impl ConfigFiles {
         let path = root.repository.resolve(file).ok();
         let path = path.filter(|path| root.is_first_party && !root.repository.is_denied(path));
         let path = path.ok_or("it is not a file of the repository")?;
+
         if let Some(known) = self.0.borrow().get(&path) {
             return Ok(Rc::clone(known));
         }
@@ -119,6 +120,7 @@ impl ConfigFiles {
             });
             file.new.replace_range(span.start..span.end, text);
         }
+
         files.into_values().collect()
     }
 }
@@ -144,6 +146,7 @@ impl ConfigFile {
             let range = find_version(&self.text[literal.clone()])?;
             Some(TextSpan::new(&self.path, literal.start + range.start..literal.start + range.end))
         });
+
         let first = found.next()?;
         found.next().is_none().then_some(first)
     }
@@ -168,6 +171,7 @@ impl ConfigFile {
             }
             offset += word.len() + 1;
         }
+
         tags
     }
 }

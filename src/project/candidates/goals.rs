@@ -2,33 +2,12 @@
 
 use crate::address::{ModuleSource, ProviderAddr, Tool, short_repository, split_subdir};
 use crate::diagnostic::{Diagnostic, ExitCode, hint};
-use crate::project::candidates::dependency::{Dependency, DependencyId};
+use crate::project::candidates::dependency::{Dependency, DependencyId, Goal, Selection};
 use crate::project::candidates::release::Package;
 use crate::project::resolve::ModuleSelector;
-use crate::version::ModuleVersion;
 
-/// How far a dependency may move.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Goal {
-    /// Within its major version, or below 1.0 within its minor version.
-    Compatible,
-    Newest,
-    Exactly(ModuleVersion),
-}
-
-/// When a dependency moves.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Selection {
-    /// Whenever it can. Its constraints may be edited.
-    Selected,
-    /// The user names others. It moves within its constraints if they rule out its version.
-    IfNeeded,
-    /// Never.
-    Excepted,
-}
-
-/// What to upgrade, and how far. An address is that of a provider, a registry module, a repository
-/// or a call, as the user wrote it: its default host depends on the root module.
+/// What to upgrade, and how far. An address names a provider, a registry module, a repository or a
+/// call. Addresses stay unparsed, because their default host depends on the root module.
 #[derive(Debug)]
 pub(crate) struct UpgradeGoals {
     /// Everything is upgraded if this is empty.
@@ -40,7 +19,7 @@ pub(crate) struct UpgradeGoals {
 impl UpgradeGoals {
     /// Sets the goal and the selection of `dependency`.
     pub(super) fn apply(&self, dependency: &mut Dependency) {
-        // The version in `module.vpc@2.0.0` is not that of the modules which `vpc` downloads.
+        // The version in `module.vpc@2.0.0` does not apply to the modules that `vpc` calls.
         let is_nested = !dependency.is_own && dependency.id.key().is_some();
         let named = self.named.iter().rfind(|(address, goal)| {
             match (ModuleSelector::parse_call(address), goal) {
@@ -67,13 +46,15 @@ impl UpgradeGoals {
     /// Fails if an address names none of `dependencies`, since it is probably misspelled.
     pub(super) fn check_addresses(&self, dependencies: &[&Dependency]) -> Result<(), Diagnostic> {
         let mut addresses = self.named.iter().map(|(address, _)| address).chain(&self.excepted);
-        let is_unknown = |address: &&String| !dependencies.iter().any(|one| names(address, one));
+        let is_unknown =
+            |address: &&String| !dependencies.iter().any(|dependency| names(address, dependency));
         let Some(address) = addresses.find(is_unknown) else { return Ok(()) };
 
-        let hint = match dependencies.iter().find_map(|one| similar_address(address, one)) {
-            Some(similar) => hint!("did you mean `{similar}`?"),
-            None => hint!("run ", ["tree"], " to see what it requires"),
-        };
+        let hint =
+            match dependencies.iter().find_map(|dependency| similar_address(address, dependency)) {
+                Some(similar) => hint!("did you mean `{similar}`?"),
+                None => hint!("run ", ["tree"], " to see what it requires"),
+            };
         let message = format!("the configuration does not require `{address}`");
         Err(ExitCode::NotFound.error(message).hint(hint))
     }

@@ -29,8 +29,9 @@ mod snapshot;
 mod sources;
 
 pub(crate) use choice::{HeldBack, Obstacle};
+pub(crate) use dependency::Goal;
 pub(crate) use files::EditedFile;
-pub(crate) use goals::{Goal, UpgradeGoals};
+pub(crate) use goals::UpgradeGoals;
 pub(crate) use other_roots::OtherRoots;
 pub(crate) use planner::{Planner, RootPlan, UpgradeRequest};
 pub(crate) use release::{Package, Release};

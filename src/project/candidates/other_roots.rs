@@ -12,9 +12,9 @@ use crate::module::start_walk;
 /// The root modules of the repository that are not in the run.
 #[derive(Debug, Default)]
 pub(crate) struct OtherRoots {
-    /// Each with its name.
+    /// Each root module with its name.
     pub(crate) roots: Vec<(String, RootModule)>,
-    /// How to upgrade them together with those of the run.
+    /// Tells the user how to include these root modules in the upgrade.
     pub(crate) hint: String,
 }
 
@@ -31,7 +31,7 @@ impl<'r> ProtectedFiles<'r> {
         Self { find_other_roots, used_by_others: OnceCell::new(), used_by_failed: BTreeMap::new() }
     }
 
-    /// Blocks.
+    /// Protects the files of a root module that has failed. Does blocking I/O.
     pub(super) fn add_failed_root(&mut self, name: &str, root: &RootModule) {
         for file in used_files(root) {
             let reason = format!("{}, which has failed", describe_use(name, &file));
@@ -64,7 +64,8 @@ fn describe_use(name: &str, file: &Path) -> String {
 
 /// The files of `root` and of its local modules that can have versions, as far as they are readable.
 fn used_files(root: &RootModule) -> Vec<PathBuf> {
-    // These may be links. The walk reads them only if they are valid, and a unit's source is local.
+    // Include all files of the directory, since they may be symlinks to shared files. The walk
+    // finds them only if they are valid and, in a Terragrunt unit, if the source is local.
     let names = fs::file_names(&root.dir).unwrap_or_default();
     let mut files: BTreeSet<PathBuf> = names.iter().map(|name| root.dir.join(name)).collect();
 

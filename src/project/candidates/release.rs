@@ -54,7 +54,8 @@ impl fmt::Display for Package {
 pub(crate) struct Release {
     /// The normal form of a version, a whole tag, or a full commit id.
     pub(crate) name: String,
-    /// For comparisons; its grammar includes that of providers. 0.0.0 if the name has no version.
+    /// Used for comparisons. Every provider version is also a valid module version. 0.0.0 if the
+    /// name has no version.
     pub(crate) version: ModuleVersion,
     /// Whether the project file denies it.
     pub(super) is_denied: bool,

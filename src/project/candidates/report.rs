@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use crate::hash::PackageIdentity;
 use crate::module::GitModule;
 use crate::project::candidates::choice::{Choice, HeldBack};
-use crate::project::candidates::dependency::{Constraint, Dependency, DependencyId, Requirement};
-use crate::project::candidates::goals::Goal;
+use crate::project::candidates::dependency::{
+    Constraint, Dependency, DependencyId, Goal, Requirement,
+};
 use crate::project::candidates::planner::RootPlan;
 use crate::project::candidates::release::{Package, Release, ReleaseKind};
 use crate::project::resolve::{CallPackage, ResolvedCall, ResolvedRoot};
@@ -121,7 +122,9 @@ impl RootPlan<'_> {
     pub(crate) fn current_releases(&self) -> ResolvedReleases {
         let dependencies = self.before.dependencies.values();
         dependencies
-            .map(|one| ((one.id.clone(), one.package.clone()), one.current.clone()))
+            .map(|dependency| {
+                ((dependency.id.clone(), dependency.package.clone()), dependency.current.clone())
+            })
             .collect()
     }
 
@@ -139,6 +142,7 @@ impl RootPlan<'_> {
             let package = Package::from_source(&called.call.source);
             releases.insert((id, package), resolved_release(called, chosen));
         }
+
         releases
     }
 

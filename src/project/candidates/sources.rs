@@ -35,6 +35,7 @@ impl ReleaseLists {
     pub(super) async fn get(&self, root: &RootContext<'_>, package: &Package) -> ReleaseList {
         let key = (package.clone(), root.source_id);
         let cell = Rc::clone(self.0.borrow_mut().entry(key).or_default());
+
         let request = || list_releases(root, package).instrument(labelled_span(package));
         cell.get_or_init(request).await.clone()
     }
@@ -106,7 +107,7 @@ pub(super) fn denial(
 pub(super) struct PackagePolicy<'p> {
     root: &'p RootContext<'p>,
     package: &'p Package,
-    /// It may have any age.
+    /// The current release, which is exempt from the minimum age.
     current: Option<&'p Release>,
 }
 
@@ -145,7 +146,8 @@ impl<'p> PackagePolicy<'p> {
         matches: &dyn Fn(&Release) -> bool,
     ) -> Result<VersionSelection<Release>, Diagnostic> {
         let matching = releases.iter().filter(|release| matches(release));
-        select_latest(matching, LatestVersions::ONE, async |one| self.check(one).await).await
+        select_latest(matching, LatestVersions::ONE, async |release| self.check(release).await)
+            .await
     }
 
     async fn newest_stable(
@@ -208,5 +210,6 @@ pub(super) async fn missing_platform(
             Err(error) => return Err(error.context(format!("cannot check `{addr}` {version}"))),
         }
     }
+
     Ok(None)
 }

@@ -42,7 +42,7 @@ fn tool_without_shim(program: &Path, dir: &Path) -> Option<Tool> {
     tool_named(program)
 }
 
-/// For a command that has ended without calling a shim.
+/// Warns that the command has ended without calling a shim.
 pub(super) fn warn_about_unused_shims() {
     tracing::warn!(
         "the command did not run `terraform` or `tofu` through a shim, so the cache, the mirror, \

@@ -120,8 +120,8 @@ fn path_with_shims(
     search_path.join(Some(&dir)).map(Some)
 }
 
-/// A directory with the shims, which later runs reuse. A checkout must not add programs to it
-/// (promise 1), and containers often have no writable home directory: then it is a new one.
+/// A directory with the shims, which later runs reuse. Falls back to a temporary directory if the
+/// usual one is in the checkout (promise 1), or is not writable, as in many containers.
 fn shim_dir(
     context: &RunContext<'_>,
     program: &Path,
@@ -145,6 +145,7 @@ fn shim_dir(
         let hint = "set `HOME` or `TMPDIR` to a writable directory";
         ExitCode::Local.error("cannot create the shims").caused_by(&error).hint(hint)
     })?;
+
     write_shims(program, dir.path(), tools)?;
     Ok(dir.keep())
 }

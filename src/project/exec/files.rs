@@ -18,7 +18,7 @@ pub(super) fn write_shims(
     dir: &Path,
     tools: &[Tool],
 ) -> Result<Vec<PathBuf>, Diagnostic> {
-    // In this order, since another run may be filling the directory.
+    // Check for the marker last, since another run may be filling the directory.
     if !fs::is_empty_or_missing(dir)? && !has_shims(dir) {
         let message = format!("`{}` is not empty", dir.user_display());
         return Err(ExitCode::Local.error(message).hint("choose a new directory for the shims"));
@@ -49,7 +49,7 @@ fn file_name(tool: Tool) -> String {
     format!("{tool}{}", std::env::consts::EXE_SUFFIX)
 }
 
-/// The directories of `PATH`, without those of shims.
+/// The directories of `PATH`, except shim directories.
 pub(super) struct ToolSearchPath(Vec<PathBuf>);
 
 impl ToolSearchPath {

@@ -1,5 +1,5 @@
 //! `init -from-module=SOURCE`: copies a module into the empty working directory. If the tool did
-//! that, it would go on to install past the cache, the mirror and the policy.
+//! that, it would go on to install, bypassing the cache, the mirror and the policy.
 
 use std::path::Path;
 
@@ -37,6 +37,7 @@ pub(super) async fn copy_into(
     let clients = context.clients(Purpose::Install)?;
     let cache = context.writable_cache();
     let fetcher = clients.fetcher(&SilentReporter, cache.as_ref());
+
     let copied = copy_module(&clients.modules, &fetcher, source, dir).await;
     copied.with_context(|| format!("cannot copy module `{}`", source.redacted()))
 }

@@ -23,7 +23,7 @@ use crate::report::{Action, Reporter, SilentReporter, Summary, Warnings};
 
 /// What a shim does after the installation.
 pub(crate) enum NextStep {
-    /// Runs the tool with `args` after the user's. `rollback` is for the case that it fails.
+    /// Runs the tool, with `args` after the user's arguments. If it fails, `rollback` is applied.
     RunTool { args: Vec<OsString>, rollback: Option<Box<Rollback>> },
     /// Fails with these errors, without starting the tool.
     Stop(Vec<Diagnostic>),
@@ -42,9 +42,9 @@ pub(crate) enum ShimProgress {
     Hidden,
 }
 
-/// One run of `install`. Modules and providers get their own if their options differ.
+/// One run of `install`. Modules and providers get separate passes if their options differ.
 #[derive(Clone, Copy)]
-struct Pass<'a> {
+struct InstallPass<'a> {
     scope: DependencyScope,
     lock_mode: LockMode,
     purpose: Purpose<'a>,
@@ -87,6 +87,7 @@ pub(crate) async fn install_for_call(
         // The tool refuses before it downloads anything.
         return Ok(NextStep::run_tool(Vec::new()));
     }
+
     match parse_source(source, &dir.path, context.tool) {
         Ok(source) => copy_into(context, &source, &dir.path).await?,
         Err(error) => return Ok(installer.leave_to_tool(vec![error], Modules::Incomplete)),
@@ -96,6 +97,7 @@ pub(crate) async fn install_for_call(
     if let NextStep::RunTool { args, .. } = &mut step {
         args.push("-from-module=".into());
     }
+
     Ok(step)
 }
 
@@ -109,7 +111,7 @@ impl<'a> CallInstaller<'a> {
     ) -> Result<Self, Diagnostic> {
         let read = |dir| context.root_module(dir, context.tool_choice());
         let mut root = read(dir.path.clone());
-        // Terragrunt has put all files there, and among them its own.
+        // Terragrunt has already copied all files here, so its own files do not make this a unit.
         root.kind = RootKind::Plain;
         root.module_lock_owner = dir.unit.clone().map(read).map(Box::new);
 
@@ -133,6 +135,7 @@ impl<'a> CallInstaller<'a> {
                 *rollback = Some(Box::new(Rollback { lock_path, before, after, installed }));
             }
         }
+
         Ok(step)
     }
 
@@ -158,15 +161,16 @@ impl<'a> CallInstaller<'a> {
         Ok(NextStep::run_tool(self.tool_args()))
     }
 
-    fn passes(&self) -> Vec<Pass<'a>> {
+    fn passes(&self) -> Vec<InstallPass<'a>> {
         let call = self.call;
         let lock_mode = if call.upgrades() { LockMode::Upgrade } else { LockMode::Keep };
         let modules =
-            Pass { scope: DependencyScope::Modules, lock_mode, purpose: Purpose::Install };
+            InstallPass { scope: DependencyScope::Modules, lock_mode, purpose: Purpose::Install };
         let skips_mirror =
             call.value("plugin-dir").is_some() && self.context.installs_from_mirror();
+
         // Unlike `--locked`, `-lockfile=readonly` requires no module lock.
-        let providers = Pass {
+        let providers = InstallPass {
             scope: DependencyScope::Providers,
             lock_mode: if call.is_read_only() { LockMode::Locked } else { lock_mode },
             purpose: if skips_mirror { Purpose::InstallFromPluginDirs } else { Purpose::Install },
@@ -176,7 +180,7 @@ impl<'a> CallInstaller<'a> {
             return vec![modules];
         }
         if call.gets_modules() && !call.is_read_only() && !skips_mirror {
-            return vec![Pass { scope: DependencyScope::All, ..modules }];
+            return vec![InstallPass { scope: DependencyScope::All, ..modules }];
         }
 
         let mut passes = Vec::new();
@@ -184,13 +188,14 @@ impl<'a> CallInstaller<'a> {
             passes.push(modules);
         } else if self.has_module_lock && !self.lacks_modules() {
             // The tool would accept modules that are not the locked ones (promise 4).
-            passes.push(Pass { lock_mode: LockMode::Keep, ..modules });
+            passes.push(InstallPass { lock_mode: LockMode::Keep, ..modules });
         }
 
         // The tool rejects this combination, but only after it has downloaded the modules.
         if !(call.is_read_only() && call.upgrades()) {
             passes.push(providers);
         }
+
         passes
     }
 
@@ -205,8 +210,11 @@ impl<'a> CallInstaller<'a> {
         required.not_installed.iter().any(|call| !manifest.records.contains_key(&call.key))
     }
 
-    /// The outer error is one of the settings. The inner one concerns the whole root module.
-    async fn run_pass(&self, pass: Pass<'_>) -> Result<Result<Summary, Diagnostic>, Diagnostic> {
+    /// The outer error means invalid settings. The inner error means that the root module has failed.
+    async fn run_pass(
+        &self,
+        pass: InstallPass<'_>,
+    ) -> Result<Result<Summary, Diagnostic>, Diagnostic> {
         let context = self.context;
         let clients = context.clients(pass.purpose)?;
         let cache = context.writable_cache();
@@ -229,7 +237,7 @@ impl<'a> CallInstaller<'a> {
     }
 
     /// Prints a note if the module lock has overruled an option of the call.
-    fn explain_module_lock(&self, summary: &Summary, pass: Pass<'_>) {
+    fn explain_module_lock(&self, summary: &Summary, pass: InstallPass<'_>) {
         if !self.has_module_lock || summary.modules.is_empty() {
             return;
         }
@@ -247,7 +255,7 @@ impl<'a> CallInstaller<'a> {
         }
     }
 
-    fn after_root_error(&self, error: Diagnostic, pass: Pass<'_>) -> NextStep {
+    fn after_root_error(&self, error: Diagnostic, pass: InstallPass<'_>) -> NextStep {
         if error.exit_code() == ExitCode::Verification {
             return NextStep::Stop(vec![error]);
         }
@@ -273,8 +281,8 @@ impl<'a> CallInstaller<'a> {
             && scans.all(|scan| scan.declarations.files.is_empty() && scan.module_calls.is_empty())
     }
 
-    /// The tool may try what this program cannot read or write, and reports an outdated lock file
-    /// itself. After any other failure it would bypass a check.
+    /// Decides whether the tool may run after failures. It may retry what we could not read or write,
+    /// and it reports an outdated lock file itself. After any other failure it would bypass a check.
     fn after_failures(&self, summary: &Summary) -> NextStep {
         let mut errors: Vec<Diagnostic> = summary.errors().cloned().collect();
         let unevaluated =
@@ -337,8 +345,8 @@ impl<'a> CallInstaller<'a> {
             args.push(if is_done { "-upgrade=false" } else { call.keep_modules_flag() }.into());
         }
 
-        // The tool asks the registry for versions even if everything is installed. That stays so if
-        // it can, because only the tool learns which providers a remote state needs.
+        // The tool asks the registry for versions even if everything is installed. Allow that where
+        // possible, because only the tool learns which providers a remote state needs.
         let providers = data_dir(context.environment).join("providers");
         if is_init
             && (context.installs_from_mirror() || !context.is_online())
@@ -347,6 +355,7 @@ impl<'a> CallInstaller<'a> {
         {
             args.extend(["-plugin-dir".into(), providers.into()]);
         }
+
         args
     }
 
@@ -361,6 +370,7 @@ impl<'a> CallInstaller<'a> {
         let (Ok(required), Ok(locks)) = (required, read_locks(&self.root)) else {
             return false;
         };
+
         locks.providers.keys().any(|addr| !required.requirements.contains_key(addr))
     }
 }

@@ -16,7 +16,7 @@ pub(crate) struct Invocation {
     dir: Option<PathBuf>,
     /// The command line up to the command to run.
     args: Vec<String>,
-    /// A file that exists until the first call of a shim.
+    /// A file that the first call of a shim deletes. If it remains, no shim was used.
     unused_marker: Option<PathBuf>,
 }
 
@@ -38,7 +38,7 @@ impl Invocation {
         json!({ "dir": dir, "args": self.args, "unused_marker": unused_marker }).to_string()
     }
 
-    /// Tells the `provender exec` around this process, if there is one, that it is not bypassed.
+    /// Deletes the marker file, which tells an enclosing `provender exec` that a shim was used.
     pub(super) fn record_call(environment: &Environment) {
         if let Ok(Self { unused_marker: Some(marker), .. }) = Self::from_environment(environment) {
             let _already_removed = std::fs::remove_file(marker);

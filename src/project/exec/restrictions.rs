@@ -41,7 +41,7 @@ impl Restriction {
         (is_pinned && module.error.is_some()).then_some(Self::PinnedCommit)
     }
 
-    /// The error that follows those which have left this restriction unchecked.
+    /// The error that explains why the tool was not started. It follows the installation's errors.
     pub(super) fn error(self, tool: Tool) -> Diagnostic {
         let subject = match self {
             Self::ModuleLock => "ignore the module lock",

@@ -1,4 +1,4 @@
-//! Takes back a selection of providers if the tool fails.
+//! Undoes the shim's changes to the lock file if the tool fails.
 //!
 //! The tools write the lock file last. An unknown option, an unreachable backend or a wrong
 //! `required_version` leaves it as it was, but by then the shim has written it.
@@ -68,6 +68,7 @@ impl Rollback {
         if LockFileState::read(&self.lock_path)? != self.after {
             return Ok(());
         }
+
         self.before.restore(&self.lock_path)?;
 
         // Without their hashes, the tool would unpack over files that the cache shares.

@@ -77,8 +77,7 @@ impl ToolCall {
         Self::parse(&args, &Environment::default())
     }
 
-    /// Fails if it is unknown what the arguments ask for. The errors quote no values, which may be
-    /// secrets.
+    /// Fails if the arguments cannot be parsed. The errors quote no values, which may be secrets.
     pub(super) fn validate(&self) -> Result<(), Diagnostic> {
         if let Some(variable) = &self.unreadable_variable {
             let error = ExitCode::Usage.error(format!("cannot split `{variable}` into arguments"));

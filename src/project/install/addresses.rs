@@ -91,6 +91,7 @@ fn split_subdir(text: &str) -> (String, String) {
         Some((address, constraint)) => (address, format!("@{constraint}")),
         None => (text, String::new()),
     };
+
     match address.split_once("//") {
         Some((address, subdir)) if !subdir.is_empty() => {
             (format!("{address}{constraint}"), clean_path(subdir))
@@ -118,6 +119,7 @@ mod tests {
             assert_eq!(split_subdir(text), expected, "{text}");
             assert!(is_module_address(text), "{text}");
         }
+
         for text in ["a", "a/b", "h.example/a/b", "a/b@1"] {
             assert!(!is_module_address(text), "{text}");
         }

@@ -18,11 +18,11 @@ use crate::version::{LatestVersions, Prereleases};
 /// The providers and platforms to install into `dir`.
 #[derive(Debug, Clone)]
 pub(crate) struct InstallDirRequest {
-    pub dir: PathBuf,
-    pub requests: Vec<ProviderRequest>,
-    pub platforms: BTreeSet<Platform>,
+    pub(crate) dir: PathBuf,
+    pub(crate) requests: Vec<ProviderRequest>,
+    pub(crate) platforms: BTreeSet<Platform>,
     /// How many packages are processed at once.
-    pub jobs: usize,
+    pub(crate) jobs: usize,
 }
 
 /// Installs the newest matching version of each provider for each platform. An installed package is
@@ -46,6 +46,7 @@ pub(crate) async fn install_into_directory(
     let platforms = PlatformChoice::Listed(request.platforms.clone());
     let prereleases = Prereleases::ExactOnly;
     let resolution = resolve(source, &requirements, &platforms, prereleases, request.jobs).await;
+
     let providers_dir = ProvidersDir::for_mirror(RootedPath::new(&request.dir));
     let installer = ProviderInstaller {
         cached_fetcher: CachedFetcher { source, fetcher, unpack_mode: UnpackMode::Files },
@@ -53,12 +54,14 @@ pub(crate) async fn install_into_directory(
         // A mirror must not depend on a directory that its user can empty at any time.
         plugin_cache: None,
     };
+
     fetcher.reporter.on_plan(resolution.packages.len());
     let finished = |outcome: PackageOutcome| {
         fetcher.reporter.on_finish(&outcome);
         outcome
     };
     let failed = |id, failure| finished(PackageOutcome::failed("install", id, failure));
+
     let installer = &installer;
     let prepare = |id: PackageId| async move {
         match prepare(installer, &id).await {
@@ -74,8 +77,10 @@ pub(crate) async fn install_into_directory(
             Err(failure) => failed(id, failure),
         }
     };
+
     let packages =
         run_largest_first(resolution.packages, request.jobs, package_span, prepare, work).await;
+
     let mut summary = Summary { packages, failures: resolution.failures, ..Summary::default() };
     summary.sort();
     summary
@@ -89,6 +94,7 @@ async fn prepare(
         let kept = PackageOutcome::new(id.clone(), Action::Kept, None, None);
         return Ok(Prepared::Done(kept));
     }
+
     let job = installer.prepare(id.clone(), LockedHashes::Unlocked).await?;
     let meta = job.meta.as_ref();
     Ok(Prepared::Work {
@@ -97,7 +103,7 @@ async fn prepare(
     })
 }
 
-/// Whether the installed files are those of an archive that was verified as the package.
+/// Whether the installed files match a verified archive of this package in the cache.
 async fn is_verified(
     installer: &ProviderInstaller<'_>,
     id: &PackageId,
@@ -105,15 +111,17 @@ async fn is_verified(
     let Some(cache) = installer.cached_fetcher.fetcher.cache.cloned() else {
         return Ok(false);
     };
+
     let dir = installer.providers_dir.dir(id);
     let h1 = run_blocking(move || {
         // A mirror must not depend on the target of a link.
         let is_real_dir = dir.checked_exists().unwrap_or(false);
-        is_real_dir.then(|| cache.hash_installed_dir(dir.unchecked())).flatten()
+        if is_real_dir { cache.hash_installed_dir(dir.unchecked()) } else { None }
     });
     let Some(h1) = h1.await else {
         return Ok(false);
     };
+
     let locked_hashes = LockedHashes::Locked(std::slice::from_ref(&h1));
     let cached = installer.cached_fetcher.lookup(id, locked_hashes).await?;
     Ok(cached.is_some())

@@ -55,6 +55,7 @@ impl ProviderInstaller<'_> {
         if !self.cached_fetcher.cached_digests(&id, locked_hashes).await?.is_empty() {
             return Ok(InstallJob { id, meta: None });
         }
+
         let meta = Some(self.cached_fetcher.source.package_meta(&id).await?);
         Ok(InstallJob { id, meta })
     }
@@ -74,6 +75,7 @@ impl ProviderInstaller<'_> {
         if let Some(acquired) = cached {
             return self.install_archive(acquired, locked_hashes).await;
         }
+
         let meta = match job.meta {
             Some(meta) => meta,
             None => self.cached_fetcher.source.package_meta(&job.id).await?,
@@ -81,6 +83,7 @@ impl ProviderInstaller<'_> {
         if let PackageLocation::Directory(dir) = meta.location.clone() {
             return self.install_unpacked(meta, dir, locked_hashes).await;
         }
+
         let target = self.providers_dir.dir(&meta.id);
         let acquired = self.cached_fetcher.fetch(&meta, &target, slot).await?;
         self.install_archive(acquired, locked_hashes).await
@@ -105,19 +108,23 @@ impl ProviderInstaller<'_> {
     ) -> Result<InstalledProvider, PackageError> {
         let reporter = self.cached_fetcher.fetcher.reporter;
         reporter.on_stage(acquired.package.id(), Stage::Unpacking);
+
         let providers_dir = self.providers_dir.clone();
-        let plugin_cache = self.plugin_cache.filter(|_| acquired.trust == SourceTrust::Trusted);
+        let is_trusted = acquired.trust == SourceTrust::Trusted;
+        let plugin_cache = if is_trusted { self.plugin_cache } else { None };
         let published = acquired.published.clone();
         let (package, staged, cache_error) =
             run_cpu_bound(move || stage(&providers_dir, acquired)).await?;
         if let Some(cache_error) = cache_error {
             tolerate_cache_error::<()>(Err(cache_error))?;
         }
+
         locked_hashes.check(
             package.matches_any(locked_hashes.hashes().unwrap_or_default())?,
             &package.hashes(),
             staged.h1(),
         )?;
+
         let h1 = staged.h1().clone();
         let id = package.id();
         plugin_cache::install(
@@ -128,6 +135,7 @@ impl ProviderInstaller<'_> {
             self.cached_fetcher.fetcher,
         )
         .await?;
+
         let published = self.cached_fetcher.fetcher.lockable_hashes(id, published);
         Ok(InstalledProvider {
             verdict: package.verdict().clone(),
@@ -146,17 +154,21 @@ impl ProviderInstaller<'_> {
         locked_hashes: LockedHashes<'_>,
     ) -> Result<InstalledProvider, PackageError> {
         let published = meta.published_hashes();
-        let (id, providers_dir) = (meta.id, self.providers_dir.clone());
+        let id = meta.id;
+        let providers_dir = self.providers_dir.clone();
         let package = run_blocking(move || UnpackedPackage::open(id, dir)).await;
         let package = package.map_err(PackageError::Unpacked)?;
+
         let (package, staged) = run_blocking(move || {
             let staged = providers_dir.stage_unpacked(&package);
             staged.map(|staged| (package, staged))
         })
         .await?;
+
         let h1 = package.h1().clone();
         let lock_match = package.matches_any(locked_hashes.hashes().unwrap_or_default());
         locked_hashes.check(lock_match, std::slice::from_ref(&h1), staged.h1())?;
+
         run_blocking(move || staged.install()).await?;
         Ok(InstalledProvider {
             verdict: Verdict::Unauthenticated,
@@ -178,14 +190,15 @@ fn stage(
     let staged = match &acquired.entry {
         None => providers_dir.stage(&acquired.package).map(|staged| (staged, None)),
         Some(entry) => {
-            let (package, published) = (&acquired.package, &acquired.published);
-            stage_via_cache(providers_dir, entry, package, published, &mut file)
+            stage_via_cache(providers_dir, entry, &acquired.package, &acquired.published, &mut file)
         }
     };
+
     // The download is no longer needed if the cache did not take it.
     if let Some(file) = file {
         file.discard();
     }
+
     let (staged, cache_error) = staged?;
     Ok((acquired.package, staged, cache_error))
 }

@@ -24,7 +24,7 @@ pub(super) fn ensure_locks_current(
     let mut diff = LockDiff::new(resolved, unused);
     diff.providers.retain(|(addr, _)| !root.dev_overrides.contains_key(addr));
 
-    // The error of a module says more than an entry that is left over.
+    // If a module has failed, its error is more useful than one about a leftover lock entry.
     if !diff.modules.is_empty() && modules.exit_code().is_none() {
         let hint = hint!("run ", ["lock"], ", then commit the file");
         return Err(module_lock_differs(&diff.describe_modules()).hint(hint));

@@ -33,6 +33,7 @@ pub(crate) async fn install_packages<'a>(
     jobs: usize,
 ) {
     fetcher.reporter.on_plan(resolution.values().map(Vec::len).sum());
+
     let with_packages = roots.iter().filter(|root| root.state.has_pending_packages());
     let with_packages = with_packages.filter(|root| !root.is_cache_only());
     let data_dirs =
@@ -43,6 +44,7 @@ pub(crate) async fn install_packages<'a>(
         temp_cache: OnceCell::new(),
         temp_cache_dirs: data_dirs.collect(),
     };
+
     let prepare = |(id, roots)| run.prepare(id, roots);
     let install = |package, slot| run.install(package, slot);
     run_largest_first(resolution, jobs, |(id, _)| package_span(id), prepare, install).await;
@@ -52,7 +54,7 @@ pub(crate) async fn install_packages<'a>(
 struct MissingPackage<'a> {
     id: PackageId,
     missing: Vec<&'a RootInstall<'a>>,
-    /// The job that was prepared for the first of them.
+    /// The job that was prepared for the first root module in `missing`.
     job: Result<InstallJob, PackageError>,
 }
 
@@ -79,7 +81,7 @@ struct InstallRun<'a> {
     check_permits: Semaphore,
     /// A cache for this run only.
     temp_cache: OnceCell<Option<PackageCache>>,
-    /// Directories where it can be created.
+    /// The directories in which `temp_cache` may be created.
     temp_cache_dirs: Vec<PathBuf>,
 }
 
@@ -100,9 +102,11 @@ impl InstallRun<'_> {
                 Err(error) => root.record(&id, Err(error)).await,
             }
         }
+
         let Some(first) = missing.first() else {
             return Prepared::Done(());
         };
+
         let job = first.prepare_job(&first.state.root.fetcher(self.fetcher), &id).await;
         let meta = job.as_ref().ok().and_then(|job| job.meta.as_ref());
         Prepared::Work {
@@ -130,6 +134,7 @@ impl InstallRun<'_> {
             signers: self.fetcher.signers.clone(),
             ..*self.fetcher
         };
+
         let id = package.id;
         let mut job = Some(package.job);
         let mut failures = FailuresBySource::default();
@@ -152,6 +157,7 @@ impl InstallRun<'_> {
         if self.fetcher.cache.is_some() || root_count < 2 {
             return self.fetcher.cache;
         }
+
         let dirs = self.temp_cache_dirs.clone();
         let make = || run_blocking(move || create_temp_cache(&dirs));
         self.temp_cache.get_or_init(make).await.as_ref()

@@ -39,6 +39,7 @@ pub(crate) async fn link_if_usable(
     let Some(filter) = EntryFilter::for_locked_hashes(locked_hashes, cache) else {
         return Ok(None);
     };
+
     // An entry with a matching hash is complete. Without a hash, wait for any writer.
     let lock = match filter {
         EntryFilter::OneOf(_) => None,
@@ -50,13 +51,17 @@ pub(crate) async fn link_if_usable(
             }
         },
     };
-    let (cache, providers_dir, package) = (cache.clone(), providers_dir.clone(), id.clone());
+
+    let cache = cache.clone();
+    let providers_dir = providers_dir.clone();
+    let package = id.clone();
     let package_cache = fetcher.cache.cloned();
     let linked = run_blocking(move || {
         let _lock = lock;
         filter.link_if_match(&cache, &providers_dir, &package, package_cache.as_ref())
     })
     .await?;
+
     if let Some(LinkedPackage { verdict: Some(_), .. }) = linked {
         tracing::warn!(
             "{id} is used from the plugin cache without verification, as \
@@ -64,6 +69,7 @@ pub(crate) async fn link_if_usable(
              platforms"
         );
     }
+
     Ok(linked)
 }
 
@@ -80,8 +86,11 @@ pub(crate) async fn install(
         run_blocking(move || package.install()).await?;
         return Ok(());
     };
+
     let lock = lock_entry(cache, id).await;
-    let (cache, providers_dir, id) = (cache.clone(), providers_dir.clone(), id.clone());
+    let cache = cache.clone();
+    let providers_dir = providers_dir.clone();
+    let id = id.clone();
     let package_cache = fetcher.cache.cloned();
     let cache_error = run_blocking(move || {
         let inserted = lock
@@ -92,6 +101,7 @@ pub(crate) async fn install(
         }
     })
     .await?;
+
     if let Some(cache_error) = cache_error {
         warn_cache_unusable(CACHE_NAME, &cache_error);
     }
@@ -100,9 +110,9 @@ pub(crate) async fn install(
 
 /// Which entries can be used.
 enum EntryFilter {
-    /// Those whose files have one of these hashes.
+    /// Entries whose files have one of these hashes.
     OneOf(Vec<PackageHash>),
-    /// All that contain a plugin.
+    /// Any entry that contains a plugin.
     Any,
 }
 
@@ -110,6 +120,7 @@ impl EntryFilter {
     fn for_locked_hashes(locked_hashes: LockedHashes<'_>, cache: &PluginCache) -> Option<Self> {
         let is_known = |hash: &PackageHash| hash.scheme() != HashScheme::Other;
         let accepts_any = cache.unlocked_policy() == UnlockedEntryPolicy::Accept;
+
         match locked_hashes {
             LockedHashes::Locked(locked) | LockedHashes::Required(locked)
                 if locked.iter().any(is_known) =>
@@ -133,6 +144,7 @@ impl EntryFilter {
         let Some(h1) = cache.hash(id, package_cache) else {
             return Ok(None);
         };
+
         let (is_usable, verdict) = match self {
             Self::OneOf(locked) => (locked.contains(&h1), None),
             Self::Any => (cache.has_plugin(id), Some(Verdict::Unauthenticated)),
@@ -140,6 +152,7 @@ impl EntryFilter {
         if !is_usable {
             return Ok(None);
         }
+
         cache.link(id, &h1, providers_dir)?;
         tracing::info!("linked {id} to the plugin cache");
         Ok(Some(LinkedPackage { h1, verdict }))
@@ -149,10 +162,12 @@ impl EntryFilter {
 /// Locks the entry of package `id`, and waits while another process fills it.
 async fn lock_entry(cache: &PluginCache, id: &PackageId) -> Result<PluginCacheLock, CacheError> {
     let try_lock = || {
-        let (cache, id) = (cache.clone(), id.clone());
+        let cache = cache.clone();
+        let id = id.clone();
         move || cache.try_lock(&id)
     };
     let on_wait =
         || tracing::warn!("waiting for another process that is adding {id} to the plugin cache");
+
     poll_until_ready(try_lock, on_wait).await
 }

@@ -12,14 +12,17 @@ use crate::provider::LockMode;
 pub struct InstallRequest<'s> {
     /// The root modules, in the order of reports.
     pub roots: Vec<RootContext<'s>>,
+    /// The system whose provider packages are installed.
     pub platform: Platform,
     /// How strictly each lock file applies.
     pub lock_mode: LockMode,
+    /// Whether providers that nothing requires stay in the lock file.
     pub unused_locks: UnusedLocks,
     /// How providers share their files, where the lock file allows it.
     pub link_mode: LinkMode,
     /// How many packages are processed at once.
     pub jobs: usize,
+    /// Whether to install providers, modules or both.
     pub scope: DependencyScope,
     /// Directory for the packages of Terragrunt units on their way to the cache.
     pub temp_dir: PathBuf,
@@ -28,6 +31,7 @@ pub struct InstallRequest<'s> {
 /// What happens to the lock of a provider that nothing seems to require.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum UnusedLocks {
+    /// Its block is deleted from the lock file.
     Remove,
     /// The tool runs next and decides. It may read another state, as with `-backend-config`.
     Keep,

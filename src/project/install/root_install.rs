@@ -76,10 +76,12 @@ impl<'a> RootInstall<'a> {
         let options = RootOptions { verb: VERB, reporter };
         let mut state = RootState::new(root, options, resolved, results);
 
-        let only_for = (request.lock_mode == LockMode::Locked).then(|| {
+        let only_for = if request.lock_mode == LockMode::Locked {
             let locks = state.resolved.locks.on_disk.providers.values();
-            Arc::new(locks.flat_map(|lock| lock.hashes.iter().cloned()).collect())
-        });
+            Some(Arc::new(locks.flat_map(|lock| lock.hashes.iter().cloned()).collect()))
+        } else {
+            None
+        };
         let hard_links = HardLinks { mode: request.link_mode, pool: hardlink_pool, only_for };
         let providers_dir =
             ProvidersDir::new(module.data_dir.join("providers")).with_hard_links(hard_links);
@@ -90,6 +92,7 @@ impl<'a> RootInstall<'a> {
             state.resolved.required.is_complete = false;
         }
         remove_unused_locks(&state, &overridden);
+
         Ok(Self {
             state,
             lock_mode: request.lock_mode,
@@ -120,19 +123,23 @@ impl<'a> RootInstall<'a> {
             let cached = self.cacher(fetcher).lookup(id, self.locked_hashes(id)).await?;
             return Ok(cached.map(|cached| self.cached_result(id.clone(), Action::Kept, cached)));
         }
+
         if let Some(lock) = self.matching_lock(id, fetcher.cache).await
             && self.make_executable(id).await.is_ok()
         {
             let outcome = PackageOutcome::new(id.clone(), Action::Kept, None, None);
             return Ok(Some((outcome, lock)));
         }
-        let (cache, locked_hashes) = (self.state.root.plugin_cache, self.locked_hashes(id));
+
+        let cache = self.state.root.plugin_cache;
+        let locked_hashes = self.locked_hashes(id);
         let Some(linked) =
             link_if_usable(cache, &self.providers_dir, id, locked_hashes, fetcher).await?
         else {
             return Ok(None);
         };
         self.make_executable(id).await?;
+
         let hashes = hashes_after_link(self.state.existing_hashes(id), linked.h1);
         let outcome = PackageOutcome::new(id.clone(), Action::Installed, linked.verdict, None);
         Ok(Some((outcome, self.state.new_lock(id, hashes))))
@@ -145,16 +152,21 @@ impl<'a> RootInstall<'a> {
         cache: Option<&PackageCache>,
     ) -> Option<Arc<ProviderLock>> {
         let existing = self.state.existing_lock(id)?;
-        let (providers_dir, id, cache) = (self.providers_dir.clone(), id.clone(), cache.cloned());
+
+        let providers_dir = self.providers_dir.clone();
+        let id = id.clone();
+        let cache = cache.cloned();
         // An unreadable or broken directory is installed again, as if it were missing.
         let hash =
             run_blocking(move || providers_dir.hash(&id, cache.as_ref()).unwrap_or(None)).await?;
+
         existing.hashes.contains(&hash).then(|| existing.clone())
     }
 
     /// Files that did not come from an archive may lack the executable bit.
     async fn make_executable(&self, id: &PackageId) -> Result<(), PackageError> {
-        let (providers_dir, id) = (self.providers_dir.clone(), id.clone());
+        let providers_dir = self.providers_dir.clone();
+        let id = id.clone();
         Ok(run_blocking(move || providers_dir.make_executable(&id)).await?)
     }
 
@@ -181,6 +193,7 @@ impl<'a> RootInstall<'a> {
                 self.cacher(fetcher).fetch(&id, job.meta, self.locked_hashes(&id), slot).await?;
             return Ok(self.cached_result(id, Action::Installed, cached));
         }
+
         let installer = self.installer(fetcher);
         let installed = installer.install(job, self.locked_hashes(&id), slot).await?;
         self.make_executable(&id).await?;
@@ -196,6 +209,7 @@ impl<'a> RootInstall<'a> {
         if self.is_cache_only() {
             return self.find_installed(id, fetcher).await;
         }
+
         let installer = self.installer(fetcher);
         let installed = installer.install_from_cache(id, self.locked_hashes(id)).await?;
         Ok(installed.map(|installed| self.package_result(id.clone(), installed)))
@@ -302,8 +316,9 @@ impl<'a> RootInstall<'a> {
             &installed.archive_hashes,
         );
         let lock = self.state.new_lock(&id, hashes);
-        let (verdict, size) = (Some(installed.verdict), installed.size);
-        let outcome = PackageOutcome::new(id, Action::Installed, verdict, size);
+
+        let outcome =
+            PackageOutcome::new(id, Action::Installed, Some(installed.verdict), installed.size);
         (outcome, lock)
     }
 
@@ -329,8 +344,8 @@ impl<'a> RootInstall<'a> {
 
         let is_outdated = !is_read_only && self.state.resolved.locks.on_disk.is_outdated_by(&new);
         let text = is_outdated.then(|| self.state.render(&new));
-        let (providers_dir, path) =
-            (self.providers_dir.clone(), self.state.resolved.required.lock_path.clone());
+        let providers_dir = self.providers_dir.clone();
+        let path = self.state.resolved.required.lock_path.clone();
         let write = move || {
             providers_dir.remove_ambiguous_dirs()?;
             text.map(|text| write_if_changed(&path, &text, WriteMode::Write)).transpose()
@@ -346,12 +361,13 @@ impl<'a> RootInstall<'a> {
     }
 }
 
-/// A state or module that was not read can require any locked provider. So those that may be
-/// installed are checked like required ones.
+/// Treats locked providers that may be installed as required, so that they are checked. An unread
+/// state or module could need any of them.
 fn require_installed_providers(state: &mut RootState<'_>, providers_dir: &ProvidersDir) {
     if state.resolved.required.is_complete || state.resolved.scope == DependencyScope::Modules {
         return;
     }
+
     for (addr, lock) in &state.resolved.locks.usable.providers {
         if providers_dir.may_contain(addr) {
             let required = state.resolved.required.requirements.entry(addr.clone());
@@ -376,6 +392,7 @@ fn exclude_dev_overrides(
             overridden.insert(addr.clone());
         }
     }
+
     overridden
 }
 
@@ -388,11 +405,12 @@ fn read_installed_requirements(root: &RootModule) -> Result<RootRequirements, Di
             source.redacted()
         );
     }
+
     Ok(required)
 }
 
-/// Removes the locks that this run replaces, and those of providers that are not required. Keeps
-/// those of providers under development, and those that an unread module may require.
+/// Removes the locks that this run replaces or that nothing requires. A lock stays if its provider
+/// is under development, or if an unread module may require it.
 fn remove_unused_locks(state: &RootState<'_>, overridden: &BTreeSet<ProviderAddr>) {
     let RootRequirements { requirements, is_complete, .. } = &state.resolved.required;
     state.retain_locks(|addr| {

@@ -28,7 +28,7 @@ use crate::project::roots::{RootContext, read_locks, warn_about_lost_platforms};
 use crate::provider::{HardlinkPool, LockMode, ProviderFetcher, ProvidersDir};
 use crate::report::Summary;
 
-/// Removes leftovers of killed runs without a cache from data directories.
+/// Removes the temporary files that killed runs without a cache have left in data directories.
 fn remove_stale_temps(data_dirs: &[RootedPath]) {
     for dir in data_dirs.iter().filter(|dir| dir.unchecked().is_dir()) {
         if let Err(error) = fs::remove_stale_temps(dir) {
@@ -107,6 +107,7 @@ pub async fn install_roots(
 
     let states: Vec<_> = readable.iter().map(|install| &install.state).collect();
     warn_about_lost_platforms(&states);
+
     let installs = installs.into_iter();
     installs.map(|install| install.map(|install| install.state.into_summary())).collect()
 }
@@ -169,6 +170,7 @@ async fn prepare_roots<'a>(
         // Reading blocks, so this gives the runtime a chance to notice an interruption.
         yield_now().await;
     }
+
     installs
 }
 
@@ -180,8 +182,9 @@ fn installer_for<'i, 'a: 'i>(
     fetcher: &'a ProviderFetcher<'_>,
     request: &InstallRequest<'_>,
 ) -> &'i ModuleInstaller<'a> {
-    let position =
-        installers.iter().position(|it| std::ptr::eq(it.resolver(), root.module_resolver));
+    let position = installers
+        .iter()
+        .position(|installer| std::ptr::eq(installer.resolver(), root.module_resolver));
     let index = position.unwrap_or_else(|| {
         installers.push(ModuleInstaller::new(
             root.module_resolver,
@@ -191,6 +194,7 @@ fn installer_for<'i, 'a: 'i>(
         ));
         installers.len() - 1
     });
+
     &installers[index]
 }
 
@@ -226,5 +230,6 @@ fn needed_packages<'a>(
             }
         }
     }
+
     packages
 }

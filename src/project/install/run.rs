@@ -16,9 +16,9 @@ use crate::provider::LockMode;
 /// What to install in each root module.
 #[derive(Debug)]
 pub(crate) struct InstallOptions {
-    pub platform: Platform,
-    pub lock_mode: LockMode,
-    pub scope: DependencyScope,
+    pub(crate) platform: Platform,
+    pub(crate) lock_mode: LockMode,
+    pub(crate) scope: DependencyScope,
 }
 
 impl InstallOptions {
@@ -45,9 +45,9 @@ impl InstallOptions {
 #[derive(Debug, Serialize)]
 pub(crate) struct InstallReport {
     #[serde(flatten)]
-    pub roots: RootsSummary,
+    pub(crate) roots: RootsSummary,
     #[serde(skip)]
-    pub duration: Duration,
+    pub(crate) duration: Duration,
 }
 
 /// Installs the modules and providers of the run's root modules.
@@ -73,7 +73,7 @@ pub(crate) async fn install(
     let request = options.request(context, found.with_sources(context));
     ensure_separate_data_dirs(request.roots.iter().map(|root| &root.module))?;
 
-    let marks = (!is_locked).then(|| found.mark_unfinished(context));
+    let markers = (!is_locked).then(|| found.mark_assumed_roots(context));
     let results = Box::pin(install_roots(&fetcher, &request)).await;
     note_cache_only_roots(context, &request.roots);
 
@@ -84,8 +84,8 @@ pub(crate) async fn install(
     }
 
     let roots = RootsSummary::new("install", &request.roots, results);
-    if let (Some(marks), None) = (marks, roots.exit_code()) {
-        marks.remove();
+    if let (Some(markers), None) = (markers, roots.exit_code()) {
+        markers.remove();
     }
 
     Ok(InstallReport { roots, duration: start.elapsed() })

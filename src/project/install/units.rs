@@ -28,6 +28,7 @@ pub(super) async fn cache_modules(
 ) -> Result<InstalledModules, Diagnostic> {
     let mut unit = unit.clone();
     unit.data_dir = scratch.next_path().await?;
+
     let mut modules = installer.install(&unit, walk, lock, lock_mode).await?;
     scratch.redact_paths(&mut modules.walk);
     Ok(modules)
@@ -66,11 +67,13 @@ impl<'c> ProviderCacher<'c> {
         if let Some(cached) = self.lookup(id, locked).await? {
             return Ok(cached);
         }
+
         let meta = match meta {
             Some(meta) => meta,
             None => self.0.cached_fetcher.source.package_meta(id).await?,
         };
         let hashed = self.0.hash(meta, slot).await?;
+
         let lock_match = compare(&hashed, locked.hashes().unwrap_or_default());
         locked.check(lock_match, &hashed.archive, &hashed.h1)?;
         Ok(hashed)

@@ -19,11 +19,11 @@ use crate::report::WriteMode;
 #[derive(Debug)]
 pub(crate) struct LockSelection<'a> {
     /// As the user wrote them. Everything is locked if this is empty.
-    pub addresses: &'a [String],
-    pub scope: DependencyScope,
+    pub(crate) addresses: &'a [String],
+    pub(crate) scope: DependencyScope,
     /// `--upgrade`: selects the newest versions that the constraints allow.
-    pub is_upgrade: bool,
-    pub rules: LockRules,
+    pub(crate) is_upgrade: bool,
+    pub(crate) rules: LockRules,
 }
 
 /// Decides the sources of providers, and what happens to unused entries.
@@ -32,7 +32,7 @@ pub(crate) enum LockRules {
     Default,
     /// `--prune`.
     Prune,
-    /// Those of the tools' `providers lock`.
+    /// The rules of the tools' `providers lock`.
     LikeTool,
 }
 
@@ -40,11 +40,11 @@ pub(crate) enum LockRules {
 #[derive(Debug, Serialize)]
 pub(crate) struct LockReport {
     #[serde(flatten)]
-    pub roots: RootsSummary,
+    pub(crate) roots: RootsSummary,
     /// The lock files that would change; empty unless the run is a preview.
-    pub differences: Vec<LockDifference>,
+    pub(crate) differences: Vec<LockDifference>,
     #[serde(skip)]
-    pub write_mode: WriteMode,
+    pub(crate) write_mode: WriteMode,
 }
 
 /// How one lock file would change.
@@ -52,11 +52,11 @@ pub(crate) struct LockReport {
 pub(crate) struct LockDifference {
     /// Empty if the run has only one root module.
     #[serde(skip_serializing_if = "String::is_empty")]
-    pub root: String,
-    pub message: String,
+    pub(crate) root: String,
+    pub(crate) message: String,
     /// Whether it is among the errors, too, as with `--check`.
     #[serde(skip)]
-    pub is_error: bool,
+    pub(crate) is_error: bool,
 }
 
 impl LockReport {
@@ -118,10 +118,10 @@ pub(crate) async fn lock(
     let fetcher = found.fetcher(&*reporter, cache.as_ref());
 
     let writes = request.options.write_mode == WriteMode::Write;
-    let marks = writes.then(|| found.mark_unfinished(context));
+    let markers = writes.then(|| found.mark_assumed_roots(context));
     let roots = Box::pin(lock_roots(&fetcher, &request)).await;
-    if let (Some(marks), None) = (marks, roots.exit_code()) {
-        marks.remove();
+    if let (Some(markers), None) = (markers, roots.exit_code()) {
+        markers.remove();
     }
 
     Ok(LockReport::new(roots, &request.options))
@@ -154,6 +154,7 @@ impl LockTargets {
                 targets.providers.insert(context.parse_provider(text)?.addr);
             }
         }
+
         Ok(targets)
     }
 }

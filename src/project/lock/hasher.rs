@@ -73,6 +73,7 @@ impl<'a> PackageHasher<'a> {
         if let Some(hashed) = self.lookup_cached(id, locked).await? {
             return Ok(HashLookup::Known(hashed));
         }
+
         let meta = self.cached_fetcher.source.package_meta(id).await?;
         match self.trusted_registry_hashes(tool, &meta)? {
             Some(hashed) => self.check_min_age(&meta, hashed).map(HashLookup::Known),
@@ -109,9 +110,11 @@ impl<'a> PackageHasher<'a> {
         slot: &WorkerSlot,
     ) -> Result<HashedPackage, PackageError> {
         if let PackageLocation::Directory(dir) = &meta.location {
-            let (id, dir) = (meta.id.clone(), dir.clone());
+            let id = meta.id.clone();
+            let dir = dir.clone();
             let package = run_blocking(move || UnpackedPackage::open(id, dir)).await;
             let package = package.map_err(PackageError::Unpacked)?;
+
             return Ok(HashedPackage {
                 verdict: Verdict::Unauthenticated,
                 size: None,
@@ -120,11 +123,13 @@ impl<'a> PackageHasher<'a> {
                 published: meta.published_hashes(),
             });
         }
-        // For packages that no cache stores. They may be private.
+
+        // Packages that no cache stores are downloaded here. Other users must not read them.
         let scratch_dir = {
             let temp_dir = RootedPath::new(self.temp_dir);
             run_blocking(move || TempDir::create_private_in(&temp_dir)).await?
         };
+
         let target = scratch_dir.path().join(meta.id.platform.to_string());
         self.hash_archive(self.cached_fetcher.fetch(meta, &target, slot).await?).await
     }
@@ -152,12 +157,14 @@ impl<'a> PackageHasher<'a> {
         else {
             return Ok(None);
         };
+
         let verdict = registry.verdict()?;
         fetcher.enforce_verdict(&meta.id, &verdict)?;
         tracing::info!(
             "{} is not downloaded, because its registry is trusted for its hashes",
             meta.id
         );
+
         Ok(Some(HashedPackage {
             verdict,
             size: meta.size,
@@ -171,12 +178,14 @@ impl<'a> PackageHasher<'a> {
         let fetcher = self.cached_fetcher.fetcher;
         let reporter = fetcher.reporter;
         reporter.on_stage(acquired.package.id(), Stage::Verifying);
+
         let published = acquired.published.clone();
         let (package, contents, cache_error) =
             run_cpu_bound(move || inspect_and_cache(acquired)).await?;
         if let Some(cache_error) = cache_error {
             tolerate_cache_error::<()>(Err(cache_error))?;
         }
+
         Ok(HashedPackage {
             verdict: package.verdict().clone(),
             size: Some(package.size()),
@@ -195,6 +204,7 @@ fn inspect_and_cache(
     let AcquiredPackage { package, published, mut file, entry, trust: _ } = acquired;
     let had_file = file.is_some();
     let inserted = entry.map(|entry| entry.insert_archive(&package, &published, &mut file));
+
     let (contents, cache_error) = match inserted {
         Some(Ok(contents)) => (contents, None),
         Some(Err(error)) if error.is_about_disk() && had_file == file.is_some() => {
@@ -203,6 +213,7 @@ fn inspect_and_cache(
         Some(Err(error)) => return Err(error.into()),
         None => (package.content_hashes_or_inspect()?, None),
     };
+
     if let Some(file) = file {
         file.discard();
     }

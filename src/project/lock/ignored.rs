@@ -28,6 +28,7 @@ impl<'r> NeededLockFiles<'r> {
         if resolved.calls.values().any(|called| called.call.needs_lock_entry()) {
             names.push(MODULE_LOCK_NAME);
         }
+
         Self { root, names }
     }
 }
@@ -66,6 +67,7 @@ fn files_by_work_tree(needed: &[NeededLockFiles<'_>]) -> BTreeMap<PathBuf, Vec<P
                 .extend(names.iter().map(|name| relative.join(name)));
         }
     }
+
     files
 }
 

@@ -1,9 +1,11 @@
 //! `lock`: writes the difference between resolved root modules and their lock files.
 //!
-//! `command` finds the root modules and returns the report, and `run` has the steps.
-//! `plan` holds the new locks of a root module, and writes or compares them,
-//! with `modules` for the module lock. `providers` finds the hashes of all provider packages, and
-//! `hasher` those of one. `ignored` warns about lock files that git would not commit. `platforms` finds the platforms that an upgrade keeps.
+//! - `command` finds the root modules and returns the report, and `run` has the steps.
+//! - `plan` holds the new locks of a root module, and writes or compares them. `modules` does the
+//!   same for the module lock.
+//! - `providers` hashes all provider packages, and `hasher` hashes a single package.
+//! - `platforms` finds the platforms that an upgrade keeps.
+//! - `ignored` warns about lock files that git would not commit.
 
 mod command;
 mod hasher;

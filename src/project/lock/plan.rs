@@ -34,7 +34,7 @@ impl<'r> LockPlan<'r> {
         let removed: BTreeSet<_> = diff.removed_providers().collect();
         resolved.providers.retain(|addr, _| !removed.contains(addr));
 
-        // A state has no constraints, so the entry of a provider that only it needs keeps its own.
+        // A state has no constraints, so a provider that only the state needs keeps its locked ones.
         let required = &mut resolved.required;
         for (addr, constraints) in &mut required.requirements {
             if required.state_only.contains(addr)
@@ -165,6 +165,7 @@ fn describe_constraints(old: &Locks, new: &Locks) -> Vec<String> {
             ));
         }
     }
+
     changes
 }
 
@@ -187,5 +188,6 @@ fn describe_missing_hashes(state: &RootState<'_>) -> Vec<String> {
             changes.extend(providers.iter().map(describe));
         }
     }
+
     changes
 }

@@ -35,7 +35,7 @@ pub(crate) struct LockedPlatforms<'a> {
     hashes: SingleFlightCache<(SourceId, PackageId), PlatformHash>,
 }
 
-/// What a source knows about the package for one platform.
+/// The result of looking up the `h1:` hash of one platform's package.
 enum PlatformHash {
     Known(PackageHash),
     NotFound,
@@ -54,7 +54,7 @@ impl<'a> LockedPlatforms<'a> {
     }
 
     /// The platforms whose `h1:` hashes are in `lock`, the entry of `root` for `addr`. A platform is
-    /// left out if its package is needed to tell, but is not available.
+    /// left out if its hash is unknown and its package cannot be downloaded.
     pub(crate) async fn find(
         &self,
         root: &RootContext<'_>,
@@ -100,6 +100,7 @@ impl<'a> LockedPlatforms<'a> {
                 break;
             }
         }
+
         found
     }
 
@@ -129,6 +130,7 @@ impl<'a> LockedPlatforms<'a> {
                 }
             }
         };
+
         self.hashes.get_or_init((root.source_id, id.clone()), hash).await
     }
 

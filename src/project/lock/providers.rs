@@ -79,6 +79,7 @@ async fn needed_packages<'a>(
             packages.entry((state.root.source_id, id)).or_default().push(state);
         }
     }
+
     packages
 }
 
@@ -132,6 +133,7 @@ impl LockRun<'_> {
             Ok(HashLookup::Known(hashed)) => Ok(hashed),
             Err(failure) => Err(failure),
         };
+
         self.record(&states, &id, hashed).await;
         Prepared::Done(())
     }
@@ -185,7 +187,7 @@ impl LockRun<'_> {
         }
     }
 
-    /// Says so if a new entry lacks the `zh:` hashes of a signed list.
+    /// Prints a note if a new entry lacks the `zh:` hashes of a signed list.
     fn note_unlocked_platforms(
         &self,
         states: &[&RootState<'_>],
@@ -214,6 +216,7 @@ impl LockRun<'_> {
                 id.platform
             );
         }
+
         if let Some(error) = detect_replaced_release(state, id, hashed) {
             if self.is_check {
                 state.fail(error);
@@ -221,6 +224,7 @@ impl LockRun<'_> {
                 tracing::warn!("{error}");
             }
         }
+
         let HashedPackage { h1, archive, published, .. } = hashed;
         let new = hashes_after_install(state.tool(), &[], h1.clone(), published, archive);
         let previous = state.existing_hashes(id);
@@ -229,6 +233,7 @@ impl LockRun<'_> {
             (false, WriteMode::Write) => Action::Locked,
             (false, WriteMode::DryRun) => Action::WouldLock,
         };
+
         let verdict = Some(hashed.verdict.clone());
         let outcome = PackageOutcome::new(id.clone(), action, verdict, hashed.size);
         state.record(outcome, Some(state.new_lock(id, new)));

@@ -14,29 +14,29 @@ use crate::report::WriteMode;
 #[derive(Debug)]
 pub(crate) struct LockRequest<'s> {
     /// The root modules, in the order of reports.
-    pub roots: Vec<RootContext<'s>>,
+    pub(crate) roots: Vec<RootContext<'s>>,
     /// The providers that the user names. If nothing is named, everything is locked.
-    pub only_providers: BTreeSet<ProviderAddr>,
+    pub(crate) only_providers: BTreeSet<ProviderAddr>,
     /// The modules that the user names, which needs `--upgrade`.
-    pub only_modules: Vec<ModuleSelector>,
-    pub scope: DependencyScope,
+    pub(crate) only_modules: Vec<ModuleSelector>,
+    pub(crate) scope: DependencyScope,
     /// `--upgrade`: selects the newest versions that the constraints allow.
-    pub is_upgrade: bool,
-    pub unused_entries: UnusedEntries,
-    pub options: LockOptions,
+    pub(crate) is_upgrade: bool,
+    pub(crate) unused_entries: UnusedEntries,
+    pub(crate) options: LockOptions,
 }
 
 /// How `lock` and `upgrade` hash packages and write lock files.
 #[derive(Debug, Clone)]
 pub(crate) struct LockOptions {
-    pub write_mode: WriteMode,
+    pub(crate) write_mode: WriteMode,
     /// `--check`: a dry run in which a difference is an error.
-    pub is_check: bool,
-    pub missing_platform: MissingPlatformPolicy,
+    pub(crate) is_check: bool,
+    pub(crate) missing_platform: MissingPlatformPolicy,
     /// How many packages are processed at once.
-    pub jobs: usize,
+    pub(crate) jobs: usize,
     /// Directory for packages that no cache stores.
-    pub temp_dir: PathBuf,
+    pub(crate) temp_dir: PathBuf,
 }
 
 impl LockOptions {

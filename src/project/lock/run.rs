@@ -139,8 +139,11 @@ fn check_unit_is_locked(root: &RootContext<'_>, resolved: &ResolvedRoot) -> Opti
     let unlocked: Vec<_> = unlocked.map(|addr| addr.for_display(resolved.tool)).collect();
 
     let has_locks = required.lock_path.exists() || !required.requirements.is_empty();
-    (!has_locks || !unlocked.is_empty())
-        .then(|| unlocked_unit_error(&required.unread.unit_parts, unlocked))
+    if has_locks && unlocked.is_empty() {
+        return None;
+    }
+
+    Some(unlocked_unit_error(&required.unread.unit_parts, unlocked))
 }
 
 fn calls(resolved: &ResolvedRoot, name: &ModuleSelector) -> bool {
@@ -155,7 +158,7 @@ fn reject_unknown_names(
 ) {
     let readable = || results.iter().flatten();
     if readable().any(|root| root.package_errors().next().is_some()) {
-        // The module that has failed may require it.
+        // The module that has failed may require the named dependency.
         return;
     }
 

@@ -18,19 +18,23 @@ pub(super) fn explain_conflict(
     tool: Tool,
 ) -> Diagnostic {
     let mut dependents: Vec<_> =
-        graph.dependents(addr).filter(|(_, it)| !it.constraints.is_empty()).collect();
+        graph.dependents(addr).filter(|(_, provider)| !provider.constraints.is_empty()).collect();
     if dependents.len() <= 1 && dependents.iter().all(|(key, _)| key.is_empty()) {
         return error;
     }
+
     // Many modules repeat the same lower bound.
     let mut seen = BTreeSet::new();
-    dependents.retain(|(_, it)| seen.insert(it.constraints.to_string()));
+    dependents.retain(|(_, provider)| seen.insert(provider.constraints.to_string()));
+
     let omitted = dependents.len().checked_sub(MAX_LISTED).filter(|count| *count > 0);
     let listed = dependents.iter().take(MAX_LISTED);
-    let lines =
-        listed.map(|(key, it)| graph.explain(key, &it.constraints.to_string(), &it.location));
+    let lines = listed.map(|(key, provider)| {
+        graph.explain(key, &provider.constraints.to_string(), &provider.location)
+    });
     let lines = lines.chain(omitted.map(|count| format!("and {count} more")));
     let problems: Problems = lines.map(|line| (line, None)).collect();
+
     let addr = addr.for_display(tool);
     let invert = hint!("run ", ["tree", "--invert", addr], " to see all modules that require it");
     error.caused_by(&problems).hint(invert)

@@ -3,6 +3,7 @@
 //! | file | holds |
 //! |---|---|
 //! | `resolver` | [`Resolver`]: from a root module and its [`Pins`] to a [`ResolvedRoot`] |
+//! | `options` | [`ResolveOptions`]: what differs between commands |
 //! | `root_files` | reads configurations and lock files ahead, on all cores |
 //! | `modules` | the first step: follows the module calls |
 //! | `providers` | the second step: selects a version of each provider; `conflict` explains failures |
@@ -15,6 +16,7 @@ mod conflict;
 mod diff;
 mod module_selector;
 mod modules;
+mod options;
 mod pins;
 mod providers;
 mod resolved;
@@ -24,9 +26,9 @@ mod unused;
 
 pub(crate) use diff::{LockDiff, ModuleChange, ProviderChange, UnusedEntries};
 pub(crate) use module_selector::ModuleSelector;
-pub(crate) use modules::ModuleFiles;
+pub(crate) use options::{ModuleFiles, ResolveOptions};
 pub(crate) use pins::{Pins, Unpinned};
 pub(crate) use providers::{ProviderSelection, select_providers};
 pub(crate) use resolved::{CallPackage, ResolvedCall, ResolvedRoot, RootLocks};
-pub(crate) use resolver::{ResolveOptions, Resolver};
+pub(crate) use resolver::Resolver;
 pub(crate) use root_files::{RootFiles, RootFilesReader};

@@ -24,6 +24,7 @@ impl ModuleSelector {
             Self::Call(name) => (name, key, '.'),
             Self::Address(name) => (name, source, '/'),
         };
+
         let rest = text.strip_prefix(name.as_str());
         rest.is_some_and(|rest| rest.is_empty() || rest.starts_with([separator, '?']))
     }
@@ -55,6 +56,7 @@ mod tests {
         ] {
             assert_eq!(name.as_ref().unwrap().matches("vpc.subnets", source), expected, "{name:?}");
         }
+
         assert_eq!(ModuleSelector::parse_call("acme/vpc/aws"), None);
     }
 }

@@ -18,23 +18,10 @@ use crate::module::{
     ModuleRecord, ModuleVisitor, ModulesDir, ModulesManifest, ResolvedModuleJob, ScratchDir,
     check_directory, check_downloaded, fetch_each, find_lock_entry, pins_package, visit_modules,
 };
+use crate::project::resolve::options::{ModuleFiles, ResolveOptions};
 use crate::project::resolve::pins::Pins;
 use crate::project::resolve::resolved::{CallPackage, ResolvedCall, RootLocks};
-use crate::project::resolve::resolver::ResolveOptions;
 use crate::version::ModuleVersion;
-
-/// Where the files of modules are read.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum ModuleFiles {
-    /// In their packages, so that every call gets an entry for the module lock.
-    Packages,
-    /// The same, but a call without a lock entry is read where it is installed, which needs no
-    /// request. For commands that only print.
-    PackagesOrInstalled,
-    /// In their packages, without looking at anything that is installed (promise 3). A locked
-    /// package that is not available is a failure, even offline.
-    Published,
-}
 
 /// The module tree of one root module while it is being read.
 pub(super) struct ModuleTree<'t> {
@@ -102,9 +89,11 @@ impl<'t> ModuleTree<'t> {
         {
             return Some(ModuleJob { version: Some(pinned.clone()), ..ModuleJob::new(call, None) });
         }
+
         if self.pins.unpins_call(&call) {
             return Some(ModuleJob { previous, ..ModuleJob::new(call, None) });
         }
+
         if locked.is_some() {
             let mut job = ModuleJob::new(call, locked.cloned());
             if self.options.files == ModuleFiles::Published {
@@ -198,8 +187,8 @@ impl<'t> ModuleTree<'t> {
         Ok(HashedModule { dir, package: downloaded.root_dir.clone(), entry })
     }
 
-    /// The old entry of a call, if it accepts the package that was selected again. A mirror packs
-    /// modules anew, and the lock should keep the digest of the publisher's archive.
+    /// The old entry of a call, if it accepts the package that was selected again. A mirror repacks
+    /// modules, and the lock should keep the digest of the publisher's archive.
     fn equivalent_entry(
         &self,
         call: &UnresolvedCall,

@@ -12,7 +12,7 @@ use crate::version::{ModuleVersion, Version};
 pub(crate) struct Pins {
     /// Versions that replace the locked ones.
     pub(crate) providers: BTreeMap<ProviderAddr, Version>,
-    /// The same for calls of registry modules. A version that its call rejects is ignored.
+    /// Versions for calls of registry modules. A version that its call rejects is ignored.
     pub(crate) modules: BTreeMap<CallKey, ModuleVersion>,
     /// The calls of git branches that take the newest commit. The calls below them stay locked.
     pub(crate) followed_branches: BTreeSet<CallKey>,

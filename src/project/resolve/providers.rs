@@ -31,7 +31,7 @@ pub(crate) struct ProviderSelection<'r> {
 /// newest that the constraints and the release policy allow.
 pub(crate) async fn select_providers(mut roots: Vec<ProviderSelection<'_>>, jobs: usize) {
     for ProviderSelection { pins, resolved, .. } in &mut roots {
-        // The only constraint of such a provider is its locked prerelease.
+        // A provider that only the state needs may be pinned to its locked prerelease. Lift that pin.
         let required = &mut resolved.required;
         for (addr, constraints) in &mut required.requirements {
             if required.state_only.contains(addr) && pins.unpins_provider(addr) {
@@ -75,6 +75,7 @@ impl ProviderSelection<'_> {
                 previous,
             });
         }
+
         queries
     }
 }
@@ -121,6 +122,7 @@ fn locked_version(
             let error = ExitCode::Difference.error(format!(
                 "the lock file selects `{addr}` {locked}, but the configuration requires {required}"
             ));
+
             let addr = addr.for_display(tool);
             let upgrade = hint!("run ", ["lock", "--upgrade", addr], " to select another version");
             Err(error.hint(upgrade.or("change the constraint")))
@@ -146,6 +148,7 @@ async fn select_versions<'r>(
             unresolved.entry(key).or_default().push(query);
         }
     }
+
     let results = stream::iter(unresolved)
         .map(|((_, addr), queries)| {
             select_for_provider(addr, queries).instrument(provider_span(addr))
@@ -153,6 +156,7 @@ async fn select_versions<'r>(
         .buffered(jobs)
         .collect::<Vec<_>>()
         .await;
+
     selected.extend(results.into_iter().flatten());
     selected
 }
@@ -165,9 +169,11 @@ async fn select_for_provider<'r>(
     let Some(first) = queries.first() else {
         return SelectedVersions::new();
     };
+
     match first.root.source.available_versions(addr).await {
         Ok(available) => {
             report_registry_warnings(addr, &available);
+
             let mut selected = SelectedVersions::new();
             for query in queries {
                 let source = query.root.source;
@@ -176,6 +182,7 @@ async fn select_for_provider<'r>(
                 if let Ok(version) = &version {
                     warn_about_downgrade(&query, version);
                 }
+
                 let all = available.versions.iter().map(|entry| &entry.version);
                 let version = version.map_err(|error| query.explain_mismatch(error, all));
                 selected.insert((query.root_index, addr), version);
@@ -187,6 +194,7 @@ async fn select_for_provider<'r>(
                 || matches!(source, SourceError::ProviderNotFound(_)))
                 && !matches!(source, SourceError::Offline);
             let error = versions_error(addr, source);
+
             let failure = |query: &VersionQuery<'_>| {
                 if is_missing { query.locate(error.clone()) } else { error.clone() }
             };
@@ -199,10 +207,11 @@ async fn select_for_provider<'r>(
 /// newer one.
 fn warn_about_downgrade(query: &VersionQuery<'_>, selected: &Version) {
     let rules = &query.root.source.policy().rules;
-    let is_allowed = |it: &&Version| {
-        query.constraints.allows(it, Prereleases::ExactOnly)
-            && rules.check_provider(query.addr, it).is_ok()
+    let is_allowed = |version: &&Version| {
+        query.constraints.allows(version, Prereleases::ExactOnly)
+            && rules.check_provider(query.addr, version).is_ok()
     };
+
     if let Some(previous) = query.previous.filter(is_allowed)
         && selected < previous
     {
@@ -231,6 +240,7 @@ impl VersionQuery<'_> {
         let Some(location) = self.locations.get(self.addr) else {
             return error;
         };
+
         if self.addr.is_implied() {
             error = error.hint_first(self.source_hint());
         }

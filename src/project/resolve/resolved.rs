@@ -32,7 +32,7 @@ pub(crate) struct ResolvedRoot {
 pub(crate) struct RootLocks {
     /// The providers as they are in the file; none if there is no file.
     pub(crate) on_disk: Locks,
-    /// The same, and those that OpenTofu adopts from Terraform (facts/providers 5.12).
+    /// `on_disk` plus the locks that OpenTofu adopts from Terraform (facts/providers 5.12).
     pub(crate) usable: Locks,
     /// `None` if there is no module lock.
     pub(crate) modules: Option<ModuleLock>,

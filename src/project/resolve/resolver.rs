@@ -1,13 +1,11 @@
 //! Resolves the root modules of a run.
 
-use std::path::Path;
-
-use crate::cache::PackageCache;
 use crate::configuration::ParsedPackages;
 use crate::diagnostic::Diagnostic;
 use crate::lockfile::NonCanonicalConstraints;
 use crate::module::{CachedModuleFetcher, ScratchDir};
-use crate::project::resolve::modules::{ModuleFiles, ModuleTree};
+use crate::project::resolve::modules::ModuleTree;
+use crate::project::resolve::options::ResolveOptions;
 use crate::project::resolve::pins::Pins;
 use crate::project::resolve::providers::{ProviderSelection, select_providers};
 use crate::project::resolve::resolved::ResolvedRoot;
@@ -15,23 +13,7 @@ use crate::project::resolve::root_files::{RootFiles, RootFilesReader};
 use crate::project::roots::{
     DependencyScope, RootContext, RootRequirements, installed_requirements,
 };
-use crate::report::{Reporter, Warnings};
-
-/// How a command resolves its root modules.
-#[derive(Clone, Copy)]
-pub(crate) struct ResolveOptions<'r> {
-    /// The verb in "cannot VERB module `KEY`".
-    pub(crate) verb: &'static str,
-    /// With only providers in scope, all modules have to be installed, and none is fetched.
-    pub(crate) scope: DependencyScope,
-    pub(crate) files: ModuleFiles,
-    pub(crate) cache: Option<&'r PackageCache>,
-    pub(crate) reporter: &'r dyn Reporter,
-    /// How many requests and packages are in progress at once.
-    pub(crate) jobs: usize,
-    /// The directory for module packages that are read.
-    pub(crate) temp_dir: &'r Path,
-}
+use crate::report::Warnings;
 
 /// Resolves root modules, any number of times. It fetches and parses each module package once,
 /// writes nothing in the checkout, and needs nothing to be installed.
@@ -101,6 +83,7 @@ impl<'r> Resolver<'r> {
             // Reading blocks, so this gives the runtime a chance to notice an interruption.
             tokio::task::yield_now().await;
         }
+
         results
     }
 

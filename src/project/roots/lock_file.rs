@@ -25,7 +25,8 @@ pub(crate) fn read_locks_with(
     Ok(read(&lock_file_to_read(root), Some(&root.repository), root.tool, constraint_policy)?)
 }
 
-/// A unit without a lock file starts from that of its local source, which Terragrunt copies along.
+/// The lock file to start from. A unit that has none uses the lock file of its local source, which
+/// Terragrunt copies along.
 pub(super) fn lock_file_to_read(root: &RootModule) -> PathBuf {
     let own = root.dir.join(LOCK_FILE_NAME);
     if !own.exists()
@@ -34,6 +35,7 @@ pub(super) fn lock_file_to_read(root: &RootModule) -> PathBuf {
     {
         return package.join(subdir).join(LOCK_FILE_NAME);
     }
+
     own
 }
 
@@ -56,17 +58,20 @@ fn read(
     let Some(file) = LockFileText::read(path, read_root)? else {
         return Ok(Locks::default());
     };
+
     let mut locks = match Locks::parse_with(&file.text, tool, constraint_policy) {
         Ok(locks) => locks,
         Err(error) => return Err(file.redact_error("lock file", path, error)),
     };
+
     if file.outside_error.is_some() {
-        // They would be copied into the repository (promise 5).
+        // Unknown blocks from outside would be copied into the repository (promise 5).
         locks.other_blocks = OtherBlocks::default();
     }
     if locks.other_blocks != OtherBlocks::default() {
         tracing::info!("{}: skipped unknown blocks", path.display());
     }
+
     Ok(locks)
 }
 
@@ -100,6 +105,7 @@ pub(crate) fn write_if_changed(
 ) -> Result<WriteOutcome, DiskError> {
     let on_disk = LockFileText::read(path, None);
     let is_same = on_disk.is_ok_and(|file| file.is_some_and(|file| file.text == text));
+
     match (is_same, write_mode) {
         (true, _) => Ok(WriteOutcome::Unchanged),
         (false, WriteMode::DryRun) => Ok(WriteOutcome::WouldChange),
@@ -109,6 +115,7 @@ pub(crate) fn write_if_changed(
             if let Some(Err(error)) = path.parent_dir().as_ref().map(fs::remove_stale_temps) {
                 tracing::info!("{error}: {}", error.source);
             }
+
             fs::write_atomically(&path, text.as_bytes())?;
             Ok(WriteOutcome::Written)
         }
@@ -125,8 +132,10 @@ mod tests {
         let stale = dir.path().join(".provender-0123456789.tmp");
         std::fs::write(&stale, "half").unwrap();
         let path = dir.path().join(LOCK_FILE_NAME);
+
         write_if_changed(&path, "text", WriteMode::DryRun).unwrap();
         assert!(stale.exists());
+
         write_if_changed(&path, "text", WriteMode::Write).unwrap();
         assert!(!stale.exists());
     }

@@ -23,11 +23,13 @@ pub(crate) fn hashes_after_install(
     let mut hashes = known_hashes(existing);
     hashes.insert(directory_h1);
     hashes.extend(published.signed.iter().cloned());
+
     if tool == Tool::Tofu {
         let matches_archive = |hash: &&PackageHash| archive.contains(hash);
         hashes.extend(published.listed.iter().filter(matches_archive).cloned());
         hashes.extend(known_hashes(&published.trusted));
     }
+
     hashes.into_iter().collect()
 }
 
@@ -73,6 +75,7 @@ mod tests {
             },
             trust: SourceTrust::Trusted,
         };
+
         let existing = ["h1:old", "h7:x"].map(hash);
         let archive = ["zh:own", "h1:zip"].map(hash);
         let locked = |tool, host, trust| {
@@ -81,12 +84,16 @@ mod tests {
                 hashes_after_install(tool, &existing, hash("h1:dir"), &published, &archive);
             hashes.iter().map(ToString::to_string).collect::<Vec<_>>()
         };
-        let (own, other) = ("registry.opentofu.org", "example.com");
+        let own = "registry.opentofu.org";
+        let other = "example.com";
+
         let plain = ["h1:dir", "h1:old"];
         assert_eq!(locked(Tool::Terraform, own, HashTrust::All), plain);
+
         let matched = ["h1:dir", "h1:old", "zh:own"];
         assert_eq!(locked(Tool::Tofu, own, HashTrust::Matching), matched);
         assert_eq!(locked(Tool::Tofu, other, HashTrust::All), matched);
+
         let all = ["h1:dir", "h1:old", "zh:other", "zh:own"];
         assert_eq!(locked(Tool::Tofu, own, HashTrust::All), all);
     }

@@ -6,7 +6,7 @@
 //! `requirements` reads their required providers, and `unread` lists
 //! what is missing from these. `root_state` tracks one root module during `install` or `lock`.
 //! `lock_hashes` decides which hashes to lock, and `lock_file` reads and writes the file.
-//! `units` falls back to the lock file where a Terragrunt unit cannot be read.
+//! `units` has the warnings and errors for Terragrunt units that cannot be read.
 
 mod lock_file;
 mod lock_hashes;
@@ -15,6 +15,7 @@ mod outcome;
 mod requirements;
 mod root_context;
 mod root_state;
+mod scope;
 mod search;
 mod selection;
 mod sources;
@@ -27,14 +28,14 @@ pub(crate) use lock_file::{
 };
 pub(crate) use lock_hashes::{hashes_after_install, hashes_after_link};
 pub(crate) use others::find_other_roots;
-pub(crate) use outcome::{RootOutcome, RootsSummary};
+pub(crate) use outcome::RootsSummary;
 pub(crate) use requirements::{
     Completeness, RootRequirements, installed_requirements, requires_providers, root_requirements,
     trusted_hosts,
 };
 pub use root_context::{RootContext, SourceId};
-pub use root_state::DependencyScope;
 pub(crate) use root_state::{LOCK_VERB, RootOptions, RootState, warn_about_lost_platforms};
+pub use scope::DependencyScope;
 pub(crate) use search::discover_root_modules;
 pub(crate) use selection::{
     RootModules, SearchMode, add_named_roots, find_root_modules, reject_directories,

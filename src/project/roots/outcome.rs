@@ -11,16 +11,16 @@ use crate::report::{ErrorRow, Summary, SummaryDocument, Totals};
 #[derive(Debug, Default)]
 pub(crate) struct RootsSummary {
     /// In the order of the request.
-    pub roots: Vec<RootOutcome>,
+    pub(crate) roots: Vec<RootOutcome>,
 }
 
 /// The result for one root module.
 #[derive(Debug)]
 pub(crate) struct RootOutcome {
     /// The name in reports; empty if the run has only one root module.
-    pub name: String,
-    pub tool: Tool,
-    pub summary: Summary,
+    pub(crate) name: String,
+    pub(crate) tool: Tool,
+    pub(crate) summary: Summary,
 }
 
 impl RootsSummary {
@@ -73,7 +73,7 @@ struct RootRow<'r> {
     root: &'r str,
     tool: &'static str,
     summary: Totals,
-    /// Those that concern no single package.
+    /// The errors that do not belong to a single package.
     errors: Vec<ErrorRow>,
 }
 

@@ -19,44 +19,44 @@ use crate::diagnostic::{Diagnostic, ExitCode, Location, ResultExt, hint, with_ca
 use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME, NonCanonicalConstraints};
 use crate::module::{ModulesDir, start_walk};
 use crate::project::roots::lock_file::{adopt_terraform_locks, lock_file_to_read, read_locks_with};
-use crate::project::roots::units::{require_locked_providers, unreadable_unit_error};
+use crate::project::roots::units::unreadable_unit_error;
 use crate::project::roots::unread::Unread;
 use crate::report::Warnings;
-use crate::version::VersionConstraints;
+use crate::version::{Prereleases, VersionConstraints};
 
 /// The providers that a root module requires, and how complete that list is.
 #[derive(Debug, Default)]
 pub(crate) struct RootRequirements {
     /// Every required provider, with the constraints of all modules.
-    pub requirements: BTreeMap<ProviderAddr, VersionConstraints>,
+    pub(crate) requirements: BTreeMap<ProviderAddr, VersionConstraints>,
     /// Where the configuration requires each provider.
-    pub locations: BTreeMap<ProviderAddr, Location>,
+    pub(crate) locations: BTreeMap<ProviderAddr, Location>,
     /// Which module requires what.
-    pub graph: DependencyGraph,
+    pub(crate) graph: DependencyGraph,
     /// The providers that only the state needs.
-    pub state_only: BTreeSet<ProviderAddr>,
+    pub(crate) state_only: BTreeSet<ProviderAddr>,
     /// The providers that are only taken from the lock file, since an unread part may need them.
-    pub lock_only: BTreeSet<ProviderAddr>,
+    pub(crate) lock_only: BTreeSet<ProviderAddr>,
     /// The hosts of registries that only third-party modules need.
-    pub third_party_hosts: BTreeSet<Hostname>,
+    pub(crate) third_party_hosts: BTreeSet<Hostname>,
     /// The root module's lock file; may not exist.
-    pub lock_path: PathBuf,
+    pub(crate) lock_path: PathBuf,
     /// The backend that is declared or may be generated; `None` for the default local state.
-    pub backend: Option<StateLocation>,
+    pub(crate) backend: Option<StateLocation>,
     /// The parts of the configuration that were not read.
-    pub unread: Unread,
+    pub(crate) unread: Unread,
     /// Whether every module and the state were read; otherwise there may be more requirements.
-    pub is_complete: bool,
-    /// Module calls whose source or version cannot be evaluated, unless a lock file stands in.
-    pub failures: Vec<Diagnostic>,
+    pub(crate) is_complete: bool,
+    /// Module calls whose source or version cannot be evaluated, unless the lock file is used instead.
+    pub(crate) failures: Vec<Diagnostic>,
     /// The calls of modules that are not installed, if only installed modules were read.
-    pub not_installed: Vec<UnresolvedCall>,
+    pub(crate) not_installed: Vec<UnresolvedCall>,
 }
 
 impl RootRequirements {
     /// The requirements of the modules in a finished `walk` from `root`, without the state.
     ///
-    /// Fails if a module is invalid, or if nothing was read and no lock file stands in for it.
+    /// Fails if a module is invalid, or if nothing was read and there is no lock file to fall back on.
     pub(crate) fn from_walk(
         walk: ModuleWalk,
         root: &RootModule,
@@ -69,7 +69,8 @@ impl RootRequirements {
         let backend = if root.is_cache_only() {
             Some(StateLocation::Remote)
         } else {
-            walk.modules.get("").and_then(|root| root.scan.declarations.state.clone())
+            // The root module has the empty key.
+            walk.modules.get("").and_then(|module| module.scan.declarations.state.clone())
         };
 
         let mut required = Self {
@@ -97,6 +98,7 @@ impl RootRequirements {
             required.reject_unreadable_unit(root)?;
             require_locked_providers(&mut required, root)?;
         }
+
         Ok(required)
     }
 
@@ -150,6 +152,7 @@ impl RootRequirements {
         for state in state_files(root, self.backend.as_ref())? {
             add_state_file(self, state, root, warnings)?;
         }
+
         allow_locked_prereleases(self, root)
     }
 
@@ -173,6 +176,7 @@ impl RootRequirements {
         } else {
             ModuleCallErrorKind::not_installed()
         };
+
         let failure = ModuleCallError { key: key.to_string(), location: location.clone(), problem };
         Some(Diagnostic::from(failure))
     }
@@ -195,7 +199,7 @@ pub(crate) fn installed_requirements(
 ) -> Result<RootRequirements, Diagnostic> {
     let (walk, mut not_installed) = walk_installed(root)?;
     if root.is_cache_only() && root.dir.join(LOCK_FILE_NAME).exists() {
-        // Modules are never installed there, so the lock file stands in for them.
+        // Modules are never installed there, so their providers are taken from the lock file.
         not_installed.clear();
     }
 
@@ -246,6 +250,44 @@ pub(crate) enum Completeness {
     ModulesMissing,
 }
 
+/// Adds the providers in the lock file of `root` to its incomplete requirements. Their recorded
+/// constraints include those of the unread parts, so they apply, too, unless the configuration has
+/// changed so that it rejects the locked version.
+fn require_locked_providers(
+    required: &mut RootRequirements,
+    root: &RootModule,
+) -> Result<(), Diagnostic> {
+    let locks = read_locks_with(root, NonCanonicalConstraints::Accept)?;
+    let locks = adopt_terraform_locks(locks, root.tool, Warnings::Hide).providers;
+
+    // An unread `required_providers` can give a local name another address than the implied one.
+    // So drop an implied `hashicorp/github` if only `integrations/github` is locked.
+    required.requirements.retain(|addr, constraints| {
+        let is_implied =
+            addr.namespace() == "hashicorp" && *constraints == VersionConstraints::default();
+        !is_implied
+            || locks.contains_key(addr)
+            || locks.keys().all(|locked| locked.ty() != addr.ty())
+    });
+
+    for (addr, lock) in locks {
+        if !required.requirements.keys().any(|known| known.hostname() == addr.hostname()) {
+            // An unread third-party module may have added this host, so it is not trusted (promise 6).
+            required.third_party_hosts.insert(addr.hostname().clone());
+        }
+        if !required.requirements.contains_key(&addr) {
+            required.lock_only.insert(addr.clone());
+        }
+
+        let constraints = required.requirements.entry(addr).or_default();
+        if constraints.allows(&lock.version, Prereleases::Included) {
+            constraints.add(&lock.constraints);
+        }
+    }
+
+    Ok(())
+}
+
 /// Only an exact constraint selects a prerelease, and a state has no constraints. So a provider
 /// that only the state needs keeps a locked prerelease.
 fn allow_locked_prereleases(
@@ -262,10 +304,12 @@ fn allow_locked_prereleases(
             required.requirements.insert(addr, VersionConstraints::exactly(&lock.version));
         }
     }
+
     Ok(())
 }
 
-/// State in a remote backend is not read, so the providers that only it uses stay unknown.
+/// Adds the providers in the state file at `path`. `None` stands for a state outside the
+/// repository, which is not read and leaves the requirements incomplete.
 fn add_state_file(
     required: &mut RootRequirements,
     path: Option<PathBuf>,
@@ -276,11 +320,13 @@ fn add_state_file(
         required.is_complete = false;
         return Ok(());
     };
+
     let state = read_state_providers(&path, &root.repository, root.tool)
         .context("cannot read providers from the state file")?;
     for warning in &state.warnings {
         warnings.log(warning);
     }
+
     for addr in state.providers {
         if !required.requirements.contains_key(&addr) {
             let addr = root.state_addresses.translate(addr);
@@ -290,5 +336,6 @@ fn add_state_file(
             }
         }
     }
+
     Ok(())
 }

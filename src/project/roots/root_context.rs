@@ -14,7 +14,7 @@ use crate::signature::ExpiredKeyPolicy;
 /// Identifies the sources of a root module within a run. Root modules with the same id have the same
 /// tool, sources and release policy, so they can share responses and packages.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct SourceId(pub usize);
+pub struct SourceId(pub(crate) usize);
 
 /// A root module with its settings and the sources of its packages.
 #[derive(Debug, Clone)]
@@ -25,8 +25,11 @@ pub struct RootContext<'s> {
     pub module: RootModule,
     /// The platforms to lock; at least one.
     pub platforms: BTreeSet<Platform>,
+    /// Equal for root modules that can share responses and packages.
     pub source_id: SourceId,
+    /// Lists the versions of providers, and locates their packages.
     pub source: &'s dyn PackageSource,
+    /// Selects and locates the packages of its module calls.
     pub module_resolver: &'s ModuleResolver,
     /// Providers under development and their directories (`dev_overrides`). They are not installed,
     /// and their locks stay.
@@ -35,6 +38,7 @@ pub struct RootContext<'s> {
     pub plugin_cache: Option<&'s PluginCache>,
     /// The client for provider packages, with the passwords that its tool would send.
     pub http: &'s Client,
+    /// Whether a signature by an expired key is accepted.
     pub expired_keys: ExpiredKeyPolicy,
 }
 
@@ -55,7 +59,7 @@ impl<'s> RootContext<'s> {
         }
     }
 
-    /// The fetcher for this root module's providers: that of the `run`, with the rules of its tool.
+    /// A copy of the run's fetcher that applies the rules of this root module's tool.
     pub(crate) fn fetcher<'f>(&'f self, run: &ProviderFetcher<'f>) -> ProviderFetcher<'f> {
         ProviderFetcher {
             http: self.http,

@@ -22,28 +22,6 @@ use crate::version::Version;
 /// The verb in errors of `lock`, which have other hints than those of `install`.
 pub(crate) const LOCK_VERB: &str = "lock";
 
-/// Which kinds of dependencies to install or lock.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub enum DependencyScope {
-    #[default]
-    All,
-    /// `--providers-only`.
-    Providers,
-    /// `--modules-only`.
-    Modules,
-}
-
-impl DependencyScope {
-    /// From two flags that exclude each other.
-    pub fn from_flags(is_providers_only: bool, is_modules_only: bool) -> Self {
-        match (is_providers_only, is_modules_only) {
-            (true, _) => Self::Providers,
-            (false, true) => Self::Modules,
-            (false, false) => Self::All,
-        }
-    }
-}
-
 /// How a command works on its root modules.
 #[derive(Clone, Copy)]
 pub(crate) struct RootOptions<'r> {
@@ -70,7 +48,7 @@ struct RootResults {
     /// Whether a failure keeps the lock file from being written.
     has_failed: bool,
 
-    /// Whether a written lock has fewer platforms than that of the earlier version.
+    /// Whether a written lock has fewer platforms than the lock that it replaced.
     has_lost_platforms: bool,
 }
 
@@ -172,6 +150,7 @@ impl<'r> RootState<'r> {
         if results.pending == 0 && !results.has_failed {
             self.options.reporter.on_root_pending();
         }
+
         results.pending += usize::from(!results.has_failed);
         !results.has_failed
     }
@@ -188,11 +167,13 @@ impl<'r> RootState<'r> {
         let previous = previous.filter(|version| **version != outcome.id.version).cloned();
         let outcome = PackageOutcome { previous, root: self.root.name.clone(), ..outcome };
         self.options.reporter.on_finish(&outcome);
+
         let mut results = self.results.borrow_mut();
         if let Some(lock) = lock {
             results.add_lock(&outcome.id.addr, lock);
         }
         results.summary.packages.push(outcome);
+
         results.pending -= 1;
         if results.pending == 0 {
             self.options.reporter.on_root_finish();
@@ -216,6 +197,7 @@ impl<'r> RootState<'r> {
         let error = self.with_context(error);
         let mut results = self.results.borrow_mut();
         results.has_failed = true;
+
         // The same failure may concern several platforms.
         if !results.summary.failures.contains(&error) {
             results.summary.failures.push(error);
@@ -228,6 +210,7 @@ impl<'r> RootState<'r> {
         if self.options.verb == LOCK_VERB && lacks_registry {
             error = error.hint("without access to the registry, use a mirror with `--mirror DIR`");
         }
+
         error.in_root(self.options.verb, self.root.name.as_deref())
     }
 
@@ -243,6 +226,7 @@ impl<'r> RootState<'r> {
                 results.merge_if_same_version(&addr, lock);
             }
         }
+
         Some(std::mem::take(&mut results.locks))
     }
 
@@ -253,12 +237,14 @@ impl<'r> RootState<'r> {
                 tracing::info!("cannot read the lock file again: {error}");
                 Locks::default()
             });
+
         let mut current = current.providers;
         for (addr, lock) in &mut current {
             let old_hashes =
                 self.resolved.locks.on_disk.providers.get(addr).map_or(&[][..], |old| &old.hashes);
             Arc::make_mut(lock).hashes.retain(|hash| !old_hashes.contains(hash));
         }
+
         current.retain(|_, lock| !lock.hashes.is_empty());
         current
     }
@@ -266,7 +252,10 @@ impl<'r> RootState<'r> {
     /// The packages that have failed so far, with their errors.
     pub(crate) fn failed_packages(&self) -> Vec<(PackageId, Diagnostic)> {
         let packages = &self.results.borrow().summary.packages;
-        packages.iter().filter_map(|one| Some((one.id.clone(), one.error.clone()?))).collect()
+        packages
+            .iter()
+            .filter_map(|outcome| Some((outcome.id.clone(), outcome.error.clone()?)))
+            .collect()
     }
 
     /// The packages that `--check` would lock.
@@ -300,13 +289,10 @@ impl<'r> RootState<'r> {
             lock.hashes.iter().filter(|hash| hash.scheme() == HashScheme::H1).count()
         };
         let has_lost_any = new.providers.iter().any(|(addr, new)| {
-            self.resolved
-                .locks
-                .usable
-                .providers
-                .get(addr)
-                .is_some_and(|old| platforms(old) > platforms(new))
+            let old = self.resolved.locks.usable.providers.get(addr);
+            old.is_some_and(|old| platforms(old) > platforms(new))
         });
+
         self.results.borrow_mut().has_lost_platforms |= has_lost_any;
     }
 
@@ -315,6 +301,7 @@ impl<'r> RootState<'r> {
         let packages = &mut self.results.borrow_mut().summary.packages;
         let locked = packages.iter_mut().filter(|outcome| outcome.action == Action::Locked);
         let reverted = locked.map(|outcome| outcome.action = Action::Skipped).count();
+
         if reverted > 0 {
             let text = "note: lock files are unchanged where a package could not be locked";
             self.options.reporter.note(text);
@@ -358,6 +345,7 @@ fn label_with_root(modules: Summary, verb: &'static str, root: Option<&str>) -> 
         root: root.map(str::to_owned),
         ..module
     };
+
     Summary {
         modules: modules.modules.into_iter().map(outcome).collect(),
         failures: modules.failures.into_iter().map(label).collect(),

@@ -35,19 +35,21 @@ impl RootModules {
         Ok(Self { roots, sources })
     }
 
-    /// Creates the data directories of the root modules that have no other sign of being one. If
-    /// this run writes only some lock files, the next would take the rest for libraries (promise 10).
-    pub(crate) fn mark_unfinished(&self, context: &RunContext<'_>) -> UnfinishedMarks {
+    /// Marks directories that are only assumed to be root modules, by creating their data
+    /// directories. Otherwise, if this run is interrupted after writing some lock files, the next
+    /// run would classify the rest as library modules (promise 10).
+    pub(crate) fn mark_assumed_roots(&self, context: &RunContext<'_>) -> RootMarkers {
         let assumed = self.roots.iter().filter(|root| root.is_assumed && self.roots.len() > 1);
         let dirs = assumed.map(|root| context.root_module(root.dir.clone(), root.tool).data_dir);
         let dirs: Vec<_> = dirs.collect();
+
         for error in dirs.iter().filter_map(|dir| fs::create_dir_all(dir).err()) {
             tracing::info!("{error}: {}", error.source);
         }
-        UnfinishedMarks(dirs)
+        RootMarkers(dirs)
     }
 
-    /// The tool for addresses without a host: that of the root modules, if they agree.
+    /// The tool that all root modules use, if they agree. It decides the default host of addresses.
     pub(crate) fn tool(&self) -> Option<ToolChoice> {
         let first = self.roots.first()?.tool;
         self.roots.iter().all(|root| root.tool.tool == first.tool).then_some(first)
@@ -75,11 +77,11 @@ impl RootModules {
     }
 }
 
-/// The data directories from [`RootModules::mark_unfinished`].
-pub(crate) struct UnfinishedMarks(Vec<RootedPath>);
+/// The data directories from [`RootModules::mark_assumed_roots`].
+pub(crate) struct RootMarkers(Vec<RootedPath>);
 
-impl UnfinishedMarks {
-    /// Removes those that are still empty, after a run without failures.
+impl RootMarkers {
+    /// Removes the directories that are still empty. Call this after a run without failures.
     pub(crate) fn remove(self) {
         for error in self.0.iter().filter_map(|dir| dir.remove_empty_dir().err()) {
             tracing::debug!("{error}: {}", error.source);
@@ -96,6 +98,7 @@ pub(crate) fn reject_directories(
     let Some(text) = addresses.iter().find(is_directory) else {
         return Ok(());
     };
+
     Err(ExitCode::Usage
         .error(format!("`{text}` is a directory, not an address"))
         .hint(format!("use `--root {text}` to work on the root module there")))
@@ -257,5 +260,6 @@ fn check_nested_project_files(
         let path = path.user_display();
         context.note(&format!("note: `exclude` in `{path}` applies only to runs in its directory"));
     }
+
     Ok(())
 }

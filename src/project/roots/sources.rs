@@ -1,4 +1,4 @@
-//! The package sources of several root modules. Those with equal settings share them.
+//! The package sources of several root modules. Root modules with equal settings share sources.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -26,7 +26,7 @@ pub(crate) struct RootSources {
 struct SourceKey {
     tool: Tool,
     kind: SourceKind,
-    /// The context has one instance for equal rules.
+    /// Compared by address, since the context keeps one instance for each set of rules.
     policy: *const ReleasePolicy,
     /// The base of relative paths.
     dir: PathBuf,
@@ -67,6 +67,7 @@ impl RootSources {
         if sources.clients.is_empty() {
             sources.clients.push(context.clients(purpose)?);
         }
+
         Ok(sources)
     }
 
@@ -88,7 +89,7 @@ impl RootSources {
         contexts.collect()
     }
 
-    /// The fetcher of the run, from which [`RootContext::fetcher`] derives that of each root module.
+    /// The fetcher of the run. [`RootContext::fetcher`] adapts it to each root module.
     pub(crate) fn fetcher<'r>(
         &'r self,
         reporter: &'r dyn Reporter,

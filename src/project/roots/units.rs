@@ -1,4 +1,4 @@
-//! Terragrunt units that cannot be read completely. Their lock files stand in for the rest.
+//! Warnings and errors for Terragrunt units that cannot be read completely.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -6,50 +6,12 @@ use std::path::{Path, PathBuf};
 use crate::configuration::{RootModule, UnitSource, UnknownPart};
 use crate::diagnostic::{CommandLine, Diagnostic, ExitCode, UserDisplay, hint};
 use crate::fs::normalize_path;
-use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME, NonCanonicalConstraints};
-use crate::project::roots::lock_file::{adopt_terraform_locks, lock_file_to_read, read_locks_with};
-use crate::project::roots::requirements::RootRequirements;
-use crate::report::{Warnings, pluralize};
-use crate::version::{Prereleases, VersionConstraints};
+use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
+use crate::project::roots::lock_file::lock_file_to_read;
+use crate::report::pluralize;
 
-/// The remedy for a unit without a lock file, if `--allow-env` is not one.
+/// The hint for a unit without a lock file, if `--allow-env` would not help.
 const TERRAGRUNT_LOCK_HINT: &str = "let Terragrunt write it: `terragrunt run -- providers lock`";
-
-/// Adds the providers in the lock file of `root` to its incomplete requirements. Their recorded
-/// constraints include those of the unread parts, so they apply, too, unless the configuration has
-/// changed so that it rejects the locked version.
-pub(super) fn require_locked_providers(
-    required: &mut RootRequirements,
-    root: &RootModule,
-) -> Result<(), Diagnostic> {
-    let locks = adopt_terraform_locks(
-        read_locks_with(root, NonCanonicalConstraints::Accept)?,
-        root.tool,
-        Warnings::Hide,
-    )
-    .providers;
-    // An unread `required_providers` can give a local name another address than the implied one.
-    required.requirements.retain(|addr, constraints| {
-        let is_implied =
-            addr.namespace() == "hashicorp" && *constraints == VersionConstraints::default();
-        !is_implied || locks.contains_key(addr) || locks.keys().all(|it| it.ty() != addr.ty())
-    });
-    for (addr, lock) in locks {
-        if !required.requirements.keys().any(|it| it.hostname() == addr.hostname()) {
-            // A module may have added it, and is not trusted more for being unread (promise 6).
-            required.third_party_hosts.insert(addr.hostname().clone());
-        }
-        if !required.requirements.contains_key(&addr) {
-            required.lock_only.insert(addr.clone());
-        }
-
-        let constraints = required.requirements.entry(addr).or_default();
-        if constraints.allows(&lock.version, Prereleases::Included) {
-            constraints.add(&lock.constraints);
-        }
-    }
-    Ok(())
-}
 
 /// The error for a unit of which nothing can be read, and that has no lock file.
 pub(super) fn unreadable_unit_error(parts: &[UnknownPart]) -> Diagnostic {
@@ -74,8 +36,7 @@ pub(crate) fn unlocked_unit_error(parts: &[UnknownPart], unlocked: Vec<String>) 
 }
 
 /// The error of `verify --registry` for a locked module whose call may be in one of the unknown
-/// `parts` of a unit. The lock entry does not stand in for the call (promise 3). `None` if there are
-/// no such parts.
+/// `parts` of a unit. A lock entry alone is not trusted (promise 3). `None` if `parts` is empty.
 pub(crate) fn unverifiable_module_error(key: &str, parts: &[UnknownPart]) -> Option<Diagnostic> {
     let hint = match sufficient_allow_env(parts) {
         Some(option) => format!("add `{option}`"),
@@ -96,19 +57,25 @@ fn missing_lock_hint(parts: &[UnknownPart]) -> String {
 /// The option that allows the variables which `parts` need; `None` if they need none.
 fn allow_env(parts: &[UnknownPart]) -> Option<String> {
     let variables = parts.iter().filter_map(UnknownPart::variable);
-    let variables: BTreeSet<String> = variables.map(|it| it.escape_debug().to_string()).collect();
-    (!variables.is_empty()).then(|| format!("--allow-env {}", Vec::from_iter(variables).join(",")))
+    let variables: BTreeSet<String> =
+        variables.map(|name| name.escape_debug().to_string()).collect();
+    if variables.is_empty() {
+        return None;
+    }
+
+    Some(format!("--allow-env {}", Vec::from_iter(variables).join(",")))
 }
 
 /// Like [`allow_env`], but `None` if any part is unknown for another reason.
 fn sufficient_allow_env(parts: &[UnknownPart]) -> Option<String> {
-    allow_env(parts).filter(|_| parts.iter().all(|part| part.variable().is_some()))
+    if parts.iter().all(|part| part.variable().is_some()) { allow_env(parts) } else { None }
 }
 
 /// Warns about the units among `roots` that have parts which cannot be computed: once about those
 /// with a lock file, and once about the others. Blocks.
 pub(crate) fn warn_about_unknown_parts<'r>(roots: impl IntoIterator<Item = &'r RootModule>) {
-    let (mut locked, mut unlocked) = (IncompleteUnits::default(), IncompleteUnits::default());
+    let mut locked = IncompleteUnits::default();
+    let mut unlocked = IncompleteUnits::default();
     for root in roots {
         // The command itself reports a unit that cannot be read.
         let Ok(Some(unit)) = root.read_unit() else { continue };
@@ -123,6 +90,7 @@ pub(crate) fn warn_about_unknown_parts<'r>(roots: impl IntoIterator<Item = &'r R
         let units = if has_lock_file { &mut locked } else { &mut unlocked };
         units.add(&unit.file, unit.unknown);
     }
+
     if let Some(description) = locked.describe() {
         let hint = match allow_env(&locked.parts) {
             Some(option) => format!("allow variables with `{option}`"),
@@ -139,7 +107,7 @@ pub(crate) fn warn_about_unknown_parts<'r>(roots: impl IntoIterator<Item = &'r R
 #[derive(Default)]
 struct IncompleteUnits {
     files: Vec<PathBuf>,
-    /// Those of all units, in the order of `files`.
+    /// The unknown parts of all units, in the order of `files`.
     parts: Vec<UnknownPart>,
 }
 
@@ -149,13 +117,18 @@ impl IncompleteUnits {
         for part in &parts {
             tracing::info!("`{}`: cannot compute {part}", file.display());
         }
-        self.files.extend((!parts.is_empty()).then(|| normalize_path(file)));
+
+        if !parts.is_empty() {
+            self.files.push(normalize_path(file));
+        }
         self.parts.extend(parts);
     }
 
-    /// Their number and the first reason; `None` if there are none.
+    /// The number of units and the first reason; `None` if there are no units.
     fn describe(&self) -> Option<String> {
-        let (file, part) = (self.files.first()?.user_display(), self.parts.first()?);
+        let file = self.files.first()?.user_display();
+        let part = self.parts.first()?;
+
         let units = pluralize(self.files.len(), "Terragrunt unit");
         Some(format!("{units} that cannot be read completely; in `{file}`, cannot compute {part}"))
     }

@@ -10,7 +10,7 @@ use crate::diagnostic::Diagnostic;
 pub(crate) struct Unread {
     /// The keys of the calls whose source cannot be computed, or whose package is not available.
     pub(crate) calls: BTreeSet<String>,
-    /// Why the sources among them cannot be computed.
+    /// The errors of the calls whose source cannot be computed.
     pub(crate) unknown_sources: Vec<Diagnostic>,
     /// The parts of a Terragrunt unit that cannot be computed.
     pub(crate) unit_parts: Vec<UnknownPart>,
@@ -48,7 +48,7 @@ impl Unread {
         self.is_everything || !self.unit_parts.is_empty() || self.is_in_unread_call(key)
     }
 
-    /// Whether `key` is that of an unread call, or of a call below one.
+    /// Whether `key` names an unread call, or a call nested in an unread call.
     pub(crate) fn is_in_unread_call(&self, key: &str) -> bool {
         let mut callers = key.match_indices('.').map(|(end, _)| &key[..end]);
         self.calls.contains(key) || callers.any(|caller| self.calls.contains(caller))

@@ -11,45 +11,45 @@ use crate::version::Version;
 #[derive(Debug)]
 pub(crate) struct RootTree {
     /// `None` if the run has only one root module.
-    pub name: Option<String>,
-    pub graph: DependencyGraph,
+    pub(crate) name: Option<String>,
+    pub(crate) graph: DependencyGraph,
     /// Sorted by the module that has them, so callers come first.
-    pub dependencies: Vec<Dependency>,
+    pub(crate) dependencies: Vec<DependencyEdge>,
 }
 
 /// One requirement of a provider, or one call of a module.
 #[derive(Debug)]
-pub(crate) struct Dependency {
-    pub required_by: CallKey,
+pub(crate) struct DependencyEdge {
+    pub(crate) required_by: CallKey,
     /// Only for modules: the key and the name of the call.
-    pub call: Option<(CallKey, String)>,
+    pub(crate) call: Option<(CallKey, String)>,
     /// The address of a provider, or the source of a module without secrets.
-    pub address: String,
+    pub(crate) address: String,
     /// The selected version of a provider or a registry module.
-    pub version: Option<String>,
+    pub(crate) version: Option<String>,
     /// May be empty.
-    pub constraints: String,
-    pub location: Location,
+    pub(crate) constraints: String,
+    pub(crate) location: Location,
     /// Whether it is a module whose own dependencies are unknown.
-    pub is_unread: bool,
+    pub(crate) is_unread: bool,
     /// Whether it is the package that `--invert` names.
-    pub is_target: bool,
+    pub(crate) is_target: bool,
     /// Only for that package: its newest version, if that is newer than `version`.
-    pub newer: Option<NewerVersion>,
+    pub(crate) newer: Option<NewerVersion>,
 }
 
 /// The newest version that the release rules allow.
 #[derive(Debug)]
 pub(crate) struct NewerVersion {
-    pub version: String,
+    pub(crate) version: String,
     /// Whether the constraints of this dependency rule it out.
-    pub is_excluded: bool,
+    pub(crate) is_excluded: bool,
 }
 
 /// The selected versions of the providers of one root module.
 pub(super) type ProviderVersions = BTreeMap<ProviderAddr, Version>;
 
-impl Dependency {
+impl DependencyEdge {
     pub(super) fn from_provider(
         required_by: &CallKey,
         provider: &DeclaredProvider,
@@ -98,10 +98,13 @@ pub(super) fn all_dependencies(
     graph: &DependencyGraph,
     versions: &ProviderVersions,
     depth: usize,
-) -> Vec<Dependency> {
-    let providers = graph.providers().map(|(key, it)| Dependency::from_provider(key, it, versions));
-    let calls = graph.calls().map(|(key, module, call)| Dependency::from_call(key, module, call));
+) -> Vec<DependencyEdge> {
+    let providers = graph
+        .providers()
+        .map(|(key, provider)| DependencyEdge::from_provider(key, provider, versions));
+    let calls =
+        graph.calls().map(|(key, module, call)| DependencyEdge::from_call(key, module, call));
 
-    let is_shown = |edge: &Dependency| graph.calls_leading_to(&edge.required_by).len() < depth;
+    let is_shown = |edge: &DependencyEdge| graph.calls_leading_to(&edge.required_by).len() < depth;
     providers.chain(calls).filter(is_shown).collect()
 }

@@ -7,7 +7,7 @@ use crate::configuration::DependencyGraph;
 use crate::diagnostic::with_causes;
 use crate::project::candidates::{Package, Release, ReleaseLists};
 use crate::project::roots::RootContext;
-use crate::project::tree::dependency::{Dependency, NewerVersion, ProviderVersions};
+use crate::project::tree::dependency::{DependencyEdge, NewerVersion, ProviderVersions};
 use crate::version::Prereleases;
 
 /// The dependencies on the provider or module `address`, and the calls that lead to them.
@@ -18,7 +18,7 @@ pub(super) async fn dependencies_on(
     graph: &DependencyGraph,
     versions: &ProviderVersions,
     depth: usize,
-) -> Vec<Dependency> {
+) -> Vec<DependencyEdge> {
     let mut found = Vec::new();
     if let Ok(addr) = ProviderAddr::parse(address, root.module.tool) {
         for (key, provider) in graph.dependents(&addr) {
@@ -29,10 +29,12 @@ pub(super) async fn dependencies_on(
                     is_excluded: !provider.constraints.allows(version, Prereleases::ExactOnly),
                     version: version.to_string(),
                 });
-            let dependency = Dependency::from_provider(key, provider, versions);
-            found.push(Dependency { is_target: true, newer, ..dependency });
+
+            let dependency = DependencyEdge::from_provider(key, provider, versions);
+            found.push(DependencyEdge { is_target: true, newer, ..dependency });
         }
     }
+
     let targets = graph.calls().filter(|(.., call)| names(address, &call.source, root.module.tool));
     for (key, module, call) in targets {
         let selected = module.version.as_ref().map(Release::from_module);
@@ -41,25 +43,32 @@ pub(super) async fn dependencies_on(
             is_excluded: call.constraints.as_ref().is_some_and(|allowed| !allowed.allows(&version)),
             version: name,
         });
-        let dependency = Dependency::from_call(key, module, call);
-        found.push(Dependency { is_target: true, newer, ..dependency });
+
+        let dependency = DependencyEdge::from_call(key, module, call);
+        found.push(DependencyEdge { is_target: true, newer, ..dependency });
     }
+
     found.extend(callers(graph, &found, depth.saturating_sub(1)));
     found
 }
 
 /// Up to `levels` calls above each of `targets`, unless they are targets themselves.
-fn callers(graph: &DependencyGraph, targets: &[Dependency], levels: usize) -> Vec<Dependency> {
-    let mut seen: BTreeSet<&CallKey> = targets.iter().filter_map(Dependency::key).collect();
+fn callers(
+    graph: &DependencyGraph,
+    targets: &[DependencyEdge],
+    levels: usize,
+) -> Vec<DependencyEdge> {
+    let mut seen: BTreeSet<&CallKey> = targets.iter().filter_map(DependencyEdge::key).collect();
     let mut callers = Vec::new();
     for target in targets {
         let calls = graph.calls_leading_to(&target.required_by);
         for (key, module, call) in calls.into_iter().take(levels) {
             if seen.insert(key) {
-                callers.push(Dependency::from_call(key, module, call));
+                callers.push(DependencyEdge::from_call(key, module, call));
             }
         }
     }
+
     callers
 }
 
@@ -77,7 +86,7 @@ fn names(address: &str, source: &ModuleSource, tool: Tool) -> bool {
         || ModuleSource::parse(address, tool).is_ok_and(|named| package(&named) == package(source))
 }
 
-/// The tree is useful even if the newest version is unknown.
+/// Looks up a newer release. A failure is only a warning, since the tree is useful without it.
 async fn newer_release(
     lists: &ReleaseLists,
     root: &RootContext<'_>,

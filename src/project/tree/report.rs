@@ -4,18 +4,18 @@ use serde::{Serialize, Serializer};
 
 use crate::diagnostic::Diagnostic;
 use crate::fs::to_slash_string;
-use crate::project::tree::dependency::{Dependency, RootTree};
+use crate::project::tree::dependency::{DependencyEdge, RootTree};
 
 /// The trees of the root modules, as far as they can be resolved.
 #[derive(Debug, Serialize)]
 pub(crate) struct TreeReport {
     #[serde(rename = "dependencies", serialize_with = "serialize_edges")]
-    pub trees: Vec<RootTree>,
+    pub(crate) trees: Vec<RootTree>,
     /// Only with `--invert`: how many levels above the package the trees have.
     #[serde(skip)]
-    pub inverted_depth: Option<usize>,
+    pub(crate) inverted_depth: Option<usize>,
     #[serde(skip)]
-    pub failures: Vec<Diagnostic>,
+    pub(crate) failures: Vec<Diagnostic>,
 }
 
 fn serialize_edges<S: Serializer>(trees: &[RootTree], serializer: S) -> Result<S::Ok, S::Error> {
@@ -49,7 +49,7 @@ impl DependencyRow {
         tree.dependencies.iter().map(|dependency| Self::new(tree, dependency))
     }
 
-    fn new(tree: &RootTree, dependency: &Dependency) -> Self {
+    fn new(tree: &RootTree, dependency: &DependencyEdge) -> Self {
         let newer = dependency.newer.as_ref();
         Self {
             kind: if dependency.call.is_some() { "module" } else { "provider" },

@@ -16,9 +16,9 @@ const VERB: &str = "resolve";
 #[derive(Debug)]
 pub(crate) struct TreeRequest<'s> {
     /// The address of `--invert`, as the user wrote it. Its default host depends on the root module.
-    pub target: Option<&'s str>,
+    pub(crate) target: Option<&'s str>,
     /// How many levels to keep, counted from the root module or from the target.
-    pub depth: usize,
+    pub(crate) depth: usize,
 }
 
 /// Resolves the run's root modules, and fails only if there is none. With a target, root modules

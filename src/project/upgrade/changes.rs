@@ -21,7 +21,7 @@ pub(crate) struct VersionChange {
     pub(crate) new: Option<Release>,
 }
 
-/// What else is known about a change.
+/// The affected root modules, the release date and the signers of a change.
 pub(crate) struct ChangeDetails {
     /// The index of one of the root modules, for its sources.
     index: usize,
@@ -52,7 +52,7 @@ impl VersionChanges {
         }
     }
 
-    /// Asks the sources for release dates and signers. What they cannot tell stays unknown.
+    /// Looks up release dates and signers. A failed lookup is only a warning.
     pub(super) async fn look_up_details(&mut self, roots: &[RootContext<'_>], jobs: usize) {
         let lookups = stream::iter(&mut self.0).map(async |(change, details)| {
             let root = &roots[details.index];
@@ -106,6 +106,7 @@ impl ChangeDetails {
                 self.signers = (signers[0] != signers[1]).then_some(signers);
             }
         }
+
         Ok(())
     }
 

@@ -53,12 +53,12 @@ pub(crate) async fn upgrade(
     let fetcher = found.fetcher(&*reporter, cache.as_ref());
 
     let writes = request.options.write_mode == WriteMode::Write;
-    let marks = writes.then(|| found.mark_unfinished(context));
+    let markers = writes.then(|| found.mark_assumed_roots(context));
     let result = Box::pin(upgrade_roots(&fetcher, &request, &context.dir)).await;
 
     let is_partial = result.as_ref().is_ok_and(|report| report.roots.exit_code().is_some());
-    if !is_partial && let Some(marks) = marks {
-        marks.remove();
+    if !is_partial && let Some(markers) = markers {
+        markers.remove();
     }
 
     let mut report = result?;
@@ -162,5 +162,6 @@ async fn prepare_locks<'r>(
             has_failed = true;
         }
     }
+
     (!has_failed).then_some(locks)
 }

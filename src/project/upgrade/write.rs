@@ -29,6 +29,7 @@ pub(super) async fn write_upgrade(
     for lock in locks {
         lock.apply(WriteMode::Write).await;
     }
+
     Ok(())
 }
 
@@ -55,5 +56,6 @@ fn replace(file: &EditedFile, from: &str, to: &str) -> Result<(), Diagnostic> {
     if let Some(Err(error)) = path.parent_dir().as_ref().map(fs::remove_stale_temps) {
         tracing::info!("{error}: {}", error.source);
     }
+
     Ok(fs::write_atomically(&path, to.as_bytes())?)
 }

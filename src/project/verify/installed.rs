@@ -38,13 +38,13 @@ use crate::report::{
 /// The root modules whose installed packages to verify.
 #[derive(Debug)]
 pub(crate) struct VerifyInstalledRequest<'s> {
-    pub roots: Vec<RootContext<'s>>,
+    pub(crate) roots: Vec<RootContext<'s>>,
     /// The platforms that have to be installed.
-    pub platforms: BTreeSet<Platform>,
+    pub(crate) platforms: BTreeSet<Platform>,
     /// How many directories are read at once.
-    pub jobs: usize,
+    pub(crate) jobs: usize,
     /// Directory for packages that no cache stores.
-    pub temp_dir: PathBuf,
+    pub(crate) temp_dir: PathBuf,
 }
 
 /// Compares the lock files of each root module, for providers and for modules, with what is
@@ -54,16 +54,20 @@ pub(crate) async fn verify_installed(
     request: &VerifyInstalledRequest<'_>,
 ) -> VerifyReport {
     let mut has_unchecked = false;
-    let (mut findings, mut failures) = (Vec::new(), Vec::new());
-    let (mut checks, mut modules) = (Vec::new(), Vec::new());
+    let mut findings = Vec::new();
+    let mut failures = Vec::new();
+    let mut checks = Vec::new();
+    let mut modules = Vec::new();
     for (root_index, root) in request.roots.iter().enumerate() {
         fetcher.reporter.on_root_start(root_index, request.roots.len());
+
         let name = root.name.as_deref();
         let verified = verify_modules(root, fetcher, &request.temp_dir, request.jobs).await;
         findings.extend(verified.findings);
         failures.extend(verified.failures);
         modules.extend(verified.outcomes);
         has_unchecked |= verified.has_unchecked;
+
         match plan_checks(root_index, root, &request.platforms) {
             Ok(plan) => {
                 findings.extend(plan.findings);
@@ -72,6 +76,7 @@ pub(crate) async fn verify_installed(
             Err(error) => failures.push(error.in_root("verify", name)),
         }
     }
+
     if has_unchecked {
         fetcher.reporter.note("skipped modules that are not locked; `provender lock` locks them");
     }
@@ -80,15 +85,19 @@ pub(crate) async fn verify_installed(
             .reporter
             .note("skipped the packages of units and stacks in which `init` has not run");
     }
+
     let checked: Vec<_> = checks.iter().map(DirCheck::to_checked_package).collect();
     let groups = stream::iter(group_by_dir(checks).into_values());
     let checking = groups.map(|group| run_blocking(move || check_group(group)));
+
     let mut unmatched = Vec::new();
     for result in checking.buffer_unordered(request.jobs).collect::<Vec<_>>().await {
         findings.extend(result.findings);
         failures.extend(result.failure);
         unmatched.extend(result.unmatched);
     }
+
+    // A directory without a locked `h1:` hash may still match a locked archive.
     let prepare = async |work| Prepared::Work { work, size: 0 };
     let compare = async |(check, h1): (DirCheck, PackageHash), slot| {
         compare_by_archive(fetcher, request, &check, &h1, &slot).await
@@ -102,6 +111,7 @@ pub(crate) async fn verify_installed(
     )
     .await;
     findings.extend(compared.into_iter().flatten());
+
     let mut verification = VerifyReport::for_roots(checked, findings, failures);
     verification.summary.modules = modules;
     verification
@@ -160,34 +170,45 @@ fn plan_checks(
     let has_module_lock = || root.module.dir.join(MODULE_LOCK_NAME).exists();
     let needs_nothing =
         required.providers.is_empty() && (!required.is_incomplete || has_module_lock());
+
     // `install` neither writes the lock file of a unit or a stack nor installs its packages.
     let is_cache_only = root.module.is_cache_only();
     if !location.path.exists() && (needs_nothing || is_cache_only) {
         location.reject_unreadable_unit()?;
         return Ok(CheckPlan::default());
     }
+
     let lock = ParsedLockFile::read(&location)?;
     let copy = root.module.working_copy();
     let data_dir = &copy.as_ref().unwrap_or(&root.module).data_dir;
     let providers_dir = ProvidersDir::new(data_dir.join("providers"));
-    let (mut checks, mut findings) = (Vec::new(), find_unexpected_dirs(&providers_dir)?);
+
+    let mut checks = Vec::new();
+    let mut findings = find_unexpected_dirs(&providers_dir)?;
     let packages = lock.packages(platforms).into_iter();
     for (id, locked) in packages.filter(|(id, _)| !root.dev_overrides.contains_key(&id.addr)) {
         let dir = providers_dir.dir(&id).unchecked().to_owned();
         if dir.is_dir() {
-            let (providers_dir, lock, root) =
-                (providers_dir.clone(), locked.clone(), root.name.clone());
-            checks.push(DirCheck { id, providers_dir, dir, lock, root_index, root });
+            checks.push(DirCheck {
+                id,
+                providers_dir: providers_dir.clone(),
+                dir,
+                lock: locked.clone(),
+                root_index,
+                root: root.name.clone(),
+            });
         } else if !is_cache_only
             && (required.is_incomplete || required.providers.contains(&id.addr))
         {
             findings.push(missing_finding(&id, &dir));
         }
     }
+
     if let Some(locks) = &lock.locks {
         let addrs = required.providers.iter().filter(|addr| !locks.providers.contains_key(*addr));
         findings.extend(addrs.map(unlocked_finding));
     }
+
     let findings = findings.into_iter().map(|finding| lock.label(finding));
     Ok(CheckPlan { checks, findings: findings.chain(lock.findings.clone()).collect() })
 }
@@ -204,6 +225,7 @@ fn find_unexpected_dirs(providers_dir: &ProvidersDir) -> Result<Vec<Finding>, Di
         let subject = id.as_ref().map(FindingSubject::from).unwrap_or_default();
         Finding::new(FindingKind::UnexpectedFile, subject).at(dir.unchecked()).because(reason)
     };
+
     Ok(providers_dir.find_ambiguous_dirs()?.into_iter().map(to_finding).collect())
 }
 
@@ -233,6 +255,7 @@ fn group_by_dir(checks: Vec<DirCheck>) -> BTreeMap<PathBuf, Vec<DirCheck>> {
         };
         groups.entry(key).or_default().push(check);
     }
+
     groups
 }
 
@@ -247,9 +270,11 @@ fn find_identical_dir(
     if fingerprints.is_empty() || fingerprints.values().any(|fingerprint| fingerprint.inode == 0) {
         return dir;
     }
+
     if let Some((_, known)) = seen.iter().find(|(known, _)| *known == fingerprints) {
         return known.clone();
     }
+
     seen.push((fingerprints, dir.clone()));
     dir
 }
@@ -284,6 +309,7 @@ fn check_group(group: Vec<DirCheck>) -> GroupResult {
         }
         Some(Err(error)) => result.failure = Some(error.into()),
     }
+
     result
 }
 
@@ -335,9 +361,11 @@ async fn compare_by_archive(
     let locked = comparable_hashes(&check.lock, |hash| hash.scheme() == HashScheme::H1);
     let mismatch =
         check.finding(FindingKind::Mismatch).actual(h1).expected(&format_hashes(&locked));
+
     match lookup_or_hash(hasher, check, slot).await {
         Ok(package)
-            if package.h1 == *h1 && package.hashes().any(|it| check.lock.hashes.contains(it)) =>
+            if package.h1 == *h1
+                && package.hashes().any(|hash| check.lock.hashes.contains(hash)) =>
         {
             tracing::warn!(
                 "the lock file only has a hash of the archive of {}, and the tools do not start it without that of its files; run `provender lock --platform {}`",
@@ -366,6 +394,7 @@ async fn lookup_or_hash(
     if let Some(cached) = hasher.lookup_cached(&check.id, &check.lock.hashes).await? {
         return Ok(cached);
     }
+
     let meta = hasher.cached_fetcher.source.package_meta(&check.id).await?;
     hash_package(hasher, &meta, slot).await
 }

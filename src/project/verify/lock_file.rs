@@ -17,13 +17,14 @@ use crate::report::{Finding, FindingKind, FindingSubject, Warnings};
 #[derive(Debug, Clone)]
 pub(crate) struct LockFileLocation {
     /// Name in reports; `None` if there is only one lock file.
-    pub name: Option<String>,
-    pub path: PathBuf,
-    pub tool: Tool,
+    pub(crate) name: Option<String>,
+    pub(crate) path: PathBuf,
+    pub(crate) tool: Tool,
     /// `None` if the user named the file.
-    pub root: Option<RootModule>,
-    /// Its repository, unless the user named the file and no link in a checkout leads to it.
-    pub read_root: Option<ReadRoot>,
+    pub(crate) root: Option<RootModule>,
+    /// The repository that limits reads. `None` if the user named the file, and its path has no
+    /// symlink from the checkout.
+    pub(crate) read_root: Option<ReadRoot>,
 }
 
 impl LockFileLocation {
@@ -64,17 +65,19 @@ impl ParsedLockFile {
             location.reject_unreadable_unit()?;
             return Err(no_lock_file(&location.path));
         }
+
         let (locks, findings) =
             match read_lock_file(&location.path, location.read_root.as_ref(), location.tool) {
                 Ok(locks) => (Some(locks), Vec::new()),
                 Err(LockFileError::Invalid { source, .. }) => {
                     let problems = source.problems.iter();
-                    (None, problems.map(|it| parse_finding(it, &location.path)).collect())
+                    (None, problems.map(|problem| parse_finding(problem, &location.path)).collect())
                 }
                 Err(LockFileError::Other(error)) => return Err(error),
             };
+
         let mut parsed = Self { location: location.clone(), locks, findings: Vec::new() };
-        parsed.findings = findings.into_iter().map(|it| parsed.label(it)).collect();
+        parsed.findings = findings.into_iter().map(|finding| parsed.label(finding)).collect();
         Ok(parsed)
     }
 
@@ -114,18 +117,19 @@ pub(crate) fn parse_finding(problem: &HclProblem, path: &Path) -> Finding {
     Finding::new(FindingKind::InvalidLockFile, FindingSubject::default()).at(path).actual(problem)
 }
 
-/// Text that the tools accept, but would never write.
+/// Finds hashes and orderings that the tools accept, but would never write.
 fn lint_locks(locks: &Locks, path: &Path) -> Vec<Finding> {
     let mut findings = Vec::new();
     for (addr, lock) in &locks.providers {
         let subject = || FindingSubject::version(addr, &lock.version);
-        let impossible = lock.hashes.iter().filter(|hash| !hash.is_well_formed());
-        findings.extend(impossible.map(|hash| {
+        let malformed = lock.hashes.iter().filter(|hash| !hash.is_well_formed());
+        findings.extend(malformed.map(|hash| {
             Finding::new(FindingKind::UnpublishedHash, subject())
                 .at(path)
                 .actual(hash)
                 .because("this hash is malformed")
         }));
+
         let sorted = lock.sorted_hashes();
         if !lock.hashes.iter().eq(sorted.iter().copied()) {
             let explanation = "the tools write hashes sorted and without duplicates, so something else wrote this list";
@@ -134,6 +138,7 @@ fn lint_locks(locks: &Locks, path: &Path) -> Vec<Finding> {
             );
         }
     }
+
     findings
 }
 
@@ -142,6 +147,7 @@ pub(crate) fn format_hashes(hashes: &[&PackageHash]) -> String {
     if hashes.is_empty() {
         return "none".to_owned();
     }
+
     let texts: Vec<&str> = hashes.iter().map(|hash| hash.as_str()).collect();
     texts.join(" ")
 }

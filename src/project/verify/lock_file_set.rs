@@ -13,11 +13,11 @@ use crate::report::Finding;
 /// The lock files to compare with a registry or a mirror.
 #[derive(Debug, Clone)]
 pub(crate) struct VerifyLocksRequest {
-    pub locks: Vec<LockFileLocation>,
+    pub(crate) locks: Vec<LockFileLocation>,
     /// The platforms for which each locked provider has to be available, by lock file.
-    pub platforms: BTreeMap<PathBuf, BTreeSet<Platform>>,
+    pub(crate) platforms: BTreeMap<PathBuf, BTreeSet<Platform>>,
     /// How many packages are processed at once.
-    pub jobs: usize,
+    pub(crate) jobs: usize,
 }
 
 /// The lock files that could be read, with the findings about their text, and the errors for the
@@ -34,7 +34,9 @@ pub(crate) type PackageLocks<'l> = Vec<(&'l ParsedLockFile, &'l ProviderLock)>;
 impl LockFileSet {
     /// Reads and lints all lock files. Blocks.
     pub(crate) fn read(request: &VerifyLocksRequest) -> Self {
-        let (mut locks, mut findings, mut failures) = (Vec::new(), Vec::new(), Vec::new());
+        let mut locks = Vec::new();
+        let mut findings = Vec::new();
+        let mut failures = Vec::new();
         for location in &request.locks {
             match ParsedLockFile::read(location) {
                 Ok(lock) => {
@@ -47,6 +49,7 @@ impl LockFileSet {
                 Err(error) => failures.push(error),
             }
         }
+
         Self { locks, findings, failures }
     }
 

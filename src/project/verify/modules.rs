@@ -8,8 +8,8 @@
 //! As in `install`, a lock entry only counts for a call that it matches, and entries that
 //! are no longer called (facts/modules 3.2) are ignored.
 //!
-//! Local calls are checked even without a lock. Another source in the manifest can mean that the
-//! tools have computed one which no check has seen.
+//! Local calls are checked even without a lock. If the manifest has a different source, the tools
+//! may have computed a source that was never checked.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -83,6 +83,7 @@ pub(crate) async fn verify_modules(
         }
         (Err(LockFileError::Other(error)), _) => verified.failures.push(error),
     }
+
     verified.label(context.name.as_deref())
 }
 
@@ -93,6 +94,7 @@ fn verify_local_calls(root: &RootModule) -> Result<ModuleVerification, Diagnosti
     if manifest.records.is_empty() {
         return Ok(ModuleVerification::default());
     }
+
     let installed = ModuleTreeCheck {
         root,
         lock: &ModuleLock::default(),
@@ -116,24 +118,25 @@ impl ModuleVerification {
         let ChangeFinder { modules_dir, lock, .. } = finder;
         let manifest = modules_dir.read_manifest(root.tool)?;
         let mut calls = ModuleTreeCheck { root, lock, manifest: &manifest, modules_dir }.walk()?;
+
         self.has_unchecked = calls.has_unlocked;
         self.findings.append(&mut calls.findings);
         self.failures.append(&mut calls.failures);
-        let checks =
-            lock.calls.iter().filter(|(key, _)| calls.uses_entry(key)).map(|(key, locked)| {
-                CallCheck {
-                    key,
-                    call: calls.locked.get(key),
-                    locked,
-                    record: manifest.records.get(key),
-                    modules_dir,
-                    finder,
-                    reporter,
-                }
-            });
+
+        let entries = lock.calls.iter().filter(|(key, _)| calls.uses_entry(key));
+        let checks = entries.map(|(key, locked)| CallCheck {
+            key,
+            call: calls.locked.get(key),
+            locked,
+            record: manifest.records.get(key),
+            modules_dir,
+            finder,
+            reporter,
+        });
         let checks =
             stream::iter(checks).map(|check| async move { (check.verify_call().await, check) });
         let checked: Vec<_> = checks.buffered(jobs).collect().await;
+
         for (finding, check) in checked {
             let is_ok = matches!(finding, Ok(None));
             match finding {
@@ -142,6 +145,7 @@ impl ModuleVerification {
             }
             self.outcomes.push(check.outcome(is_ok));
         }
+
         Ok(())
     }
 
@@ -151,6 +155,7 @@ impl ModuleVerification {
         let finding = |finding: Finding| Finding { lock_name: root.clone(), ..finding };
         let outcome = |outcome: ModuleOutcome| ModuleOutcome { root: root.clone(), ..outcome };
         let failure = |error: Diagnostic| error.in_root("verify", name);
+
         Self {
             findings: self.findings.into_iter().map(finding).collect(),
             outcomes: self.outcomes.into_iter().map(outcome).collect(),
@@ -186,7 +191,9 @@ impl CallCheck<'_> {
             let explanation = "it is recorded as installed, but its directory does not exist";
             return Ok(Some(finding.because(explanation)));
         }
-        let (source, locked) = (redact_url(&record.source), self.locked);
+
+        let source = redact_url(&record.source);
+        let locked = self.locked;
         if source != locked.source {
             let finding = self.finding(FindingKind::Mismatch).at(package_dir.unchecked());
             let finding = finding.actual(&source).expected(&locked.source);
@@ -198,24 +205,27 @@ impl CallCheck<'_> {
             let finding = finding.expected(&format_version(locked.version.as_ref()));
             return Ok(Some(finding.because("another version is installed")));
         }
+
         self.compare_files(record).await
     }
 
     async fn compare_files(&self, record: &ModuleRecord) -> Result<Option<Finding>, Diagnostic> {
         let directory = &self.locked.directory;
         let package = self.modules_dir.find_package(self.key, &record.dir, directory);
-        let Some(package) = package
-            .filter(|_| self.modules_dir.is_trusted_dir(self.key, &record.dir, &record.source))
-        else {
+        let is_trusted = package.is_some()
+            && self.modules_dir.is_trusted_dir(self.key, &record.dir, &record.source);
+        let (Some(package), true) = (package, is_trusted) else {
             let finding = self.finding(FindingKind::Mismatch);
             let finding =
                 finding.at(self.modules_dir.package_dir(self.key).unchecked()).actual(&record.dir);
             let finding = finding.expected(&self.modules_dir.manifest_dir(self.key, directory));
             return Ok(Some(finding.because(WRONG_DIRECTORY)));
         };
+
         let files = package.clone();
         let hash = run_blocking(move || hash_module(&files)).await;
         let hash = hash.map(|hashes| hashes.for_package(&self.locked.identity).clone());
+
         let finding = |kind| self.finding(kind).at(&package);
         match hash {
             Ok(hash) => {
@@ -223,6 +233,7 @@ impl CallCheck<'_> {
                 if is_locked_package(&package, &hash, modules_dir, finder.lock, locked).await {
                     return Ok(None);
                 }
+
                 let (actual, expected) = hash.differing_hashes(&self.locked.hash);
                 let finding = finding(FindingKind::Mismatch).actual(actual).expected(expected);
                 Ok(self.explain_mismatch(&package).await.map(|text| finding.because(text)))
@@ -318,14 +329,17 @@ impl ModuleTreeCheck<'_> {
                     None
                 }
             };
+
             if package.is_none() {
                 calls.unread.push(format!("{}.", call.key));
             }
             Some((package?, record?.dir.clone(), record?.version.clone()))
         });
-        calls
-            .findings
-            .extend(walk.modules.iter().filter_map(|(key, it)| self.check_local_call(key, it)));
+
+        for (key, module) in &walk.modules {
+            calls.findings.extend(self.check_local_call(key, module));
+        }
+
         let failures = walk.failures.into_iter();
         calls.failures.extend(failures.map(Diagnostic::from));
         Ok(calls)
@@ -343,6 +357,7 @@ impl ModuleTreeCheck<'_> {
                 "the module lock locks it without the `commit` or `archive` of its package"
             }
         };
+
         let subject = module_subject(&call.key, &call.source.redacted(), None);
         let finding = Finding::new(FindingKind::Unlocked, subject);
         Some(finding.at(self.modules_dir.package_dir(&call.key).unchecked()).because(explanation))
@@ -355,9 +370,10 @@ impl ModuleTreeCheck<'_> {
         record: &ModuleRecord,
     ) -> Result<Option<PathBuf>, WrongDirectory> {
         let locked = self.lock.calls.get(key);
-        let Some(locked) = locked.filter(|it| it.source == redact_url(&record.source)) else {
+        let Some(locked) = locked.filter(|entry| entry.source == redact_url(&record.source)) else {
             return Ok(self.modules_dir.own_package(key, &record.dir));
         };
+
         let package = self.modules_dir.find_package(key, &record.dir, &locked.directory);
         package.map(Some).ok_or(WrongDirectory)
     }
@@ -365,7 +381,8 @@ impl ModuleTreeCheck<'_> {
     /// Reports a call without a matching record, if locked modules are installed below it.
     fn check_unrecorded(&self, key: &str, source: &ModuleSource) -> Option<Finding> {
         let descendant =
-            self.manifest.descendants(key).find(|it| self.lock.calls.contains_key(*it))?;
+            self.manifest.descendants(key).find(|nested| self.lock.calls.contains_key(*nested))?;
+
         let finding =
             Finding::new(FindingKind::Missing, module_subject(key, &source.redacted(), None));
         let explanation =
@@ -376,10 +393,12 @@ impl ModuleTreeCheck<'_> {
     /// Checks the record of a local call. The tools use the directory in the record and ignore the
     /// source.
     fn check_local_call(&self, key: &CallKey, module: &TreeModule) -> Option<Finding> {
-        let source = module.source.as_ref().filter(|it| matches!(it, ModuleSource::Local(_)))?;
+        let source =
+            module.source.as_ref().filter(|source| matches!(source, ModuleSource::Local(_)))?;
         let Some(record) = self.manifest.records.get(key) else {
             return self.check_unrecorded(key, source);
         };
+
         let finding =
             Finding::new(FindingKind::Mismatch, module_subject(key, &source.redacted(), None));
         if !record.satisfies(source, None) {
@@ -388,10 +407,12 @@ impl ModuleTreeCheck<'_> {
                 .actual(&redact_url(&record.source));
             return Some(finding.expected(source).because("another source is installed"));
         }
+
         // A link to the directory is not enough: the tools resolve `${path.module}/..` by its text.
         if record.dir == module.dir {
             return None;
         }
+
         let finding = finding.at(&self.root.dir.join(&module.dir));
         let finding = finding.actual(&record.dir).expected(&module.dir);
         Some(finding.because(WRONG_DIRECTORY))

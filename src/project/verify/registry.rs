@@ -32,20 +32,20 @@ use crate::version::Version;
 
 /// The lock files and module locks for `verify --registry`.
 pub(crate) struct VerifyPublishedRequest<'s> {
-    pub providers: Vec<PublishedProviders<'s>>,
+    pub(crate) providers: Vec<PublishedProviders<'s>>,
     /// The root modules that have a module lock.
-    pub modules: Vec<RootContext<'s>>,
+    pub(crate) modules: Vec<RootContext<'s>>,
     /// How many modules are fetched at once.
-    pub jobs: usize,
+    pub(crate) jobs: usize,
     /// Directory for packages that no cache stores.
-    pub temp_dir: PathBuf,
+    pub(crate) temp_dir: PathBuf,
 }
 
 /// The lock files of one tool, and the registries as that tool sees them.
 pub(crate) struct PublishedProviders<'s> {
-    pub source: &'s dyn PackageSource,
-    pub fetcher: ProviderFetcher<'s>,
-    pub request: VerifyLocksRequest,
+    pub(crate) source: &'s dyn PackageSource,
+    pub(crate) fetcher: ProviderFetcher<'s>,
+    pub(crate) request: VerifyLocksRequest,
 }
 
 /// Compares the hashes in lock files with those of the published packages, and module locks with
@@ -69,6 +69,7 @@ pub(crate) async fn verify_published(request: VerifyPublishedRequest<'_>) -> Ver
         results.failures.extend(verified.failures);
         outcomes.extend(verified.outcomes);
     }
+
     let mut verification = VerifyReport::new(results.checked, results.findings, results.failures);
     verification.summary.modules = outcomes;
     verification
@@ -84,8 +85,10 @@ async fn verify_providers(
         failures: std::mem::take(&mut lock_files.failures),
         ..VerifyResults::default()
     };
+
     let releases =
         fetch_locked_releases(hasher.cached_fetcher, &lock_files, request, &mut results).await;
+
     let prepare = async |work| Prepared::Work { work, size: 0 };
     let verify =
         async |(_, release): (_, LockedRelease<'_>), slot| release.verify(hasher, &slot).await;
@@ -96,12 +99,14 @@ async fn verify_providers(
         prepare,
         verify,
     );
+
     for result in verified.await {
         match result {
             Ok(findings) => results.findings.extend(findings),
             Err(failures) => results.failures.extend(failures),
         }
     }
+
     results
 }
 
@@ -115,8 +120,10 @@ async fn fetch_locked_releases<'l>(
     for lock in &lock_files.locks {
         register_hosts(lock, fetcher.http.access_rules());
     }
+
     let packages = lock_files.locked_packages(&request.platforms);
     fetcher.reporter.on_plan(packages.len());
+
     let responses = stream::iter(packages)
         .map(|(id, locks)| async move {
             (fetch_metadata(source, &id).instrument(package_span(&id)).await, id, locks)
@@ -124,6 +131,7 @@ async fn fetch_locked_releases<'l>(
         .buffered(request.jobs)
         .collect::<Vec<_>>()
         .await;
+
     let mut releases = BTreeMap::new();
     for (response, id, locks) in responses {
         match response {
@@ -137,6 +145,7 @@ async fn fetch_locked_releases<'l>(
             Err(error) => record_source_error(results, id, &locks, error),
         }
     }
+
     releases
 }
 
@@ -146,9 +155,11 @@ fn register_hosts(lock: &ParsedLockFile, rules: &AccessRules) {
     let (Some(root), Some(locks)) = (&lock.location.root, &lock.locks) else {
         return;
     };
+
     for addr in locks.providers.keys() {
         rules.add_third_party_registry(&addr.hostname().url("/"));
     }
+
     match trusted_hosts(root) {
         Ok(hosts) => hosts.iter().for_each(|host| rules.add_user_origin(&host.url("/"))),
         Err(error) => tracing::info!("cannot find your own registries: {}", with_causes(&error)),
@@ -162,7 +173,7 @@ async fn fetch_metadata(
     id: &PackageId,
 ) -> Result<Option<PackageMeta>, SourceError> {
     let available = source.available_versions(&id.addr).await?;
-    if available.versions.iter().any(|it| it.version == id.version) {
+    if available.versions.iter().any(|entry| entry.version == id.version) {
         source.package_meta(id).await.map(Some)
     } else {
         Ok(None)
@@ -180,6 +191,7 @@ fn record_published(
     let Err(failure) = check_metadata(meta, fetcher) else {
         return true;
     };
+
     let finding = Finding::new(finding_kind(&failure), &meta.id).because(with_causes(&failure));
     results.findings.extend(locks.iter().map(|(lock, _)| lock.label(finding.clone())));
     false
@@ -214,12 +226,14 @@ fn record_source_error(
         results.failures.extend(outcome.error);
         return;
     };
+
     // A withdrawn version is missing for all platforms.
     let subject = if lacks_version && !lacks_platform {
         FindingSubject::version(&id.addr, &id.version)
     } else {
         FindingSubject::from(&id)
     };
+
     let text = with_causes(&error);
     let to_finding =
         |lock: &ParsedLockFile| lock.label(Finding::new(kind, subject.clone()).because(&text));
@@ -238,19 +252,24 @@ mod tests {
 
     #[test]
     fn registry_named_only_in_the_lock_file_is_untrusted() {
-        let (dir, tool) = (tempfile::tempdir().unwrap(), Tool::Terraform);
+        let dir = tempfile::tempdir().unwrap();
+        let tool = Tool::Terraform;
         let own = "terraform {\nrequired_providers {\nb = { source = \"own.corp/a/b\" }\n}\n}\n";
         std::fs::write(dir.path().join("main.tf"), own).unwrap();
+
         let hosts = [("other.corp", SpecifiedBy::ThirdParty), ("own.corp", SpecifiedBy::User)];
         let locks =
-            hosts.map(|(it, _)| format!("provider \"{it}/a/b\" {{\nversion = \"1.0.0\"\n}}\n"));
+            hosts.map(|(host, _)| format!("provider \"{host}/a/b\" {{\nversion = \"1.0.0\"\n}}\n"));
         let path = dir.path().join("lock");
         std::fs::write(&path, locks.concat()).unwrap();
+
         let root = RootModule::new(dir.path(), &Environment::default(), ToolChoice::explicit(tool));
         let location =
             LockFileLocation { name: None, path, tool, root: Some(root), read_root: None };
+
         let rules = AccessRules::default();
         register_hosts(&ParsedLockFile::read(&location).unwrap(), &rules);
+
         for (host, specified_by) in hosts {
             assert_eq!(
                 rules.registry_specified_by(&format!("https://{host}").parse().unwrap()),

@@ -34,6 +34,7 @@ impl LockedRelease<'_> {
         let Some(first) = self.requested.first() else {
             return Ok(Vec::new());
         };
+
         let mut search = HashSearch {
             hasher,
             slot,
@@ -44,10 +45,13 @@ impl LockedRelease<'_> {
         };
         search.search_requested(&self.requested).await;
         search.search_other_platforms(&first.id).await;
+
         let findings = self.locks.iter().flat_map(|(file, lock)| {
-            search.findings(&first.id, &self.requested, lock).into_iter().map(|it| file.label(it))
+            let findings = search.findings(&first.id, &self.requested, lock);
+            findings.into_iter().map(|finding| file.label(finding))
         });
         let findings: Vec<_> = findings.collect();
+
         if findings.is_empty() || search.failures.is_empty() {
             Ok(findings)
         } else {
@@ -75,6 +79,7 @@ pub(crate) async fn hash_package(
     slot: &WorkerSlot,
 ) -> Result<HashedPackage, PackageError> {
     let package = hasher.hash_ignoring_age(meta, slot).await?;
+
     let verdict = Some(package.verdict.clone());
     let outcome = PackageOutcome::new(meta.id.clone(), Action::Verified, verdict, package.size);
     hasher.cached_fetcher.fetcher.reporter.on_finish(&outcome);
@@ -87,7 +92,7 @@ struct HashSearch<'s> {
     slot: &'s WorkerSlot,
     locks: &'s PackageLocks<'s>,
     published: BTreeSet<PackageHash>,
-    /// Those whose platform is known.
+    /// The published hashes whose platform is known.
     by_platform: BTreeMap<Platform, BTreeSet<PackageHash>>,
     failures: Vec<Diagnostic>,
 }
@@ -97,6 +102,7 @@ impl HashSearch<'_> {
         for meta in requested {
             self.add_metadata(meta);
         }
+
         for meta in requested {
             let may_cover = |lock: &ProviderLock| {
                 !self.covers(lock, &meta.id.platform) && lock.hashes.iter().any(is_h1)
@@ -113,6 +119,7 @@ impl HashSearch<'_> {
             if self.locks.iter().all(|(_, lock)| self.unmatched_hashes(lock).is_empty()) {
                 return;
             }
+
             let id = PackageId { platform, ..id.clone() };
             let added = self.add_package(&id).await;
             self.record_failure(&id, added);
@@ -142,6 +149,7 @@ impl HashSearch<'_> {
             meta => meta?,
         };
         check_metadata(&meta, self.hasher.cached_fetcher.fetcher)?;
+
         self.add_metadata(&meta);
         if self.has_unmatched_h1() { self.add_contents(&meta).await } else { Ok(()) }
     }
@@ -156,6 +164,7 @@ impl HashSearch<'_> {
 
     async fn add_contents(&mut self, meta: &PackageMeta) -> Result<(), PackageError> {
         let hashed = hash_package(self.hasher, meta, self.slot).await?;
+
         let platform_hashes = self.by_platform.entry(meta.id.platform.clone()).or_default();
         platform_hashes.extend(hashed.hashes().cloned());
         self.published.extend(hashed.hashes().cloned());
@@ -163,11 +172,11 @@ impl HashSearch<'_> {
     }
 
     fn record_failure(&mut self, id: &PackageId, result: Result<(), PackageError>) {
-        self.failures.extend(result.err().map(|it| package_error("verify", id, it)));
+        self.failures.extend(result.err().map(|error| package_error("verify", id, error)));
     }
 
     /// The hashes of `lock` whose package is not found yet. The tools ignore other schemes, and
-    /// impossible hashes are reported when the file is read.
+    /// malformed hashes are reported when the file is read.
     fn unmatched_hashes<'l>(&self, lock: &'l ProviderLock) -> Vec<&'l PackageHash> {
         comparable_hashes(lock, |hash| {
             hash.scheme() != HashScheme::Other
@@ -200,6 +209,7 @@ impl HashSearch<'_> {
                 .actual(&format_hashes(&unmatched));
             return vec![finding.because("no package that the registry publishes has such a hash")];
         }
+
         let unlocked = requested.iter().filter(|meta| !self.covers(lock, &meta.id.platform));
         let finding = |meta: &PackageMeta| {
             let platform_hashes = self.by_platform.get(&meta.id.platform).into_iter().flatten();

@@ -45,6 +45,7 @@ pub(crate) async fn verify_published_modules(
         }
         all.push(verified.label(root.name.as_deref()));
     }
+
     all
 }
 
@@ -84,7 +85,7 @@ fn compare_calls(verified: &mut ModuleVerification, resolved: &ResolvedRoot) {
     verified.outcomes.extend(outcomes.into_values());
 }
 
-/// Fails for the calls that cannot be computed. Their lock entries do not stand in for them.
+/// Fails for the calls that cannot be computed, since their lock entries alone are not trusted.
 fn reject_unread_parts(verified: &mut ModuleVerification, resolved: &ResolvedRoot) {
     let unread = &resolved.required.unread;
     verified.failures.extend(unread.unknown_sources.iter().cloned());

@@ -15,12 +15,12 @@ use crate::project::verify::targets::NamedRoot;
 use crate::provider::LockMode;
 use crate::report::{Finding, Fixability, Reporter};
 
-/// Its methods return the errors of the packages that could not be reinstalled.
+/// Reinstalls packages with findings. Its methods return the errors of the packages that failed.
 pub(super) struct Reinstaller<'a> {
-    pub context: &'a RunContext<'a>,
-    pub reporter: &'a dyn Reporter,
-    pub roots: &'a [NamedRoot],
-    pub platforms: &'a BTreeSet<Platform>,
+    pub(crate) context: &'a RunContext<'a>,
+    pub(crate) reporter: &'a dyn Reporter,
+    pub(crate) roots: &'a [NamedRoot],
+    pub(crate) platforms: &'a BTreeSet<Platform>,
 }
 
 impl Reinstaller<'_> {
@@ -38,6 +38,7 @@ impl Reinstaller<'_> {
         if providers.iter().any(is_fixable) {
             failures.extend(self.repair_providers(&providers).await?);
         }
+
         Ok(failures)
     }
 
@@ -81,7 +82,7 @@ impl Reinstaller<'_> {
         roots: &[&NamedRoot],
         runs: &[InstallOptions],
     ) -> Result<Vec<Diagnostic>, Diagnostic> {
-        // A unit's settings are those of its own directory, not those of its downloaded source.
+        // A unit takes its settings from its own directory, not from its downloaded source.
         let mut dirs = Vec::new();
         let mut copies = Vec::new();
         for (name, root) in roots {
@@ -104,6 +105,7 @@ impl Reinstaller<'_> {
             failures
                 .extend(installed.roots.into_iter().flat_map(|root| root.summary.into_errors()));
         }
+
         Ok(failures)
     }
 }

@@ -23,9 +23,9 @@ pub(super) type NamedRoot = (Option<String>, RootModule);
 /// What is compared with the published packages.
 pub(super) struct PublishedTargets {
     /// The providers' lock files.
-    pub locks: Vec<LockFileLocation>,
+    pub(crate) locks: Vec<LockFileLocation>,
     /// The root modules that have a module lock.
-    pub roots: Vec<NamedRoot>,
+    pub(crate) roots: Vec<NamedRoot>,
 }
 
 impl PublishedTargets {

@@ -29,7 +29,9 @@ use crate::version::Version;
 pub struct ChainedSource {
     /// The installation method, as shown in messages.
     pub name: String,
+    /// Other providers are never requested from this source.
     pub filter: SourceFilter,
+    /// The registry or mirror of one installation method.
     pub source: Box<dyn PackageSource>,
     /// Who put the packages there.
     pub trust: SourceTrust,
@@ -38,21 +40,22 @@ pub struct ChainedSource {
 /// Which providers a method serves.
 #[derive(Debug)]
 pub enum SourceFilter {
-    /// Those selected by the patterns of a configured method.
+    /// The providers that match the patterns of a configured method.
     Patterns(InstallationMethod),
+    /// No address is excluded.
     All,
-    /// All of them, in a directory of `-plugin-dir`.
+    /// All providers, from a directory of `-plugin-dir`.
     PluginDir,
-    /// Those without any package in these implied local mirrors.
+    /// The providers that have no package in these implied local mirrors.
     NotInLocalMirrors(Vec<PathBuf>),
 }
 
 /// Whether a source serves a provider, and why.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct FilterDecision {
-    pub is_served: bool,
+pub(crate) struct FilterDecision {
+    pub(crate) is_served: bool,
     /// As shown in messages.
-    pub reason: String,
+    pub(crate) reason: String,
 }
 
 /// Queries several sources as if they were one.
@@ -70,7 +73,7 @@ impl SourceChain {
     }
 
     /// The sources in the order in which they are queried.
-    pub fn sources(&self) -> &[ChainedSource] {
+    pub(crate) fn sources(&self) -> &[ChainedSource] {
         &self.sources
     }
 
@@ -84,6 +87,7 @@ impl SourceChain {
                 matching.push(source);
             }
         }
+
         if matching.is_empty() {
             let config_location = &self.config_location;
             let error = ExitCode::NotFound.error(format!("no installation method serves `{addr}`"));
@@ -92,6 +96,7 @@ impl SourceChain {
             );
             return Err(error.hint(hint).into());
         }
+
         Ok(matching)
     }
 
@@ -128,6 +133,7 @@ impl SourceChain {
     async fn versions(&self, addr: &ProviderAddr) -> Result<Arc<AvailableVersions>, SourceError> {
         let matching = self.matching_sources(addr).await?;
         let hides_registry = self.hides_registry(&matching);
+
         let mut merged = MergedVersions::default();
         let mut not_found = Vec::new();
         for source in &matching {
@@ -138,15 +144,15 @@ impl SourceChain {
                 }
                 Ok(available) => {
                     merged.add(&available);
-                    merged
-                        .diagnostics
-                        .shadowed_by
-                        .extend(hides_registry.then(|| source.name.clone()));
+                    if hides_registry {
+                        merged.diagnostics.shadowed_by.push(source.name.clone());
+                    }
                 }
                 Err(error) if error.is_not_found() => not_found.push(error),
                 Err(error) => return Err(error),
             }
         }
+
         if merged.versions.is_empty() {
             return Err(provider_not_found(addr, &matching, not_found));
         }
@@ -170,11 +176,13 @@ impl SourceChain {
                 latest = latest.max(source.source.release_date(addr, version).await?);
             }
         }
+
         Ok(latest)
     }
 
     async fn find_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
         let matching = self.matching_sources(&id.addr).await?;
+
         let mut not_found: Vec<SourceError> = Vec::new();
         for source in &matching {
             match source.source.package_meta(id).await {
@@ -183,6 +191,7 @@ impl SourceChain {
                     if let Some(stop) = stop {
                         warn_unreachable_method(id, matching[stop]);
                     }
+
                     tracing::info!("{id} comes from {}", source.name);
                     let trust = source.trust;
                     return Ok(PackageMeta { trust, ..meta });
@@ -194,13 +203,14 @@ impl SourceChain {
                 Err(error) => return Err(error),
             }
         }
+
         Err(package_not_found(id, &matching, not_found))
     }
 }
 
 impl SourceFilter {
     /// Whether the method serves `addr`, and why. May search the implied local mirrors.
-    pub async fn evaluate(&self, addr: &ProviderAddr) -> FilterDecision {
+    pub(crate) async fn evaluate(&self, addr: &ProviderAddr) -> FilterDecision {
         match self {
             Self::Patterns(method) => {
                 let reason = method.match_reason(addr);
@@ -238,6 +248,7 @@ async fn check_local_mirrors(dirs: &[PathBuf], addr: &ProviderAddr) -> FilterDec
             };
         }
     }
+
     FilterDecision { is_served: true, reason: "no implied local mirror has it".to_owned() }
 }
 
@@ -262,6 +273,7 @@ impl MergedVersions {
                 self.versions.insert(entry.version.clone(), entry.clone());
                 continue;
             };
+
             // An empty list means that the source may have any platform, so the union is unknown,
             // too.
             if existing.platforms.is_empty() || entry.platforms.is_empty() {
@@ -272,10 +284,12 @@ impl MergedVersions {
                 let new = new.filter(|platform| !existing_platforms.contains(platform));
                 existing.platforms.extend(new.cloned());
             }
+
             if existing.protocols.is_empty() {
                 existing.protocols.clone_from(&entry.protocols);
             }
         }
+
         self.diagnostics.warnings.extend(available.warnings.iter().cloned());
         self.diagnostics.unlisted.extend(available.unlisted.clone());
         self.diagnostics.warning_count += available.warning_count;
@@ -320,11 +334,12 @@ fn single_cause(
     matching: &[&ChainedSource],
     mut not_found: Vec<SourceError>,
 ) -> Result<SourceError, Vec<SourceError>> {
-    let is_offline = |error: &SourceError| matches!(error, SourceError::Offline);
-    if not_found.iter().any(is_offline) {
+    if not_found.iter().any(|error| matches!(error, SourceError::Offline)) {
         return Ok(SourceError::Offline);
     }
-    // Only the name of the method shows that a variable keeps the registry from being asked.
+
+    // For `-plugin-dir`, the error must name the method. The option can come from a variable, and
+    // nothing else shows why the registry was not queried.
     let is_single_source =
         matches!(matching, [source] if !matches!(source.filter, SourceFilter::PluginDir));
     match not_found.pop() {
@@ -385,6 +400,7 @@ impl PackageSource for SourceChain {
                 true
             }
         };
+
         let mut sources = self.sources.iter().filter(may_serve);
         sources.any(|source| source.source.accepts_cached_verdict(id, verdict, trust_source))
     }

@@ -9,6 +9,7 @@ use crate::registry::ProviderRegistryError;
 
 /// Why a source cannot list versions or describe a package.
 #[derive(Debug, thiserror::Error)]
+#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum SourceError {
     /// The source does not have the provider or the version, or hides it.
     #[error(transparent)]
@@ -36,7 +37,7 @@ pub enum SourceError {
 
 impl SourceError {
     /// The error for a package that the mirror in `dir` has only as a directory.
-    pub fn only_unpacked(id: &PackageId, dir: &Path) -> Self {
+    pub(crate) fn only_unpacked(id: &PackageId, dir: &Path) -> Self {
         let dir = dir.user_display();
         ExitCode::NotFound
             .error(format!(
@@ -62,7 +63,7 @@ impl SourceError {
 
     /// Whether `terraform` and `tofu` fail in this case instead of trying the next method
     /// (facts/serving 2.8).
-    pub fn is_fatal_for_terraform(&self) -> bool {
+    pub(crate) fn is_fatal_for_terraform(&self) -> bool {
         matches!(self, Self::NoVersionDocument(_))
     }
 }

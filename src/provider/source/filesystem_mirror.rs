@@ -44,7 +44,7 @@ impl FilesystemMirrorSource {
     }
 
     /// Whether the directory has any package of `addr`. Returns `false` if it cannot be searched.
-    pub async fn has_provider(&self, addr: &ProviderAddr) -> bool {
+    pub(crate) async fn has_provider(&self, addr: &ProviderAddr) -> bool {
         let packages = self.packages(addr).await;
         packages.is_ok_and(|packages| !packages.is_empty())
     }
@@ -59,7 +59,8 @@ impl FilesystemMirrorSource {
     }
 
     async fn packages(&self, addr: &ProviderAddr) -> Result<Vec<LocalPackage>, SourceError> {
-        let (root, addr) = (self.root.clone(), addr.clone());
+        let root = self.root.clone();
+        let addr = addr.clone();
         Ok(run_blocking(move || find_packages(&root, &addr)).await?)
     }
 
@@ -74,7 +75,10 @@ impl FilesystemMirrorSource {
             let error = ExitCode::NotFound.error(message).hint(add).hint(layout);
             return Err(SourceError::NotFound(error));
         }
-        Ok(Arc::new(packages.into_iter().map(|it| (it.version, it.platform)).collect()))
+
+        Ok(Arc::new(
+            packages.into_iter().map(|package| (package.version, package.platform)).collect(),
+        ))
     }
 
     async fn meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
@@ -84,6 +88,7 @@ impl FilesystemMirrorSource {
         };
         let layouts: Vec<LocalLayout> =
             packages.iter().filter(is_requested).map(|package| package.layout.clone()).collect();
+
         let Some(first) = layouts.first() else {
             let error = ExitCode::NotFound
                 .error(format!("the directory `{}` does not have {id}", self.root.user_display()))
@@ -93,6 +98,7 @@ impl FilesystemMirrorSource {
             }
             return Err(SourceError::NotFound(error));
         };
+
         let location = match self.layouts {
             AcceptedLayouts::Any => package_location(first),
             AcceptedLayouts::Archives => {
@@ -101,6 +107,7 @@ impl FilesystemMirrorSource {
                 PackageLocation::Archive(self.resolve_within_root(id, &archive)?)
             }
         };
+
         Ok(PackageMeta {
             id: id.clone(),
             size: None,
@@ -129,13 +136,14 @@ fn package_location(layout: &LocalLayout) -> PackageLocation {
     }
 }
 
-/// The archive of a package, possibly next to its unpacked form: our own mirrors keep archives
-/// there whose names `terraform` and `tofu` would change.
+/// The archive of a package, possibly next to its unpacked form. Our own mirrors keep an archive
+/// there if `terraform` and `tofu` would misread its name.
 fn find_archive(layout: &LocalLayout, id: &PackageId) -> Option<PathBuf> {
     let unpacked = match layout {
         LocalLayout::Packed(file) => return Some(file.clone()),
         LocalLayout::Unpacked(path) => path,
     };
+
     let dir = unpacked.parent()?;
     let name = id.archive_name();
     let path = dir.join(&name);

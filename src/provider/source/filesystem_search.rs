@@ -35,13 +35,15 @@ pub(crate) fn find_packages(
     let root = crate::fs::canonicalize(root)
         .map_err(DiskError::wrap("search the filesystem mirror", root))?;
     let root = &RootedPath::new(root);
-    let host = |name: &str| name.parse::<Hostname>().is_ok_and(|host| host == *addr.hostname());
-    let namespace = |host: &str, name: &str| {
+
+    let is_host = |name: &str| name.parse::<Hostname>().is_ok_and(|host| host == *addr.hostname());
+    let is_namespace = |host: &str, name: &str| {
         ProviderAddr::from_parts(host, name, addr.ty()).is_ok_and(|parsed| parsed == *addr)
     };
+
     let mut packages = Vec::new();
-    for host in matching_dirs(root, Path::new(""), host)? {
-        for dir in matching_dirs(root, &host.path, |name| namespace(&host.name, name))? {
+    for host in matching_dirs(root, Path::new(""), is_host)? {
+        for dir in matching_dirs(root, &host.path, |name| is_namespace(&host.name, name))? {
             let is_type = |name: &str| {
                 ProviderAddr::from_parts(&host.name, &dir.name, name)
                     .is_ok_and(|parsed| parsed == *addr)
@@ -51,6 +53,7 @@ pub(crate) fn find_packages(
             }
         }
     }
+
     Ok(packages)
 }
 
@@ -73,6 +76,7 @@ fn list_provider_packages(
             packages.push(LocalPackage { version, platform, layout });
         }
     }
+
     Ok(packages)
 }
 
@@ -83,11 +87,15 @@ fn list_version_packages(
     version: &Version,
 ) -> Result<Vec<LocalPackage>, DiskError> {
     let package = |entry: TreeEntry| {
-        let platform =
-            entry.name.parse().ok().filter(|_| entry.target() == TargetKind::Directory)?;
+        let platform = entry.name.parse().ok()?;
+        if entry.target() != TargetKind::Directory {
+            return None;
+        }
+
         let layout = LocalLayout::Unpacked(root.unchecked().join(&entry.path));
         Some(LocalPackage { version: version.clone(), platform, layout })
     };
+
     Ok(dir_entries(root, dir)?.into_iter().filter_map(package).collect())
 }
 

@@ -25,23 +25,24 @@ pub struct NetworkMirrorSource {
 }
 
 impl NetworkMirrorSource {
+    /// `trust` decides which of the mirror's hashes may be locked.
     pub fn new(client: NetworkMirrorClient, trust: HashTrust) -> Self {
         Self { client, trust }
     }
 
     async fn versions(&self, addr: &ProviderAddr) -> Result<Arc<AvailableVersions>, SourceError> {
         let index = self.client.index(addr).await?;
-        let unparsable = || index.unparsable.iter();
         let entry = |version| AvailableVersion {
             version,
             protocols: Vec::new(),
             platforms: Vec::new(),
             discovered: None,
         };
+
         Ok(Arc::new(AvailableVersions {
             versions: index.versions.iter().cloned().map(entry).collect(),
-            unparsable: unparsable().take(MAX_REPORTED_VERSIONS).cloned().collect(),
-            unparsable_count: unparsable().count(),
+            unparsable: index.unparsable.iter().take(MAX_REPORTED_VERSIONS).cloned().collect(),
+            unparsable_count: index.unparsable.len(),
             mirror: Some("the network mirror".to_owned()),
             ..AvailableVersions::default()
         }))
@@ -50,11 +51,13 @@ impl NetworkMirrorSource {
     async fn meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
         let package = self.client.package(id).await?;
         let digest = single_zh_digest(&package.hashes);
-        // With `trust_all_hashes`, the hashes of all platforms are combined (facts 8.8).
+
+        // With `trust_all_hashes`, the hashes of all platforms are combined (facts/providers 8.8).
         let hashes = match self.trust {
             HashTrust::Matching => package.hashes,
             HashTrust::All => package.all_platform_hashes,
         };
+
         Ok(PackageMeta {
             id: package.id,
             size: None,

@@ -48,8 +48,9 @@ impl OciMirrorSource {
     }
 
     async fn list_versions(&self, addr: &ProviderAddr) -> Result<AvailableVersions, SourceError> {
-        let repository = self.template.repository(addr).map_err(|it| invalid_name(&it))?;
+        let repository = self.template.repository(addr).map_err(|error| invalid_name(&error))?;
         let tags = self.client.list_tags(&repository).await.map_err(Diagnostic::from)?;
+
         let mut versions: Vec<Version> =
             tags.iter().flatten().filter_map(|tag| tag_to_version(tag)).collect();
         if versions.is_empty() {
@@ -57,6 +58,7 @@ impl OciMirrorSource {
             return Err(SourceError::NotFound(ExitCode::NotFound.error(message)));
         }
         versions.sort();
+
         let entry = |version| AvailableVersion {
             version,
             protocols: Vec::new(),
@@ -76,18 +78,20 @@ impl OciMirrorSource {
         repository: &OciRepository,
         id: &PackageId,
     ) -> Result<Descriptor, SourceError> {
-        let tag = version_to_tag(&id.version.to_string()).map_err(|it| invalid_name(&it))?;
+        let tag = version_to_tag(&id.version.to_string()).map_err(|error| invalid_name(&error))?;
         let not_found = || {
             ExitCode::NotFound
                 .error(format!("the repository `oci://{repository}` does not have {id}"))
                 .hint(hint!("list the available versions with ", ["versions", id.addr]))
         };
+
         let index = self.client.pull_manifest(repository, &tag).await.map_err(Diagnostic::from)?;
         let index = index.ok_or_else(|| SourceError::NotFound(not_found()))?.manifest;
-        let index = index.filter(|it| it.artifact_type == ArtifactType::Provider);
+        let index = index.filter(|index| index.artifact_type == ArtifactType::Provider);
         let targets = index.ok_or_else(|| not_a_package(repository, id))?.content.into_iter();
-        let mut targets =
-            targets.filter(|it| it.is_target() && it.platform.as_ref() == Some(&id.platform));
+
+        let mut targets = targets
+            .filter(|entry| entry.is_target() && entry.platform.as_ref() == Some(&id.platform));
         match (targets.next(), targets.next()) {
             (Some(target), None) => Ok(target),
             (Some(_), Some(_)) => Err(not_a_package(repository, id).into()),
@@ -96,13 +100,16 @@ impl OciMirrorSource {
     }
 
     async fn meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
-        let repository = self.template.repository(&id.addr).map_err(|it| invalid_name(&it))?;
+        let repository =
+            self.template.repository(&id.addr).map_err(|error| invalid_name(&error))?;
         let target = self.find_target(&repository, id).await?;
+
         let image = self.client.pull_manifest_by_digest(&repository, target.digest).await;
-        let image = image.map_err(Diagnostic::from)?.and_then(|it| it.manifest);
+        let image = image.map_err(Diagnostic::from)?.and_then(|pulled| pulled.manifest);
         let package = image.as_ref().and_then(OciManifest::package);
         let &Descriptor { digest, size, .. } =
             package.ok_or_else(|| not_a_package(&repository, id))?;
+
         let blob = Blob { client: self.client.clone(), repository, digest, size };
         Ok(PackageMeta {
             id: id.clone(),
@@ -120,7 +127,7 @@ impl OciMirrorSource {
     }
 }
 
-/// No registry can have what has no valid name.
+/// A provider without a valid OCI name cannot be in any registry, so it counts as not found.
 fn invalid_name(error: &OciNameError) -> SourceError {
     SourceError::NotFound(ExitCode::NotFound.error(error.to_string()))
 }

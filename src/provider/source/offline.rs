@@ -33,7 +33,7 @@ impl OfflineSource {
     }
 
     /// Replaces a network mirror.
-    pub fn for_network_mirror() -> Self {
+    pub(crate) fn for_network_mirror() -> Self {
         let replaces = ReplacedSource::NetworkMirror;
         Self { replaces }
     }

@@ -28,7 +28,8 @@ use crate::version::Version;
 /// keys.
 type ChecksumsKey = (String, String, Vec<SigningKey>);
 
-/// Each takes about 8 KiB with its keys, and the platforms of a version are requested together.
+/// Each document takes about 8 KiB with its keys. Few are needed at once, since the platforms of a
+/// version are requested together.
 const MAX_CACHED_CHECKSUMS: usize = 200;
 
 /// The rules for checking a registry's responses.
@@ -36,9 +37,11 @@ const MAX_CACHED_CHECKSUMS: usize = 200;
 pub struct OriginPolicy {
     /// The tool whose signing rules apply.
     pub tool: Tool,
+    /// Whether OpenTofu's registry may omit signatures.
     pub enforcement: GpgEnforcement,
     /// The accepted names for archives in SHA256SUMS.
     pub file_names: FilenamePolicy,
+    /// Signatures by these keys are refused, even if the registry lists them.
     pub revoked_keys: RevokedKeys,
 }
 
@@ -53,15 +56,19 @@ pub struct OriginSource {
 }
 
 impl OriginSource {
+    /// Starts with empty caches, and sends no request yet.
     pub fn new(registry: ProviderRegistryClient, policy: OriginPolicy) -> Self {
-        let (metas, dates) = Default::default();
-        let checksums = SingleFlightCache::with_max_entries(MAX_CACHED_CHECKSUMS);
-        Self { registry, policy, metas, checksums, dates }
+        Self {
+            registry,
+            policy,
+            metas: SingleFlightCache::default(),
+            checksums: SingleFlightCache::with_max_entries(MAX_CACHED_CHECKSUMS),
+            dates: SingleFlightCache::default(),
+        }
     }
 
     /// The latest of the known dates of a version, since a publisher can back-date a signature. Its
-    /// packages can have different documents, so `PolicySource` checks
-    /// the date of each.
+    /// packages can have different documents, so `PolicySource` checks the date of each.
     async fn fetch_release_date(
         &self,
         addr: &ProviderAddr,
@@ -82,10 +89,14 @@ impl OriginSource {
     ) -> Result<PackageId, SourceError> {
         let versions = self.registry.available_versions(addr).await?;
         let listed = versions.get(version).map(|entry| &entry.platforms[..]).unwrap_or_default();
+
         let current = Platform::current();
-        let platform = listed.first().filter(|_| !listed.contains(&current)).cloned();
-        let (addr, version) = (addr.clone(), version.clone());
-        Ok(PackageId { addr, version, platform: platform.unwrap_or(current) })
+        let platform = match listed.first() {
+            Some(first) if !listed.contains(&current) => first.clone(),
+            Some(_) | None => current,
+        };
+
+        Ok(PackageId { addr: addr.clone(), version: version.clone(), platform })
     }
 
     async fn fetch_meta(&self, id: &PackageId) -> Result<PackageMeta, SourceError> {
@@ -93,6 +104,7 @@ impl OriginSource {
         let shasums = self.release_checksums(&package).await?;
         let file_names = self.policy.file_names;
         let listed = shasums.parsed.digest_for(id, &package.filename, file_names);
+
         Ok(PackageMeta {
             id: id.clone(),
             size: reported_size(&package),
@@ -129,15 +141,18 @@ impl OriginSource {
         let describe = |what: &str| format!("{what} of `{}` {}", id.addr, id.version);
         let document_name = describe("the SHA256SUMS document");
         let signature_name = describe("the signature of the SHA256SUMS document");
+
         let (document, signature) = tokio::try_join!(
             self.registry.fetch_document(&package.shasums_url, &document_name),
             self.registry.fetch_document(&package.signature_url, &signature_name),
         )?;
+
         let signing_policy =
             SigningPolicy::for_host(self.policy.tool, id.addr.hostname(), self.policy.enforcement);
         let keys = &package.signing_keys;
         // A key may be listed twice, once with its revocation and once without.
         self.policy.revoked_keys.extend(revoked_keys(keys));
+
         let verified = VerifiedChecksums::verify(
             document,
             &signature,
@@ -149,6 +164,7 @@ impl OriginSource {
         let verified = verified
             .with_context(|| format!("{document_name} is not authentic"))
             .map_err(SourceError::Signature)?;
+
         Ok(ReleaseChecksums {
             parsed: Shasums::parse(verified.document()),
             verified,

@@ -68,20 +68,21 @@ pub enum SourceTrust {
 /// The location and the expected checksums of a package.
 #[derive(Debug, Clone)]
 pub struct PackageMeta {
-    pub id: PackageId,
+    pub(crate) id: PackageId,
+    /// Where the bytes are downloaded or read from.
     pub location: PackageLocation,
     /// The plugin protocol versions in the source's spelling; empty if not reported.
-    pub protocols: Vec<String>,
+    pub(crate) protocols: Vec<String>,
     /// The archive's size in bytes, if the source reports it.
-    pub size: Option<u64>,
-    pub checksums: ExpectedChecksums,
+    pub(crate) size: Option<u64>,
+    pub(crate) checksums: ExpectedChecksums,
     /// Who put the package there.
-    pub trust: SourceTrust,
+    pub(crate) trust: SourceTrust,
 }
 
 /// The checksums that a package must match, by the kind of its source.
 #[derive(Debug, Clone)]
-pub enum ExpectedChecksums {
+pub(crate) enum ExpectedChecksums {
     /// The response of an origin registry and its SHA256SUMS document.
     Registry {
         /// The registry's name for the archive.
@@ -121,7 +122,7 @@ pub enum HashTrust {
 
 impl PackageMeta {
     /// The digest that the source announces, if any.
-    pub fn announced_digest(&self) -> Option<Sha256Digest> {
+    pub(crate) fn announced_digest(&self) -> Option<Sha256Digest> {
         match &self.checksums {
             ExpectedChecksums::Registry { announced, .. } => Some(*announced),
             ExpectedChecksums::Mirror { digest, .. } => *digest,
@@ -131,7 +132,7 @@ impl PackageMeta {
     }
 
     /// The SHA256SUMS document, if the source has one.
-    pub fn shasums(&self) -> Option<&ReleaseChecksums> {
+    pub(crate) fn shasums(&self) -> Option<&ReleaseChecksums> {
         match &self.checksums {
             ExpectedChecksums::Registry { shasums, .. } => Some(shasums),
             ExpectedChecksums::Mirror { .. }
@@ -142,17 +143,17 @@ impl PackageMeta {
 
     /// When the registry's document that lists the package was signed. `None` if the document is
     /// unsigned or does not list the package, and for an own release, which has no minimum age.
-    pub fn signed_at(&self) -> Option<Timestamp> {
+    pub(crate) fn signed_at(&self) -> Option<Timestamp> {
         let (PackageLocation::Url(_), ExpectedChecksums::Registry { listed, shasums, .. }) =
             (&self.location, &self.checksums)
         else {
             return None;
         };
-        if shasums.is_own_release {
+        if shasums.is_own_release || listed.is_err() {
             return None;
         }
 
-        let signer = shasums.verified.signer().filter(|_| listed.is_ok())?;
+        let signer = shasums.verified.signer()?;
         // OpenPGP's dates end in 2106.
         Timestamp::try_from(signer.signed_at).ok()
     }
@@ -160,17 +161,16 @@ impl PackageMeta {
     /// The hashes that the source publishes with the package. The hashes in a SHA256SUMS document
     /// count if it is signed. If some package lines in it are unreadable, only the hash of this
     /// package counts.
-    pub fn published_hashes(&self) -> PublishedHashes {
+    pub(crate) fn published_hashes(&self) -> PublishedHashes {
         match &self.checksums {
             ExpectedChecksums::Registry { announced, shasums, packages, .. } => {
                 self.registry_hashes(PackageHash::zh(*announced), shasums, packages)
             }
             ExpectedChecksums::Mirror { hashes, trust, .. } => {
                 let is_trusted = *trust == HashTrust::All && self.is_from_opentofu_registry();
-                let all = hashes.iter().filter(|_| is_trusted);
                 PublishedHashes {
                     listed: hashes.clone(),
-                    trusted: all.cloned().collect(),
+                    trusted: if is_trusted { hashes.clone() } else { Vec::new() },
                     ..PublishedHashes::default()
                 }
             }
@@ -183,18 +183,19 @@ impl PackageMeta {
 
     /// The `h1:` that the registry reports for this package. No signature covers it.
     /// `tofu providers mirror` 1.12 takes it from any registry without checking it.
-    pub fn reported_h1(&self) -> Option<&PackageHash> {
+    pub(crate) fn reported_h1(&self) -> Option<&PackageHash> {
         let ExpectedChecksums::Registry { packages, .. } = &self.checksums else {
             return None;
         };
+
         let mut hashes = packages.get(&self.id.platform)?.hashes.iter();
         hashes.find(|hash| hash.scheme() == HashScheme::H1)
     }
 
     /// The reported `h1:` if `tofu` locks it without checking it. It does so only for its own
     /// registry (facts/providers 3.11).
-    pub fn lockable_h1(&self) -> Option<&PackageHash> {
-        self.reported_h1().filter(|_| self.is_from_opentofu_registry())
+    pub(crate) fn lockable_h1(&self) -> Option<&PackageHash> {
+        if self.is_from_opentofu_registry() { self.reported_h1() } else { None }
     }
 
     fn is_from_opentofu_registry(&self) -> bool {
@@ -207,20 +208,24 @@ impl PackageMeta {
         shasums: &ReleaseChecksums,
         packages: &BTreeMap<Platform, ReportedPackage>,
     ) -> PublishedHashes {
-        let is_from_opentofu_registry = self.is_from_opentofu_registry();
-        let reported = packages.values().flat_map(|package| &package.hashes);
-        let reported = reported.filter(|_| is_from_opentofu_registry).cloned();
+        let mut trusted: Vec<PackageHash> = Vec::new();
+        if self.is_from_opentofu_registry() {
+            trusted.extend(packages.values().flat_map(|package| &package.hashes).cloned());
+        }
         let document = shasums.parsed.package_hashes();
+
         let Some(key) = shasums.verified.signer() else {
             // Only OpenTofu's own registry may omit the signature. Its response is then trusted as
             // it is.
+            trusted.extend(document.unwrap_or_default());
             return PublishedHashes {
                 trust_source: TrustSource::Registry,
                 signed: Vec::new(),
                 listed: vec![zh],
-                trusted: reported.chain(document.unwrap_or_default()).collect(),
+                trusted,
             };
         };
+
         let signer = SignerIdentity {
             fingerprint: key.fingerprint.clone(),
             expires: key.expires_at.map(unix_seconds),
@@ -234,12 +239,12 @@ impl PackageMeta {
             },
             signed: document.unwrap_or_else(|| vec![zh.clone()]),
             listed: vec![zh],
-            trusted: reported.collect(),
+            trusted,
         }
     }
 
     /// The checksums in the form that `package::authenticate` takes.
-    pub fn expectation(&self) -> PackageExpectation<'_> {
+    pub(crate) fn expectation(&self) -> PackageExpectation<'_> {
         let (listed, announced, shasums, packages) = match &self.checksums {
             ExpectedChecksums::Registry { listed, announced, shasums, packages, .. } => {
                 (listed, announced, shasums, packages)
@@ -248,6 +253,7 @@ impl PackageMeta {
             ExpectedChecksums::Recorded(hash) => return PackageExpectation::Mirror(hash),
             ExpectedChecksums::Nothing => return PackageExpectation::Nothing,
         };
+
         PackageExpectation::Registry(RegistryExpectation {
             shasums: &shasums.verified,
             listed,
@@ -269,6 +275,7 @@ pub(crate) fn single_zh_digest(hashes: &[PackageHash]) -> Option<Sha256Digest> {
         let digest = hash.as_str().strip_prefix("zh:")?;
         digest.parse().ok()
     });
+
     let first = digests.next()?;
     digests.all(|other| other == first).then_some(first)
 }

@@ -19,8 +19,11 @@ use crate::version::Version;
 /// Whether the installation methods take a provider from a mirror.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MirrorUse {
+    /// No mirror serves the provider.
     Never,
+    /// Both a mirror and the origin registry serve it.
     BesideRegistry,
+    /// Only mirrors serve it.
     InsteadOfRegistry,
 }
 
@@ -66,7 +69,7 @@ pub trait PackageSource: Send + Sync + fmt::Debug {
         trust_source: &TrustSource,
     ) -> bool;
 
-    /// What the installation methods say about `addr`, if this source consists of them.
+    /// Whether the installation methods take `addr` from a mirror. Only a chain of methods says yes.
     fn mirror_use<'a>(&'a self, _addr: &'a ProviderAddr) -> BoxFuture<'a, MirrorUse> {
         async { MirrorUse::Never }.boxed()
     }

@@ -4,15 +4,15 @@ use crate::signature::{Shasums, SigningKey, VerifiedChecksums};
 
 /// A SHA256SUMS document that was checked once for all platforms of a version.
 #[derive(Debug, Clone)]
-pub struct ReleaseChecksums {
+pub(crate) struct ReleaseChecksums {
     /// The document with its verified signature.
-    pub verified: VerifiedChecksums,
+    pub(crate) verified: VerifiedChecksums,
     /// The parsed lines of the document.
-    pub parsed: Shasums,
+    pub(crate) parsed: Shasums,
     /// The signature as received.
-    pub signature: Vec<u8>,
+    pub(crate) signature: Vec<u8>,
     /// The keys that the registry lists.
-    pub signing_keys: Vec<SigningKey>,
+    pub(crate) signing_keys: Vec<SigningKey>,
     /// Whether the registry says that the release came from `provender publish`.
-    pub is_own_release: bool,
+    pub(crate) is_own_release: bool,
 }

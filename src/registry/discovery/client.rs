@@ -13,7 +13,7 @@ use url::Url;
 use crate::address::{Hostname, Tool};
 use crate::credentials::Credentials;
 use crate::diagnostic::{Diagnostic, ExitCode, ResultExt};
-use crate::http::{Client, GetRequest, Response, RetryPolicy, SingleFlightCache};
+use crate::http::{Client, DocumentRequest, Response, RetryPolicy, SingleFlightCache};
 use crate::registry::discovery::host_block_json::service_to_json;
 use crate::registry::discovery::media_type::parse_media_type;
 use crate::registry::discovery::services::{LOGIN_SERVICE, Services, bad_discovery};
@@ -50,13 +50,15 @@ impl DiscoveryClient {
             Tool::Terraform => 3,
             Tool::Tofu => 10,
         };
+
         for (host, block) in &overrides {
             let urls = block
                 .services
                 .values()
-                .filter_map(|it| host.url("/").join(&string_value(it)?).ok());
+                .filter_map(|value| host.url("/").join(&string_value(value)?).ok());
             urls.for_each(|url| register_path_tokens(&url));
         }
+
         Self {
             http,
             credentials,
@@ -76,6 +78,11 @@ impl DiscoveryClient {
     /// attempt may take as long as the timeout.
     ///
     /// Status 404 is not an error: such a host offers no services.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the request fails or the response is not a discovery document. Later calls return
+    /// the same error.
     pub async fn services(&self, host: &Hostname) -> Result<Arc<Services>, Diagnostic> {
         let fetch = || async { self.discover(host).await.map(Arc::new) };
         let cached = self.cache.get_or_init(host.clone(), fetch).await;
@@ -92,6 +99,7 @@ impl DiscoveryClient {
         if !self.http.access_rules().allows_token(&host.url("/")) {
             return None;
         }
+
         let credentials = self.credentials.for_host(host).await;
         credentials.map(|credentials| credentials.token)
     }
@@ -102,11 +110,13 @@ impl DiscoveryClient {
             tracing::info!(
                 "services of `{host}` come from its `host` block in the CLI configuration"
             );
+
             let values =
                 services.services.iter().map(|(id, value)| (id.clone(), string_value(value)));
             let login = services.services.get(LOGIN_SERVICE).map(service_to_json);
             return Ok(Services::new(host.clone(), url, values.collect()).with_login(login));
         }
+
         let response = self.fetch_document(host, url).await?;
         let services = parse_response(host, &response, &self.credentials)?;
         Ok(services.with_redirect_chain(response.redirect_chain))
@@ -114,13 +124,14 @@ impl DiscoveryClient {
 
     async fn fetch_document(&self, host: &Hostname, url: Url) -> Result<Response, Diagnostic> {
         let token = self.token(host).await;
-        let request = GetRequest {
+        let request = DocumentRequest {
             accept: Some("application/json"),
             bearer: token.as_ref(),
             max_redirects: self.max_redirects,
             retry: self.retry,
-            ..GetRequest::new(url, MAX_DOCUMENT_SIZE)
+            ..DocumentRequest::new(url, MAX_DOCUMENT_SIZE)
         };
+
         let specified_by = self.http.access_rules().registry_specified_by(&host.url("/"));
         let http = self.http.with_specified_by(specified_by);
         http.get(&request)
@@ -141,7 +152,9 @@ fn parse_response(
     response: &Response,
     credentials: &Credentials,
 ) -> Result<Services, Diagnostic> {
-    let (base, url) = (response.final_url.clone(), RedactedUrl::new(&response.final_url));
+    let base = response.final_url.clone();
+    let url = RedactedUrl::new(&response.final_url);
+
     match response.status {
         200 => {}
         404 => return Ok(Services::new(host.clone(), base, BTreeMap::new())),
@@ -158,6 +171,7 @@ fn parse_response(
             });
         }
     }
+
     require_json(response, &url)?;
     Services::parse(host.clone(), base, &response.body)
         .map_err(|cause| bad_document(&url, "is malformed").caused_by(&cause))
@@ -177,6 +191,7 @@ fn require_json(response: &Response, url: &RedactedUrl) -> Result<(), Diagnostic
     if media_type.eq_ignore_ascii_case("application/json") {
         return Ok(());
     }
+
     let got = declared.map_or_else(|| "none".to_owned(), |value| format!("`{value}`"));
     Err(bad_document(url, &format!("must have content type `application/json`, got {got}")))
 }
@@ -195,7 +210,6 @@ mod tests {
             headers: Vec::new(),
             body: body.as_bytes().to_vec(),
             token_sent: false,
-            attempts: 1,
         }
     }
 
@@ -230,6 +244,7 @@ mod tests {
             parse(200, Some("Application/JSON; charset=x"), r#"{"a.v1":"x","b":1}"#),
             Ok(services(&[("a.v1", Some("x")), ("b", None)]))
         );
+
         let empty = services(&[]);
         assert_eq!(parse(200, Some("application/json"), "null").as_ref(), Ok(&empty));
         assert_eq!(parse(404, None, ""), Ok(empty));

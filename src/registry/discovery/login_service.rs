@@ -30,17 +30,17 @@ const PASSWORD_HOST: &str = "app.terraform.io";
 #[serde(default)]
 pub(crate) struct LoginServiceResponse {
     #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
-    pub client: Option<String>,
+    pub(crate) client: Option<String>,
     #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
-    pub grant_types: Option<Vec<Value>>,
+    pub(crate) grant_types: Option<Vec<Value>>,
     #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
-    pub authz: Option<String>,
+    pub(crate) authz: Option<String>,
     #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
-    pub token: Option<String>,
+    pub(crate) token: Option<String>,
     #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
-    pub ports: Option<Vec<Value>>,
+    pub(crate) ports: Option<Vec<Value>>,
     #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
-    pub scopes: Option<Vec<Value>>,
+    pub(crate) scopes: Option<Vec<Value>>,
 }
 
 impl Default for LoginServiceResponse {
@@ -86,6 +86,7 @@ pub enum Grant {
 
 /// Why the value of `login.v1` is unusable.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum LoginServiceError {
     #[error("`login.v1` must be an object")]
     NotAnObject,
@@ -137,16 +138,27 @@ fn describe(offered: &[String]) -> String {
 impl LoginService {
     /// Reads the value. Relative endpoints are resolved against `base`, the final URL of the
     /// discovery document.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the value is not an object, lacks `client` or an endpoint that its grant types
+    /// need, or has invalid grant types, endpoints, ports or scopes.
     pub fn parse(value: &Value, base: &Url) -> Result<Self, LoginServiceError> {
-        let response = LoginServiceResponse::deserialize(value).ok().filter(|_| value.is_object());
-        let response = response.ok_or(LoginServiceError::NotAnObject)?;
+        if !value.is_object() {
+            return Err(LoginServiceError::NotAnObject);
+        }
+        let response =
+            LoginServiceResponse::deserialize(value).map_err(|_| LoginServiceError::NotAnObject)?;
+
         let client = response.client.ok_or(LoginServiceError::MissingClient)?;
         let grant_types =
             parse_grant_types(&response.grant_types.ok_or(LoginServiceError::GrantTypesNotList)?);
+
         let offers = |keyword: &str| grant_types.iter().any(|known| known == keyword);
         let authz = parse_endpoint(response.authz.as_deref(), "authz", base, offers("authz_code"))?;
         let needs_token = offers("authz_code") || offers("password");
         let token = parse_endpoint(response.token.as_deref(), "token", base, needs_token)?;
+
         Ok(Self {
             client,
             authz,
@@ -159,6 +171,10 @@ impl LoginService {
 
     /// The login method for `host`: an authorization code if the host supports it, or a password
     /// for a single known host.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the host offers neither.
     pub fn grant(&self, host: &Hostname) -> Result<Grant, LoginServiceError> {
         let offers = |keyword: &str| self.grant_types.iter().any(|known| known == keyword);
         match (&self.authz, &self.token) {
@@ -199,12 +215,14 @@ fn parse_endpoint(
             Ok(None)
         };
     };
+
     let url = resolve_service_url(base, text)
         .map_err(|source| LoginServiceError::Endpoint { member, source })?;
     if !is_https_or_loopback(&url) {
         let url = RedactedUrl::new(&url);
         return Err(LoginServiceError::Insecure { member, url });
     }
+
     Ok(Some(url))
 }
 
@@ -217,12 +235,14 @@ fn parse_ports(elements: Option<&[Value]>) -> Result<RangeInclusive<u16>, LoginS
     let [lowest, highest] = elements else {
         return Err(LoginServiceError::PortsNotPair);
     };
+
     let (Some(lowest), Some(highest)) = (parse_port(lowest), parse_port(highest)) else {
         return Err(LoginServiceError::PortsOutOfRange);
     };
     if lowest > highest {
         return Err(LoginServiceError::PortsOutOfRange);
     }
+
     Ok(lowest..=highest)
 }
 
@@ -269,6 +289,7 @@ mod tests {
             "client": "c", "authz": "/a", "token": "/t", "grant_types": ["password", "authz_code"],
         });
         let grant = |value: &Value, host: &str| parse(value).unwrap().grant(&host.parse().unwrap());
+
         assert!(matches!(grant(&only, "APP.terraform.io:443"), Ok(Grant::Password { .. })));
         for host in ["example.com", "app.terraform.io:8443", "x.app.terraform.io"] {
             let error = grant(&only, host).unwrap_err();

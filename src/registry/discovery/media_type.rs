@@ -14,6 +14,7 @@ fn is_parameter_list(mut text: &str) -> bool {
         if text.is_empty() {
             return true;
         }
+
         let Some(rest) = skip_parameter(text) else {
             return false;
         };

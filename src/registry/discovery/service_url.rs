@@ -9,6 +9,7 @@ use url::Url;
 /// Why a value in a discovery document is not a usable URL.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("{}", self.reason())]
+#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum ServiceUrlError {
     NotAUrl,
     Scheme,
@@ -17,7 +18,7 @@ pub enum ServiceUrlError {
 
 impl ServiceUrlError {
     /// The reason, for use after a colon.
-    pub fn reason(self) -> &'static str {
+    pub(crate) fn reason(self) -> &'static str {
         match self {
             Self::NotAUrl => "it is not a URL",
             Self::Scheme => "its scheme is neither `https` nor `http`",
@@ -32,6 +33,7 @@ pub(crate) fn resolve_service_url(base: &Url, value: &str) -> Result<Url, Servic
     if has_colon_without_scheme(value) {
         return Err(ServiceUrlError::NotAUrl);
     }
+
     let mut url = base.join(value).map_err(|_| ServiceUrlError::NotAUrl)?;
     if !matches!(url.scheme(), "http" | "https") {
         return Err(ServiceUrlError::Scheme);
@@ -39,6 +41,7 @@ pub(crate) fn resolve_service_url(base: &Url, value: &str) -> Result<Url, Servic
     if !url.username().is_empty() || url.password().is_some() {
         return Err(ServiceUrlError::UserInformation);
     }
+
     url.set_fragment(None);
     Ok(url)
 }
@@ -50,6 +53,7 @@ fn has_colon_without_scheme(value: &str) -> bool {
     let Some((scheme, _)) = first.split_once(':') else {
         return false;
     };
+
     let is_scheme = scheme.starts_with(|c: char| c.is_ascii_alphabetic())
         && scheme.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '+' | '-' | '.'));
     !is_scheme

@@ -22,9 +22,10 @@ pub(crate) const LOGIN_SERVICE: &str = "login.v1";
 pub struct ServiceId(&'static str);
 
 impl ServiceId {
+    /// The provider registry protocol (facts/providers 2).
     pub const PROVIDERS_V1: Self = Self("providers.v1");
 
-    pub const MODULES_V1: Self = Self("modules.v1");
+    pub(crate) const MODULES_V1: Self = Self("modules.v1");
 
     /// A service with the given key in discovery documents, which is matched literally.
     pub const fn new(key: &'static str) -> Self {
@@ -32,7 +33,7 @@ impl ServiceId {
     }
 
     /// The key in the discovery document.
-    pub fn as_str(self) -> &'static str {
+    pub(crate) fn as_str(self) -> &'static str {
         self.0
     }
 
@@ -85,23 +86,27 @@ impl Services {
 
     /// Adds the URLs visited during discovery.
     #[must_use]
-    pub fn with_redirect_chain(self, redirect_chain: Vec<RedactedUrl>) -> Self {
+    pub(crate) fn with_redirect_chain(self, redirect_chain: Vec<RedactedUrl>) -> Self {
         Self { redirect_chain, ..self }
     }
 
     /// All URLs visited to get the discovery document, including redirects; empty if no request was
     /// made.
-    pub fn redirect_chain(&self) -> &[RedactedUrl] {
+    pub(crate) fn redirect_chain(&self) -> &[RedactedUrl] {
         &self.redirect_chain
     }
 
     /// Adds the value of `login.v1`, the only service that is not just a URL.
     #[must_use]
-    pub fn with_login(self, login: Option<Value>) -> Self {
+    pub(crate) fn with_login(self, login: Option<Value>) -> Self {
         Self { login, ..self }
     }
 
     /// How to log in to the host, if it announces `login.v1`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if [`LoginService::parse`] refuses the announced value.
     pub fn login(&self) -> Result<Option<LoginService>, LoginServiceError> {
         let value = self.login.as_ref();
         value.map(|value| LoginService::parse(value, &self.base)).transpose()
@@ -109,7 +114,7 @@ impl Services {
 
     /// The announced versions of a service, usable or not. For example, `tfe` finds `tfe.v2` and
     /// `tfe.v2.1`.
-    pub fn service_versions(&self, name: &str) -> Vec<String> {
+    pub(crate) fn service_versions(&self, name: &str) -> Vec<String> {
         let is_version =
             |key: &&String| key.strip_prefix(name).is_some_and(|rest| rest.starts_with('.'));
         self.values.keys().filter(is_version).cloned().collect()
@@ -117,16 +122,22 @@ impl Services {
 
     /// Parses a discovery document from the URL `base`: a single object, or `null` (facts/providers
     /// 1.10).
+    ///
+    /// # Errors
+    ///
+    /// Fails for invalid JSON or any other kind of value. URLs are validated only when they are
+    /// used.
     pub fn parse(host: Hostname, base: Url, document: &[u8]) -> Result<Self, JsonError> {
         let members: Option<BTreeMap<String, Value>> = json::from_slice(document)?;
         let members = members.unwrap_or_default();
+
         let login = members.get(LOGIN_SERVICE).cloned();
-        let values = members.into_iter().map(|(id, it)| (id, it.as_str().map(str::to_owned)));
+        let values = members.into_iter().map(|(id, value)| (id, value.as_str().map(str::to_owned)));
         Ok(Self::new(host, base, values.collect()).with_login(login))
     }
 
     /// Whether the host announces a URL for `service`, valid or not.
-    pub fn offers(&self, service: ServiceId) -> bool {
+    pub(crate) fn offers(&self, service: ServiceId) -> bool {
         matches!(self.values.get(service.as_str()), Some(Some(_)))
     }
 
@@ -136,8 +147,12 @@ impl Services {
         names.any(|(name, _version)| !matches!(name, "providers" | "modules"))
     }
 
-    /// The URL of `service`, with relative values resolved and the fragment dropped. Fails with
-    /// exit code `NotFound` if the host does not offer it, and `Remote` if the URL is invalid.
+    /// The URL of `service`, with relative values resolved and the fragment dropped.
+    ///
+    /// # Errors
+    ///
+    /// Fails with exit code `NotFound` if the host does not offer it, and `Remote` if the URL is
+    /// invalid.
     pub fn url(&self, service: ServiceId) -> Result<Url, Diagnostic> {
         match self.values.get(service.as_str()) {
             Some(Some(value)) => self.resolve(service, value),
@@ -147,12 +162,15 @@ impl Services {
 
     fn resolve(&self, service: ServiceId, value: &str) -> Result<Url, Diagnostic> {
         let url_error = |reason| {
-            let (host, value, id) = (&self.host, redact(value), service.as_str());
+            let host = &self.host;
+            let value = redact(value);
+            let id = service.as_str();
             bad_discovery(
                 host,
                 format!("`{host}` has the invalid URL `{value}` for `{id}`: {reason}"),
             )
         };
+
         let url = resolve_service_url(&self.base, value).map_err(|bad| url_error(bad.reason()))?;
         // A user may configure a service without TLS in a `host` block. A document received over
         // https may only announce one on its own host, because the service gets the token (promise
@@ -163,6 +181,7 @@ impl Services {
         {
             return Err(url_error("it leads from https to an unencrypted connection"));
         }
+
         Ok(url)
     }
 
@@ -173,7 +192,9 @@ impl Services {
             .filter(|key| key.starts_with(service.name_with_dot()))
             .cloned()
             .collect();
-        let (host, id) = (&self.host, service.as_str());
+
+        let host = &self.host;
+        let id = service.as_str();
         let message = if self.values.contains_key(id) {
             format!("host `{host}` offers `{id}`, but not as a URL")
         } else if other_versions.is_empty() {
@@ -182,6 +203,7 @@ impl Services {
             let other_versions = other_versions.join("`, `");
             format!("host `{host}` does not offer `{id}` in a usable form, only `{other_versions}`")
         };
+
         ExitCode::NotFound.error(message).hint(format!(
             "check the hostname in the address, or set the registry's URL in a `host \"{host}\"` block of the CLI configuration"
         ))
@@ -274,6 +296,7 @@ mod tests {
                 ("modules.v1".to_owned(), Some("/".to_owned())),
             ]),
         );
+
         let error = services.url(ServiceId::PROVIDERS_V1).unwrap_err();
         assert!(error.to_string().ends_with("only `providers.v2`, `providers.v3`"), "{error}");
         assert_eq!(error.exit_code(), ExitCode::NotFound);

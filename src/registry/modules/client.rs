@@ -16,7 +16,7 @@ use std::sync::Arc;
 use jiff::Timestamp;
 use url::Url;
 
-use crate::address::{Hostname, ModuleAddr, ModuleSource, RemoteModule, ServicePath, Tool};
+use crate::address::{ModuleAddr, ModuleSource, RemoteModule, Tool};
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::http::{
     Client, Response, RetryPolicy, SingleFlightCache, SpecifiedBy, is_safe_reference,
@@ -24,12 +24,12 @@ use crate::http::{
 };
 use crate::json::JsonError;
 use crate::registry::api_client::{ApiClient, ApiRequest, ApiResponse};
-use crate::registry::discovery::{DiscoveryClient, RegistryKind, ServiceId};
+use crate::registry::discovery::{DiscoveryClient, RegistryKind};
 use crate::registry::modules::response::{AvailableModuleVersions, ModuleDownloadResponse};
 use crate::registry::providers::protocol_violation;
 use crate::registry::published_at::MissingDate;
 use crate::registry::specified_module::SpecifiedModule;
-use crate::secret::{RedactedUrl, Secret, excerpt, redact_known_secrets, redact_url};
+use crate::secret::{RedactedUrl, Secret, excerpt, redact_url};
 use crate::version::ModuleVersion;
 
 /// Real `versions` responses have a few hundred kilobytes, including the readme texts.
@@ -41,21 +41,21 @@ const LOCATION_HEADER: &str = "x-terraform-get";
 
 /// The location of a module package, from the registry's `download` response.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum ModuleLocation {
+pub(crate) enum ModuleLocation {
     /// A module source as in a configuration.
     Source(SpecifiedModule),
-    /// An archive that the registry itself serves (OpenTofu, facts 2.4).
+    /// An archive that the registry itself serves (OpenTofu, facts/modules 2.4).
     Direct(DirectArchive),
 }
 
 /// An archive at a plain URL. Its content determines the format.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct DirectArchive {
-    pub url: Url,
+pub(crate) struct DirectArchive {
+    pub(crate) url: Url,
     /// The token of the registry's host, if the archive requires it.
-    pub bearer: Option<Secret>,
+    pub(crate) bearer: Option<Secret>,
     /// Who chose the URL, which decides the credentials and networks that the download may use.
-    pub specified_by: SpecifiedBy,
+    pub(crate) specified_by: SpecifiedBy,
 }
 
 /// A client for the origin registries of modules.
@@ -88,7 +88,7 @@ impl ModuleRegistryClient {
     }
 
     /// All versions of `addr` in the listed order. Requested once per process.
-    pub async fn available_versions(
+    pub(crate) async fn available_versions(
         &self,
         addr: &ModuleAddr,
     ) -> Result<Arc<AvailableModuleVersions>, Diagnostic> {
@@ -97,8 +97,8 @@ impl ModuleRegistryClient {
     }
 
     /// The location of a version's package. Requested once per process and tool, since `terraform`
-    /// and `tofu` read different parts of the response (facts 2.3).
-    pub async fn location(
+    /// and `tofu` read different parts of the response (facts/modules 2.3).
+    pub(crate) async fn location(
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
@@ -111,7 +111,7 @@ impl ModuleRegistryClient {
 
     /// When a version was published; `None` if the registry does not report it. Requested once per
     /// process.
-    pub async fn published_at(
+    pub(crate) async fn published_at(
         &self,
         addr: &ModuleAddr,
         version: &ModuleVersion,
@@ -125,16 +125,6 @@ impl ModuleRegistryClient {
         &self.api.discovery
     }
 
-    /// The path of the provider registry of `host`, if it is on the host itself and has no token in
-    /// it.
-    pub async fn providers_service_path(&self, host: &Hostname) -> Option<ServicePath> {
-        let services = self.api.discovery.services(host).await.ok()?;
-        let url = services.url(ServiceId::PROVIDERS_V1).ok()?;
-        let is_on_host = is_same_origin(&host.url("/"), &url);
-        let has_no_token = redact_known_secrets(url.path()) == url.path();
-        (is_on_host && has_no_token).then(|| url.path().parse().ok())?
-    }
-
     async fn fetch_versions(
         &self,
         addr: &ModuleAddr,
@@ -142,7 +132,8 @@ impl ModuleRegistryClient {
         let description = format!("the versions of module `{addr}`");
         let response = self.get(addr, "versions", description, MAX_VERSIONS_SIZE).await?;
         if response.is_not_found() {
-            let (host, url) = (addr.hostname(), response.url());
+            let host = addr.hostname();
+            let url = response.url();
             let message =
                 format!("the registry of `{host}` has no module `{addr}` (404 from `{url}`)");
             return Err(ExitCode::NotFound.error(message).hint(format!(
@@ -150,12 +141,14 @@ impl ModuleRegistryClient {
             )));
         }
         response.expect_status(&[200])?;
+
         let parsed = AvailableModuleVersions::parse(&response.response.body);
         let parsed = parsed.map_err(|source| response.malformed_error(&source))?;
         if let Some(versions) = &parsed {
             versions.report_warnings(addr);
             warn_unparsable_versions(addr, versions);
         }
+
         parsed.ok_or_else(|| {
             protocol_violation(format!(
                 "the registry's response for module `{addr}` contains no module"
@@ -168,11 +161,12 @@ impl ModuleRegistryClient {
         addr: &ModuleAddr,
         version: &ModuleVersion,
     ) -> Result<Option<Timestamp>, Diagnostic> {
-        let (namespace, name) = (addr.namespace(), addr.name());
-        let path = format!("{namespace}/{name}/{}/{version}", addr.target_system());
+        let path =
+            format!("{}/{}/{}/{version}", addr.namespace(), addr.name(), addr.target_system());
         let release = format!("module `{addr}` {version}");
         let published =
             self.api.published_at(addr.hostname(), path, &release, MissingDate::Error).await?;
+
         let versions = self.available_versions(addr).await?;
         let matching = versions.discovered.iter().filter(|(discovered, _)| discovered == version);
         Ok(published.max(matching.map(|(_, time)| *time).max()))
@@ -194,24 +188,29 @@ impl ModuleRegistryClient {
             ));
         }
         response.expect_status(&[200, 204])?;
-        let (request_url, final_url) = (&response.request_url, &response.response.final_url);
+
+        let request_url = &response.request_url;
+        let final_url = &response.response.final_url;
         let download = parse_download_response(&response.response, tool);
         let download = download.map_err(|source| response.malformed_error(&source))?;
         if download.location.is_empty() {
             return Err(no_location(addr, version, &response.url()));
         }
+
         let location_error = |reason| {
             let got = excerpt(&redact_url(&download.location), 200);
             protocol_violation(format!(
                 "the registry returned an unusable location `{got}` for module `{addr}` {version}: {reason}"
             ))
         };
+
         let specified_by = SpecifiedBy::ThirdParty;
         let Some(needs_token) = download.direct else {
             let module = resolve_location(request_url, final_url, &download.location, tool)
                 .map_err(location_error)?;
             return Ok(ModuleLocation::Source(SpecifiedModule { module, specified_by }));
         };
+
         let url = resolve_direct_url(request_url, final_url, &download.location)
             .map_err(location_error)?;
         let bearer = if needs_token { self.token_for(addr, request_url, &url).await } else { None };
@@ -227,12 +226,14 @@ impl ModuleRegistryClient {
         location: &Url,
     ) -> Option<Secret> {
         if !is_same_origin(request_url, location) {
-            let (host, url) = (addr.hostname().for_display(), RedactedUrl::new(location));
+            let host = addr.hostname().for_display();
+            let url = RedactedUrl::new(location);
             tracing::info!(
                 "the token for `{host}` is not sent to `{url}`, which is another server"
             );
             return None;
         }
+
         self.api.discovery.token(addr.hostname()).await
     }
 
@@ -244,7 +245,8 @@ impl ModuleRegistryClient {
         description: String,
         max_size: u64,
     ) -> Result<ApiResponse, Diagnostic> {
-        let (namespace, name) = (addr.namespace(), addr.name());
+        let namespace = addr.namespace();
+        let name = addr.name();
         let request = ApiRequest {
             host: addr.hostname(),
             path: format!("{namespace}/{name}/{}/{path}", addr.target_system()),
@@ -266,7 +268,7 @@ fn no_location(addr: &ModuleAddr, version: &ModuleVersion, url: &RedactedUrl) ->
 }
 
 /// Warns about versions that cannot be parsed. They are skipped, as in `terraform` and `tofu`
-/// (facts 3.4).
+/// (facts/modules 3.4).
 fn warn_unparsable_versions(addr: &ModuleAddr, versions: &AvailableModuleVersions) {
     for text in &versions.unparsable {
         let text = excerpt(text, 60).replace(char::is_control, "");
@@ -275,7 +277,7 @@ fn warn_unparsable_versions(addr: &ModuleAddr, versions: &AvailableModuleVersion
 }
 
 /// Reads the location. `terraform` uses only the header. `tofu` uses the body of a 200 response,
-/// and the header if the body has no location (facts 2.3).
+/// and the header if the body has no location (facts/modules 2.3).
 fn parse_download_response(
     response: &Response,
     tool: Tool,
@@ -287,6 +289,7 @@ fn parse_download_response(
             return Ok(body);
         }
     }
+
     Ok(ModuleDownloadResponse { location: header_location, direct: None })
 }
 
@@ -304,10 +307,12 @@ fn resolve_location(
     } else {
         location.to_owned()
     };
+
     let source = ModuleSource::parse(&text, tool).map_err(|_| "it is not a module source")?;
     let ModuleSource::Remote(module) = source else {
         return Err("it is not the address of a package");
     };
+
     match module.redirect_refusal_reason(|to| is_safe_reference(final_url, to)) {
         Some(reason) => Err(reason),
         None => Ok(module),
@@ -354,8 +359,9 @@ mod tests {
 
     #[test]
     fn server_cannot_go_back_to_http_after_a_redirect_to_https() {
-        let [request_url, final_url] =
-            ["http://h/a", "https://h/a"].map(|it| Url::parse(it).unwrap());
+        let request_url = Url::parse("http://h/a").unwrap();
+        let final_url = Url::parse("https://h/a").unwrap();
+
         for (from, is_accepted) in [(&request_url, true), (&final_url, false)] {
             assert_eq!(
                 resolve_location(&request_url, from, "http://o/a.zip", Tool::Tofu).is_ok(),

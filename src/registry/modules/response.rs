@@ -1,9 +1,6 @@
 //! The two responses of the module registry protocol: `versions` and `download` (facts/modules 2.2,
 //! 2.3).
 //!
-//! A mirror stores lists of versions as files that only this program writes. A list that other
-//! programs might read differently is refused.
-//!
 //! The responses may be hostile. The caller limits their size, and [`json`] checks their
 //! types. Versions that cannot be parsed are skipped and reported. A location is only text here,
 //! and the client decides whether to use it.
@@ -26,10 +23,10 @@ const MAX_REPORTED: usize = 5;
 pub(crate) struct ModuleVersionsResponse {
     /// Only the first one counts.
     #[serde(deserialize_with = "json::null_as_default")]
-    pub modules: Vec<Option<ListedModule>>,
+    pub(crate) modules: Vec<Option<ListedModule>>,
     /// As in a provider's list. `provender serve` sends them, and the tools do not read them.
     #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
-    pub warnings: Option<Vec<String>>,
+    pub(crate) warnings: Option<Vec<String>>,
 }
 
 /// An entry of [`ModuleVersionsResponse`].
@@ -37,7 +34,7 @@ pub(crate) struct ModuleVersionsResponse {
 #[serde(default)]
 pub(crate) struct ListedModule {
     #[serde(deserialize_with = "json::null_as_default")]
-    pub versions: Vec<ListedModuleVersion>,
+    pub(crate) versions: Vec<ListedModuleVersion>,
 }
 
 /// A version of a [`ListedModule`], which may be invalid.
@@ -45,10 +42,10 @@ pub(crate) struct ListedModule {
 #[serde(default)]
 pub(crate) struct ListedModuleVersion {
     #[serde(deserialize_with = "json::null_as_default")]
-    pub version: String,
+    pub(crate) version: String,
     /// When OpenTofu's registry found the release. The tools do not read it.
     #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
-    pub discovered: Option<Timestamp>,
+    pub(crate) discovered: Option<Timestamp>,
 }
 
 /// The versions of a module that a registry or mirror offers.
@@ -56,17 +53,21 @@ pub(crate) struct ListedModuleVersion {
 pub struct AvailableModuleVersions {
     /// In the order of the response, because the first of several versions with equal precedence is
     /// selected.
-    pub versions: Vec<ModuleVersion>,
+    pub(crate) versions: Vec<ModuleVersion>,
     /// When OpenTofu's registry found the releases (facts/serving 5.2).
-    pub discovered: Vec<(ModuleVersion, Timestamp)>,
+    pub(crate) discovered: Vec<(ModuleVersion, Timestamp)>,
     /// The first few versions that cannot be parsed, as received.
-    pub unparsable: Vec<String>,
+    pub(crate) unparsable: Vec<String>,
     /// The first few warnings, as received.
-    pub warnings: Vec<String>,
+    pub(crate) warnings: Vec<String>,
 }
 
 impl AvailableModuleVersions {
     /// Parses a `versions` response. Returns `None` if it has no modules.
+    ///
+    /// # Errors
+    ///
+    /// Fails for invalid JSON or a member of the wrong type. Invalid versions are skipped.
     pub fn parse(body: &[u8]) -> Result<Option<Self>, JsonError> {
         let ModuleVersionsResponse { modules, warnings } = json::from_first_value(body)?;
         let Some(module) = modules.into_iter().next().flatten() else {
@@ -87,6 +88,7 @@ impl AvailableModuleVersions {
                 Err(_) => {}
             }
         }
+
         Ok(Some(available))
     }
 
@@ -97,29 +99,6 @@ impl AvailableModuleVersions {
             tracing::warn!("the registry has a warning about `{addr}`: {warning}");
         }
     }
-
-    /// The list for a mirror, with `versions` in ascending order.
-    pub fn for_mirror(mut versions: Vec<ModuleVersion>) -> Self {
-        let by_text = |a: &ModuleVersion, b: &ModuleVersion| a.to_string().cmp(&b.to_string());
-        versions.sort_by(|a, b| a.total_cmp(b).then_with(|| by_text(a, b)));
-        Self { versions, ..Self::default() }
-    }
-
-    /// Parses a mirror's list. Fails unless [`Self::render`] would write the same bytes.
-    pub fn parse_canonical(document: &[u8]) -> Result<Self, JsonError> {
-        let list = Self::parse(document).ok().flatten().unwrap_or_default();
-        if document == list.render().as_bytes() { Ok(list) } else { Err(JsonError::NotCanonical) }
-    }
-
-    /// The `versions` response as compact JSON.
-    pub fn render(&self) -> String {
-        let entry =
-            |it: &ModuleVersion| ListedModuleVersion { version: it.to_string(), discovered: None };
-        let module = ListedModule { versions: self.versions.iter().map(entry).collect() };
-        let response = ModuleVersionsResponse { modules: vec![Some(module)], warnings: None };
-
-        serde_json::json!(response).to_string()
-    }
 }
 
 /// The body of a response with status 200 to `VERSION/download`, which only OpenTofu reads.
@@ -128,15 +107,19 @@ impl AvailableModuleVersions {
 pub struct ModuleDownloadResponse {
     /// The location of the package, or empty if only the header contains it.
     #[serde(deserialize_with = "json::null_as_default")]
-    pub location: String,
+    pub(crate) location: String,
     /// `use_registry_credentials`: if set, the location is downloaded directly, with the host's
     /// token if true (facts/modules 2.4).
     #[serde(rename = "use_registry_credentials", skip_serializing_if = "Option::is_none")]
-    pub direct: Option<bool>,
+    pub(crate) direct: Option<bool>,
 }
 
 impl ModuleDownloadResponse {
     /// Parses the first JSON value of `body`, and ignores the rest.
+    ///
+    /// # Errors
+    ///
+    /// Fails for invalid JSON or a member of the wrong type.
     pub fn parse(body: &[u8]) -> Result<Self, JsonError> {
         json::from_first_value(body)
     }
@@ -152,33 +135,19 @@ mod tests {
         let available = AvailableModuleVersions::parse(body).unwrap().unwrap();
         assert_eq!(available.versions[0].to_string(), "1.0.0");
         assert_eq!(available.unparsable, ["x"]);
+
         assert_eq!(AvailableModuleVersions::parse(b"{\"modules\":[]}").unwrap(), None);
         assert!(AvailableModuleVersions::parse(b"\xef\xbb\xbf{}").is_err());
-    }
-
-    #[test]
-    fn mirror_version_list_must_be_canonical() {
-        let canonical = r#"{"modules":[{"versions":[{"version":"1.0.0"}]}]}"#;
-        let available = AvailableModuleVersions::parse_canonical(canonical.as_bytes()).unwrap();
-        assert_eq!(available.versions.len(), 1);
-        for text in [
-            canonical.replace("modules", "Modules"),
-            canonical.replacen('{', r#"{"Modules":[],"#, 1),
-            canonical.replacen('{', r#"{"modules":[],"#, 1),
-            format!("{canonical} {canonical}"),
-            String::new(),
-        ] {
-            let result = AvailableModuleVersions::parse_canonical(text.as_bytes());
-            assert!(result.is_err(), "{text}");
-        }
     }
 
     #[test]
     fn download_response_may_request_registry_credentials() {
         let parse = |body: &str| ModuleDownloadResponse::parse(body.as_bytes());
         assert_eq!(parse("{}").unwrap(), ModuleDownloadResponse::default());
+
         let direct = parse("{\"location\":\"x\",\"use_registry_credentials\":true}").unwrap();
         assert_eq!((direct.location.as_str(), direct.direct), ("x", Some(true)));
+
         for body in ["", "<html>", "{\"location\":1}", "{\"use_registry_credentials\":\"x\"}"] {
             assert!(parse(body).is_err(), "{body}");
         }

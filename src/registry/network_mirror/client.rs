@@ -6,9 +6,9 @@
 //!   types; a null archive is an error.
 //! - The token of the mirror's host is sent only with the two JSON calls. It is dropped when a
 //!   redirect changes scheme, host or port (`http`).
-//! - An archive's URL may point to any host (facts 8.6), but not to a file. Plain http, where
-//!   others can replace the archive, is accepted only on the mirror's own host, or if the mirror
-//!   lists a hash; the caller verifies the archive with it.
+//! - An archive's URL may point to any host (facts/providers 8.6), but not to a file. Plain http,
+//!   where others can replace the archive, is accepted only on the mirror's own host, or if the
+//!   mirror lists a hash; the caller verifies the archive with it.
 //! - Names are normalised before they become parts of URLs, so that no name can escape the mirror's
 //!   base URL.
 
@@ -21,7 +21,7 @@ use crate::credentials::Credentials;
 use crate::diagnostic::{Diagnostic, ExitCode, ResultExt};
 use crate::hash::PackageHash;
 use crate::http::{
-    Client, GetRequest, Response, RetryPolicy, SingleFlightCache, is_safe_reference,
+    Client, DocumentRequest, Response, RetryPolicy, SingleFlightCache, is_safe_reference,
 };
 use crate::json::JsonError;
 use crate::registry::discovery::parse_media_type;
@@ -39,14 +39,14 @@ const MAX_REDIRECTS: usize = 5;
 
 /// The URL and hashes of one package in a network mirror.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct MirroredPackage {
-    pub id: PackageId,
+pub(crate) struct MirroredPackage {
+    pub(crate) id: PackageId,
     /// The URL of the archive.
-    pub url: Url,
+    pub(crate) url: Url,
     /// The hashes listed for this platform. If empty, the mirror claims nothing about the archive.
-    pub hashes: Vec<PackageHash>,
+    pub(crate) hashes: Vec<PackageHash>,
     /// The hashes listed for all platforms of this version.
-    pub all_platform_hashes: Vec<PackageHash>,
+    pub(crate) all_platform_hashes: Vec<PackageHash>,
 }
 
 /// A client for one network mirror.
@@ -74,12 +74,8 @@ impl NetworkMirrorClient {
         }
     }
 
-    pub fn base(&self) -> &Url {
-        &self.base
-    }
-
     /// The versions of `addr` on the mirror. Requested once per process.
-    pub async fn index(
+    pub(crate) async fn index(
         &self,
         addr: &ProviderAddr,
     ) -> Result<Arc<MirrorIndex>, ProviderRegistryError> {
@@ -88,11 +84,15 @@ impl NetworkMirrorClient {
     }
 
     /// Looks up package `id` in its version document, which is requested once per process.
-    pub async fn package(&self, id: &PackageId) -> Result<MirroredPackage, ProviderRegistryError> {
+    pub(crate) async fn package(
+        &self,
+        id: &PackageId,
+    ) -> Result<MirroredPackage, ProviderRegistryError> {
         let key = (id.addr.clone(), id.version.to_string());
         let fetch = || self.fetch_version_document(id);
         let version = self.versions.get_or_try_init(key, fetch).await?;
         let (document, final_url) = &*version;
+
         let entry = document.archives.get(&id.platform);
         let entry = entry.ok_or_else(|| self.no_platform(id, document))?;
         let all = document.archives.values().flat_map(|entry| &entry.hashes);
@@ -105,8 +105,10 @@ impl NetworkMirrorClient {
     }
 
     fn no_platform(&self, id: &PackageId, document: &VersionDocument) -> ProviderRegistryError {
-        let (PackageId { addr, version, platform }, mirror) = (id, RedactedUrl::new(&self.base));
+        let PackageId { addr, version, platform } = id;
+        let mirror = RedactedUrl::new(&self.base);
         let names: Vec<String> = document.archives.keys().map(ToString::to_string).collect();
+
         let message = format!(
             "the network mirror `{mirror}` does not have `{addr}` {version} for `{platform}`"
         );
@@ -123,6 +125,7 @@ impl NetworkMirrorClient {
                 &response.final_url,
             )));
         }
+
         let response = require_json_success(response, &description, &self.credentials)?;
         Ok(MirrorIndex::parse(&response.body)
             .map_err(|source| malformed_error(&response, &description, &source))?)
@@ -141,6 +144,7 @@ impl NetworkMirrorClient {
         if response.status == 404 {
             return Err(self.not_found_error(id, &response.final_url).await);
         }
+
         let response = require_json_success(response, &description, &self.credentials)?;
         let document = VersionDocument::parse(&response.body);
         let document =
@@ -176,13 +180,15 @@ impl NetworkMirrorClient {
             Some(host) => self.credentials.for_host(&host).await,
             None => None,
         };
-        let request = GetRequest {
+
+        let request = DocumentRequest {
             accept: Some("application/json"),
             bearer: credentials.as_ref().map(|credentials| &credentials.token),
             max_redirects: MAX_REDIRECTS,
             retry: self.retry,
-            ..GetRequest::new(url, max_size)
+            ..DocumentRequest::new(url, max_size)
         };
+
         // The mirror's CA certificate and credentials apply to its packages, too.
         self.http.access_rules().add_user_origin(&self.base);
         let result = self.http.get(&request).await;
@@ -191,18 +197,22 @@ impl NetworkMirrorClient {
 
     /// Resolved as a relative reference: a base without a final slash loses its last segment, and a
     /// query string is dropped (facts/providers 8.1). A host with a port would be read as a scheme
-    /// (facts 8.2).
+    /// (facts/providers 8.2).
     fn document_url(&self, addr: &ProviderAddr, name: &str) -> Result<Url, Diagnostic> {
         let host = addr.hostname();
         let path = format!("{}/{}/{}/{name}", host.for_comparison(), addr.namespace(), addr.ty());
-        let url = self.base.join(&path).ok();
-        url.filter(|_| host.port().is_none())
-            .ok_or_else(|| {
-            let message = format!("`{addr}` has a port in its hostname, which network mirrors do not support");
-            ExitCode::NotFound.error(message).hint(format!(
-                "use the mirror's `client/registry.rc` or a `filesystem_mirror`; to ask the registry itself, add `exclude = [\"{host}/*/*\"]` to `network_mirror`, and a `direct` block"
-            ))
-        })
+
+        if host.port().is_none()
+            && let Ok(url) = self.base.join(&path)
+        {
+            return Ok(url);
+        }
+
+        let message =
+            format!("`{addr}` has a port in its hostname, which network mirrors do not support");
+        Err(ExitCode::NotFound.error(message).hint(format!(
+            "use the mirror's `client/registry.rc` or a `filesystem_mirror`; to ask the registry itself, add `exclude = [\"{host}/*/*\"]` to `network_mirror`, and a `direct` block"
+        )))
     }
 }
 
@@ -253,6 +263,7 @@ fn require_json_success(
     credentials: &Credentials,
 ) -> Result<Response, Diagnostic> {
     require_mirror_success(&response, description, credentials)?;
+
     let url = RedactedUrl::new(&response.final_url);
     let declared = response.content_type.as_deref();
     let is_json = declared
@@ -261,6 +272,7 @@ fn require_json_success(
     if is_json {
         return Ok(response);
     }
+
     let got = declared.map_or_else(|| "none".to_owned(), |value| format!("`{value}`"));
     let message = format!(
         "the network mirror's response from `{url}` must have content type `application/json`, got {got}"
@@ -299,6 +311,7 @@ fn archive_url(id: &PackageId, base: &Url, entry: &ArchiveEntry) -> Result<Url, 
             "the network mirror returned `{got}` as `url` of {id}, expected an http or https URL"
         ))
     })?;
+
     if url.scheme() == "http" && entry.hashes.is_empty() && !is_safe_reference(base, &url) {
         let url = RedactedUrl::new(&url);
         let message = format!(
@@ -308,6 +321,7 @@ fn archive_url(id: &PackageId, base: &Url, entry: &ArchiveEntry) -> Result<Url, 
             "serve the archive over https, or list its hash in the mirror's version document",
         ));
     }
+
     Ok(url)
 }
 
@@ -341,12 +355,14 @@ mod tests {
             let entry = ArchiveEntry::new(value, ["zh:x".parse().unwrap()]);
             archive_url(&id, &base, &entry).map(|url| url.to_string())
         };
+
         assert_eq!(url("c.zip").unwrap(), "https://m.example/a/c.zip");
         assert_eq!(url("../c.zip?x=1").unwrap(), "https://m.example/c.zip?x=1");
         assert_eq!(url("http://o.example/c").unwrap(), "http://o.example/c");
         for invalid in ["", "ftp://o.example/c", "file:///etc/passwd", "https://"] {
             assert!(url(invalid).is_err(), "{invalid}");
         }
+
         let unhashed = |value| archive_url(&id, &base, &ArchiveEntry::new(value, []));
         assert!(unhashed("c.zip").is_ok() && unhashed("http://m.example/c").is_ok());
         let error = unhashed("http://o.example/c").unwrap_err();

@@ -12,6 +12,7 @@ use crate::version::Version;
 /// `index.json`: the versions of a provider in a mirror.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct MirrorIndex {
+    /// The valid keys of the `versions` object, oldest first.
     pub versions: BTreeSet<Version>,
     /// The keys that are not versions, for a warning.
     pub unparsable: Vec<String>,
@@ -30,8 +31,13 @@ struct IndexEntry {}
 
 impl MirrorIndex {
     /// Reads the document. Text after its first value is ignored.
+    ///
+    /// # Errors
+    ///
+    /// Fails for invalid JSON or a member of the wrong type. Invalid versions are skipped.
     pub fn parse(document: &[u8]) -> Result<Self, JsonError> {
         let IndexResponse { versions } = json::from_first_value(document)?;
+
         let mut index = Self::default();
         for key in versions.into_keys() {
             match key.parse() {
@@ -39,12 +45,14 @@ impl MirrorIndex {
                 Err(_) => index.unparsable.push(key),
             }
         }
+
         Ok(index)
     }
 
     /// The text as the tools write it.
     pub fn render(&self) -> String {
-        let versions = self.versions.iter().map(|it| (it.to_string(), Some(IndexEntry {})));
+        let versions =
+            self.versions.iter().map(|version| (version.to_string(), Some(IndexEntry {})));
         format!("{:#}", serde_json::json!(IndexResponse { versions: versions.collect() }))
     }
 }
@@ -54,7 +62,7 @@ mod tests {
     use super::*;
 
     fn index<const N: usize>(versions: [&str; N]) -> MirrorIndex {
-        let versions = versions.map(|it| it.parse().unwrap()).into();
+        let versions = versions.map(|version| version.parse().unwrap()).into();
         MirrorIndex { versions, unparsable: Vec::new() }
     }
 
@@ -69,7 +77,7 @@ mod tests {
     }
 
     #[test]
-    fn documents_are_written_as_the_tools_write_them() {
+    fn render_matches_the_tools_format() {
         let text = "{\n  \"versions\": {\n    \"1.10.0\": {},\n    \"1.2.0\": {}\n  }\n}";
         assert_eq!(index(["1.2.0", "1.10.0"]).render(), text);
     }
@@ -78,6 +86,7 @@ mod tests {
     fn versions_are_read_in_every_spelling() {
         let text = br#"{"versions":{"1.0":{},"2.0.0":null,"v3":{}}} trailing"#;
         let read = MirrorIndex::parse(text).unwrap();
+
         assert_eq!(read.versions, index(["1.0.0", "2.0.0"]).versions);
         assert_eq!(read.unparsable, ["v3"]);
         assert_eq!(MirrorIndex::parse(b"{}").unwrap(), MirrorIndex::default());
@@ -88,6 +97,7 @@ mod tests {
         let parse_error = |text: &str| MirrorIndex::parse(text.as_bytes()).unwrap_err().to_string();
         let list = "`versions` is invalid";
         assert_eq!(parse_error(r#"{"versions":["1.0.0"]}"#), list);
+
         let value = "`versions.1.0.0` is invalid";
         assert_eq!(parse_error(r#"{"versions":{"1.0.0":"x"}}"#), value);
     }

@@ -33,7 +33,7 @@ pub struct ArchiveEntry {
     /// The URL of the archive. It may be relative to the document, or absolute and on any host.
     pub url: String,
     /// The hashes of the archive. If empty, nothing is claimed. Only `h1:` and `zh:` count, and one
-    /// match is enough (facts 8.7).
+    /// match is enough (facts/providers 8.7).
     #[serde(default, deserialize_with = "json::null_as_default")]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub hashes: Vec<PackageHash>,
@@ -50,8 +50,10 @@ impl ArchiveEntry {
 impl VersionDocument {
     /// Reads the document. Text after its first value is ignored.
     ///
-    /// Refuses an archive without `url`. The tools read a missing `url` as that of the document
-    /// itself, which cannot be unpacked.
+    /// # Errors
+    ///
+    /// Fails for invalid JSON, and for an archive without `url`. The tools would download the
+    /// document itself instead, and fail to unpack it.
     pub fn parse(document: &[u8]) -> Result<Self, JsonError> {
         json::from_first_value(document)
     }
@@ -90,6 +92,7 @@ impl<'de> Visitor<'de> for ArchivesVisitor {
                 Err(_) => _ = map.next_value::<IgnoredAny>()?,
             }
         }
+
         Ok(archives)
     }
 }
@@ -103,11 +106,12 @@ mod tests {
     }
 
     #[test]
-    fn documents_are_written_as_the_tools_write_them() {
+    fn render_matches_the_tools_format() {
         let mut document = VersionDocument::default();
         let hashes = ["zh:b", "h1:a", "zh:b"].map(|hash| hash.parse().unwrap());
         let platform: Platform = "linux_amd64".parse().unwrap();
         document.archives.insert(platform, ArchiveEntry::new("x.zip", hashes));
+
         let text = "{\n  \"archives\": {\n    \"linux_amd64\": {\n      \"hashes\": [\n        \"h1:a\",\n        \"zh:b\"\n      ],\n      \"url\": \"x.zip\"\n    }\n  }\n}";
         assert_eq!(document.render(), text);
     }
@@ -122,6 +126,7 @@ mod tests {
     fn archives_without_url_or_with_bare_hashes_are_refused() {
         let message = "`archives.linux_amd64` is invalid";
         assert_eq!(parse_error(r#"{"archives":{"linux_amd64":{"hashes":[]}}}"#), message);
+
         let message = "`archives.linux_amd64.hashes[0]` is invalid";
         assert_eq!(
             parse_error(r#"{"archives":{"linux_amd64":{"url":"a","hashes":["x"]}}}"#),

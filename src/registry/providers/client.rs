@@ -37,25 +37,25 @@ const MAX_PACKAGE_RESPONSE_SIZE: u64 = 4 << 20;
 /// yet.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RegistryPackageMeta {
-    pub id: PackageId,
+    pub(crate) id: PackageId,
     /// The plugin protocol versions, unparsed.
-    pub protocols: Vec<String>,
+    pub(crate) protocols: Vec<String>,
     /// The name to look up in SHA256SUMS.
-    pub filename: String,
+    pub(crate) filename: String,
     /// The URL of the archive.
-    pub download_url: Url,
+    pub(crate) download_url: Url,
     /// The URL of SHA256SUMS.
     pub shasums_url: Url,
     /// The URL of the detached signature of SHA256SUMS.
     pub signature_url: Url,
     /// The digest that the registry announces for the archive.
-    pub digest: Sha256Digest,
+    pub(crate) digest: Sha256Digest,
     /// The keys that may have signed SHA256SUMS, in order.
-    pub signing_keys: Vec<SigningKey>,
+    pub(crate) signing_keys: Vec<SigningKey>,
     /// OpenTofu's hashes and sizes for all platforms; empty if not reported.
-    pub packages: BTreeMap<Platform, ReportedPackage>,
+    pub(crate) packages: BTreeMap<Platform, ReportedPackage>,
     /// Whether the release came from `provender publish`.
-    pub is_own_release: bool,
+    pub(crate) is_own_release: bool,
 }
 
 /// A client for the origin registries of providers.
@@ -84,6 +84,11 @@ impl ProviderRegistryClient {
     }
 
     /// All versions of `addr`. Requested once per process (facts/providers 2.13).
+    ///
+    /// # Errors
+    ///
+    /// Fails with `NotFound` if the provider does not exist. Also fails if discovery or the request
+    /// fails, or the response is malformed.
     pub async fn available_versions(
         &self,
         addr: &ProviderAddr,
@@ -92,8 +97,13 @@ impl ProviderRegistryClient {
         self.versions.get_or_try_init(addr.clone(), fetch).await
     }
 
-    /// Requests and validates the metadata of package `id`. Fails with `NotFound` if the provider
-    /// or version is missing, and with `NoPlatform` if only the platform is.
+    /// Requests and validates the metadata of package `id`.
+    ///
+    /// # Errors
+    ///
+    /// Fails with `NotFound` if the provider or version is missing, and with `NoPlatform` if only
+    /// the platform is. A failed request, invalid metadata and unsupported plugin protocols are
+    /// errors too.
     pub async fn package(
         &self,
         id: &PackageId,
@@ -107,11 +117,13 @@ impl ProviderRegistryClient {
             id.platform.os(),
             id.platform.arch()
         );
+
         let response = self.get(&id.addr, path, description, MAX_PACKAGE_RESPONSE_SIZE).await?;
         if response.is_not_found() {
             return Err(self.not_found_error(id).await);
         }
         response.expect_status(&[200])?;
+
         let parsed = PackageResponse::parse(&response.response.body);
         let parsed = parsed.map_err(|source| response.malformed_error(&source))?;
         self.check_protocols(id, &parsed.protocols).await?;
@@ -119,7 +131,7 @@ impl ProviderRegistryClient {
     }
 
     /// When a version was published; `None` if the registry does not report it.
-    pub async fn published_at(
+    pub(crate) async fn published_at(
         &self,
         addr: &ProviderAddr,
         version: &Version,
@@ -128,12 +140,17 @@ impl ProviderRegistryClient {
         let release = format!("`{addr}` {version}");
         let published =
             self.api.published_at(addr.hostname(), path, &release, MissingDate::Unknown).await?;
+
         let versions = self.available_versions(addr).await?;
         let discovered = versions.get(version).and_then(|entry| entry.discovered);
         Ok(published.max(discovered))
     }
 
     /// Fetches a SHA256SUMS document or its signature; `description` describes it in errors.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the request does not succeed, or the document is too large.
     pub async fn fetch_document(
         &self,
         url: &Url,
@@ -153,6 +170,7 @@ impl ProviderRegistryClient {
             return Err(no_such_provider(addr, &response));
         }
         response.expect_status(&[200])?;
+
         let versions = AvailableVersions::parse(&response.response.body);
         Ok(versions.map_err(|source| response.malformed_error(&source))?)
     }
@@ -181,11 +199,13 @@ impl ProviderRegistryClient {
         if is_supported {
             return Ok(());
         }
+
         let listed = self.available_versions(&id.addr).await.ok();
         let hint = match listed.as_ref().and_then(|response| newest_supported(&response.versions)) {
             Some(newest) => format!("the newest supported version is {newest}"),
             None => format!("no version of `{}` lists a supported protocol", id.addr),
         };
+
         let protocols = protocols.join(", ");
         let message = format!(
             "{id} uses plugin protocol {protocols}, but `terraform` and `tofu` support {SUPPORTED_PROTOCOLS}"
@@ -200,6 +220,7 @@ impl ProviderRegistryClient {
             Ok(response) => response,
             Err(error) => return error,
         };
+
         let newest_where = |predicate: &dyn Fn(&AvailableVersion) -> bool| {
             let is_stable = |entry: &&AvailableVersion| !entry.version.is_prerelease();
             let entries = || versions.versions.iter().filter(|entry| predicate(entry));
@@ -209,6 +230,7 @@ impl ProviderRegistryClient {
                 .map(|entry| entry.version.clone())
         };
         let is_requested = |entry: &AvailableVersion| entry.version == id.version;
+
         match versions.versions.iter().find(|entry| is_requested(entry)) {
             None => no_such_version(id, newest_where(&|_| true)),
             // Some registries list platforms that they do not have, so the 404 counts.
@@ -224,8 +246,10 @@ impl ProviderRegistryClient {
 }
 
 fn no_such_provider(addr: &ProviderAddr, response: &ApiResponse) -> ProviderRegistryError {
-    let (host, url) = (addr.hostname(), response.url());
+    let host = addr.hostname();
+    let url = response.url();
     let message = format!("the registry of `{host}` has no provider `{addr}` (404 from `{url}`)");
+
     // The public registries hide nothing.
     let hint = if addr.is_implied() {
         "check the address".to_owned()
@@ -234,6 +258,7 @@ fn no_such_provider(addr: &ProviderAddr, response: &ApiResponse) -> ProviderRegi
             "check the address; a private registry may hide `{addr}` from requests without a token"
         )
     };
+
     ProviderRegistryError::NotFound(ExitCode::NotFound.error(message).hint(hint))
 }
 
@@ -247,6 +272,7 @@ fn no_such_version(id: &PackageId, newest: Option<Version>) -> ProviderRegistryE
         )),
         None => hint!("the registry lists no versions of `{addr}`"),
     };
+
     let message = format!("the registry does not offer version {version} of `{addr}`");
     ProviderRegistryError::NotFound(ExitCode::NotFound.error(message).hint(hint))
 }
@@ -259,6 +285,7 @@ fn platform_not_published(
     newest: Option<Version>,
 ) -> ProviderRegistryError {
     let PackageId { addr, version, platform } = id;
+
     let mut hints = Vec::new();
     if !published.is_empty() {
         let names = published.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
@@ -270,6 +297,7 @@ fn platform_not_published(
     if hints.is_empty() {
         hints.push(hint!("list the available versions with ", ["versions", addr]));
     }
+
     let message = format!("`{addr}` {version} is not published for `{platform}`");
     ProviderRegistryError::NoPlatform(ExitCode::NotFound.error(message).with_hints(hints))
 }
@@ -280,6 +308,7 @@ fn other_platforms(platforms: &[Platform], missing: &Platform) -> Vec<Platform> 
     if platforms.len() > MAX_PLATFORMS {
         return Vec::new();
     }
+
     let others = platforms.iter().filter(|&platform| platform != missing);
     others.cloned().collect()
 }
@@ -296,8 +325,10 @@ fn validate_package(
             "requested {id}, but the registry's response is for `{got}`"
         )));
     }
+
     let download_url = resolve_url(id, base, "download_url", &response.download_url)?;
     let digest = response.digest(id).map_err(|error| protocol_violation(error.to_string()))?;
+
     Ok(RegistryPackageMeta {
         id: id.clone(),
         download_url,
@@ -323,13 +354,17 @@ fn resolve_url(
     field: &'static str,
     value: &str,
 ) -> Result<Url, Diagnostic> {
-    let url = base.join(value).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
     // A missing URL would resolve to the response itself, which `terraform` and `tofu` then treat
     // as an archive. Refuse it early instead.
-    url.filter(|_| !value.is_empty()).ok_or_else(|| {
-        let got = excerpt(value, 200);
-        protocol_violation(format!(
-            "the registry returned `{got}` as `{field}` of {id}, expected an http or https URL"
-        ))
-    })
+    if !value.is_empty()
+        && let Ok(url) = base.join(value)
+        && matches!(url.scheme(), "http" | "https")
+    {
+        return Ok(url);
+    }
+
+    let got = excerpt(value, 200);
+    Err(protocol_violation(format!(
+        "the registry returned `{got}` as `{field}` of {id}, expected an http or https URL"
+    )))
 }

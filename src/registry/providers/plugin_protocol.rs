@@ -10,11 +10,13 @@ pub(crate) const SUPPORTED_PROTOCOLS: &str = ">= 5.0.0, < 7.0.0";
 /// least one entry must be supported. The error is the first entry that is not a version.
 pub(crate) fn is_supported(protocols: &[String]) -> Result<bool, String> {
     let supported: VersionConstraints = SUPPORTED_PROTOCOLS.parse().expect("a valid constraint");
+
     let mut usable = protocols.is_empty();
     for text in protocols {
         let version: Version = text.parse().map_err(|_| text.clone())?;
         usable |= supported.allows(&version, Prereleases::ExactOnly);
     }
+
     Ok(usable)
 }
 
@@ -32,6 +34,7 @@ pub(crate) fn newest_supported(offered: &[AvailableVersion]) -> Option<&Version>
             .map(|entry| &entry.version)
             .max()
     };
+
     newest(false).or_else(|| newest(true))
 }
 
@@ -73,6 +76,7 @@ mod tests {
             entry("1.2.0", "5.0"),
             entry("1.0.0", "5.0"),
         ];
+
         assert_eq!(newest_supported(&offered).unwrap().to_string(), "1.2.0");
         assert_eq!(
             newest_supported(&[entry("1.0.0-rc1", "6.0")]).unwrap().to_string(),

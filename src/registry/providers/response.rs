@@ -27,25 +27,25 @@ const MAX_REPORTED: usize = 5;
 #[serde(default)]
 pub(crate) struct VersionsResponse {
     #[serde(deserialize_with = "json::null_as_default")]
-    pub versions: Vec<ListedVersion>,
+    pub(crate) versions: Vec<ListedVersion>,
     /// Messages from the registry to the user.
     #[serde(deserialize_with = "json::null_as_default", skip_serializing_if = "Vec::is_empty")]
-    pub warnings: Vec<String>,
+    pub(crate) warnings: Vec<String>,
 }
 
-/// An entry of [`VersionsResponse`]. Its texts may be invalid.
+/// An entry of [`VersionsResponse`]. Its strings have not been validated yet.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct ListedVersion {
     #[serde(deserialize_with = "json::null_as_default")]
-    pub version: String,
+    pub(crate) version: String,
     #[serde(deserialize_with = "json::null_as_default")]
-    pub protocols: Vec<String>,
+    pub(crate) protocols: Vec<String>,
     #[serde(deserialize_with = "json::null_as_default")]
-    pub platforms: Vec<ListedPlatform>,
+    pub(crate) platforms: Vec<ListedPlatform>,
     /// When OpenTofu's registry found the release. The tools do not read it.
     #[serde(deserialize_with = "json::invalid_as_none", skip_serializing_if = "Option::is_none")]
-    pub discovered: Option<Timestamp>,
+    pub(crate) discovered: Option<Timestamp>,
 }
 
 /// A platform of a [`ListedVersion`].
@@ -53,9 +53,9 @@ pub(crate) struct ListedVersion {
 #[serde(default)]
 pub(crate) struct ListedPlatform {
     #[serde(deserialize_with = "json::null_as_default")]
-    pub os: String,
+    pub(crate) os: String,
     #[serde(deserialize_with = "json::null_as_default")]
-    pub arch: String,
+    pub(crate) arch: String,
 }
 
 impl From<&Platform> for ListedPlatform {
@@ -67,13 +67,14 @@ impl From<&Platform> for ListedPlatform {
 /// A valid version that a source offers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AvailableVersion {
+    /// Occurs only once in its list.
     pub version: Version,
     /// Plugin protocol versions as written, e.g. `5.0`. Empty if not listed.
-    pub protocols: Vec<String>,
+    pub(crate) protocols: Vec<String>,
     /// The listed platforms. Empty if not listed. Informative, because the tools do not read them.
     pub platforms: Vec<Platform>,
     /// When OpenTofu's registry found the release (facts/serving 5.2).
-    pub discovered: Option<Timestamp>,
+    pub(crate) discovered: Option<Timestamp>,
 }
 
 /// The versions of a provider that a registry or mirror offers.
@@ -82,19 +83,19 @@ pub struct AvailableVersions {
     /// The versions in ascending order, without duplicates.
     pub versions: Vec<AvailableVersion>,
     /// The first few versions that cannot be parsed, as received.
-    pub unparsable: Vec<String>,
+    pub(crate) unparsable: Vec<String>,
     /// The total number of versions that cannot be parsed.
-    pub unparsable_count: usize,
+    pub(crate) unparsable_count: usize,
     /// The first few warnings from the registry to the user.
-    pub warnings: Vec<String>,
+    pub(crate) warnings: Vec<String>,
     /// The total number of warnings.
-    pub warning_count: usize,
+    pub(crate) warning_count: usize,
     /// The local directories that were used instead of the registry, formatted for messages.
-    pub shadowed_by: Vec<String>,
+    pub(crate) shadowed_by: Vec<String>,
     /// The mirror that lists these versions, formatted for messages; `None` if a registry does.
-    pub mirror: Option<String>,
+    pub(crate) mirror: Option<String>,
     /// The versions that a mirror does not offer, and why. The text completes "version 1.2.3 is".
-    pub unlisted: BTreeMap<Version, String>,
+    pub(crate) unlisted: BTreeMap<Version, String>,
 }
 
 /// The versions of a list of packages.
@@ -107,6 +108,7 @@ impl FromIterator<(Version, Platform)> for AvailableVersions {
                 platforms.push(platform);
             }
         }
+
         let entry = |(version, platforms)| AvailableVersion {
             version,
             platforms,
@@ -119,11 +121,16 @@ impl FromIterator<(Version, Platform)> for AvailableVersions {
 
 impl AvailableVersions {
     /// Parses a `versions` response. Invalid versions are counted and skipped.
+    ///
+    /// # Errors
+    ///
+    /// Fails for invalid JSON or a member of the wrong type.
     pub fn parse(body: &[u8]) -> Result<Self, JsonError> {
         let VersionsResponse { versions, mut warnings } = json::from_first_value(body)?;
         let warning_count = warnings.len();
         warnings.truncate(MAX_REPORTED);
         warnings.shrink_to_fit();
+
         let mut available = Self { warnings, warning_count, ..Self::default() };
         for ListedVersion { version, protocols, platforms, discovered } in versions {
             match version.parse() {
@@ -139,6 +146,7 @@ impl AvailableVersions {
                 Err(_) => available.record_unparsable(version),
             }
         }
+
         // The sort is stable, so the first of several equal versions is kept.
         available.versions.sort_by(|a, b| a.version.cmp(&b.version));
         available.versions.dedup_by(|a, b| a.version == b.version);
@@ -146,7 +154,7 @@ impl AvailableVersions {
     }
 
     /// The entry for exactly this version, if it is listed.
-    pub fn get(&self, version: &Version) -> Option<&AvailableVersion> {
+    pub(crate) fn get(&self, version: &Version) -> Option<&AvailableVersion> {
         let index = self.versions.binary_search_by(|entry| entry.version.cmp(version));
         self.versions.get(index.ok()?)
     }
@@ -162,12 +170,12 @@ impl AvailableVersions {
 /// The hashes and size that OpenTofu's registry reports for one platform (facts/providers 2.12).
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct ReportedPackage {
+pub(crate) struct ReportedPackage {
     #[serde(deserialize_with = "json::null_as_default")]
-    pub hashes: Vec<PackageHash>,
+    pub(crate) hashes: Vec<PackageHash>,
     /// The size of the archive in bytes as reported. Values below 1 are refused when it is checked.
     #[serde(rename = "package_size", deserialize_with = "json::null_as_default")]
-    pub size: i64,
+    pub(crate) size: i64,
 }
 
 /// The response to `NAMESPACE/TYPE/VERSION/download/OS/ARCH`.
@@ -176,60 +184,60 @@ pub struct ReportedPackage {
 pub struct PackageResponse {
     /// Plugin protocol versions as written. If empty, they are not checked.
     #[serde(deserialize_with = "json::null_as_default")]
-    pub protocols: Vec<String>,
+    pub(crate) protocols: Vec<String>,
     /// The operating system according to the registry.
     #[serde(deserialize_with = "json::null_as_default")]
-    pub os: String,
+    pub(crate) os: String,
     /// The architecture according to the registry.
     #[serde(deserialize_with = "json::null_as_default")]
-    pub arch: String,
+    pub(crate) arch: String,
     /// The name to look up in SHA256SUMS.
     #[serde(deserialize_with = "json::null_as_default")]
-    pub filename: String,
+    pub(crate) filename: String,
     /// The URL of the archive, which may be relative.
     #[serde(deserialize_with = "json::null_as_default")]
-    pub download_url: String,
+    pub(crate) download_url: String,
     /// The URL of SHA256SUMS, which may be relative.
     #[serde(deserialize_with = "json::null_as_default")]
-    pub shasums_url: String,
+    pub(crate) shasums_url: String,
     /// The URL of the detached signature, which may be relative.
     #[serde(deserialize_with = "json::null_as_default")]
-    pub shasums_signature_url: String,
+    pub(crate) shasums_signature_url: String,
     /// The archive's SHA-256 digest as written. It is checked later, in the order of
     /// facts/providers 2.10.
     #[serde(deserialize_with = "json::null_as_default")]
-    pub shasum: String,
+    pub(crate) shasum: String,
     /// The keys that may have signed SHA256SUMS, in order.
     #[serde(deserialize_with = "json::null_as_default")]
-    pub signing_keys: SigningKeys,
+    pub(crate) signing_keys: SigningKeys,
     /// OpenTofu's hashes and sizes for all platforms. Empty if not reported.
     #[serde(
         deserialize_with = "json::null_as_default",
         skip_serializing_if = "BTreeMap::is_empty"
     )]
-    pub packages: BTreeMap<Platform, ReportedPackage>,
+    pub(crate) packages: BTreeMap<Platform, ReportedPackage>,
     /// Our addition: whether the release came from `provender publish`.
     #[serde(rename = "provender_published", skip_serializing_if = "std::ops::Not::not")]
-    pub own_release: bool,
+    pub(crate) own_release: bool,
 }
 
 /// The `signing_keys` of a [`PackageResponse`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct SigningKeys {
+pub(crate) struct SigningKeys {
     #[serde(deserialize_with = "json::null_as_default")]
-    pub gpg_public_keys: Vec<GpgPublicKey>,
+    pub(crate) gpg_public_keys: Vec<GpgPublicKey>,
 }
 
 /// An entry of [`SigningKeys`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct GpgPublicKey {
+pub(crate) struct GpgPublicKey {
     /// Written, but never read: the id is computed from the key (facts/providers 2.10.7).
     #[serde(skip_deserializing)]
-    pub key_id: String,
+    pub(crate) key_id: String,
     #[serde(deserialize_with = "json::null_as_default")]
-    pub ascii_armor: String,
+    pub(crate) ascii_armor: String,
 }
 
 impl From<SigningKeys> for Vec<SigningKey> {
@@ -241,12 +249,16 @@ impl From<SigningKeys> for Vec<SigningKey> {
 
 impl PackageResponse {
     /// Parses the first JSON value of `body`. Missing fields are empty; the client validates them.
+    ///
+    /// # Errors
+    ///
+    /// Fails for invalid JSON or a member of the wrong type.
     pub fn parse(body: &[u8]) -> Result<Self, JsonError> {
         json::from_first_value(body)
     }
 
     /// The SHA-256 digest of the archive according to the registry.
-    pub fn digest(&self, id: &PackageId) -> Result<Sha256Digest, InvalidShasum> {
+    pub(crate) fn digest(&self, id: &PackageId) -> Result<Sha256Digest, InvalidShasum> {
         self.shasum
             .parse()
             .map_err(|_| InvalidShasum { id: Box::new(id.clone()), got: self.shasum.clone() })
@@ -255,15 +267,16 @@ impl PackageResponse {
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("the registry's `shasum` for {id} must be 64 hexadecimal digits, got `{got}`")]
-pub struct InvalidShasum {
-    pub id: Box<PackageId>,
-    pub got: String,
+pub(crate) struct InvalidShasum {
+    pub(crate) id: Box<PackageId>,
+    pub(crate) got: String,
 }
 
 /// Invalid entries are skipped, because nothing depends on them.
 fn valid_platforms(listed: &[ListedPlatform]) -> Vec<Platform> {
-    let parse = |it: &ListedPlatform| format!("{}_{}", it.os, it.arch).parse().ok();
-    let mut platforms: Vec<Platform> = listed.iter().filter_map(parse).collect();
+    let names = listed.iter().map(|platform| format!("{}_{}", platform.os, platform.arch));
+    let mut platforms: Vec<Platform> = names.filter_map(|name| name.parse().ok()).collect();
+
     platforms.sort();
     platforms.dedup();
     platforms
@@ -281,8 +294,9 @@ mod tests {
                 {"version": "v1.0.0"}, {"version": "1.0.0", "protocols": ["5.0"]}, {"version": "2.0.0"}]}"#,
         )
         .unwrap();
+
         let versions: Vec<String> =
-            available.versions.iter().map(|v| v.version.to_string()).collect();
+            available.versions.iter().map(|entry| entry.version.to_string()).collect();
         assert_eq!(versions, ["1.0.0", "2.0.0"]);
         assert_eq!(available.unparsable, ["v1.0.0"]);
         assert_eq!(available.warnings, ["moved"]);
@@ -290,7 +304,7 @@ mod tests {
     }
 
     #[test]
-    fn a_null_key_is_an_error_not_a_crash() {
+    fn null_signing_key_is_rejected() {
         let body = br#"{"signing_keys": {"gpg_public_keys": [null]}}"#;
         let error = PackageResponse::parse(body).unwrap_err();
         assert_eq!(error.to_string(), "`signing_keys.gpg_public_keys[0]` is invalid");
@@ -304,6 +318,7 @@ mod tests {
         .unwrap();
         let platform: Platform = "linux_amd64".parse().unwrap();
         assert_eq!(good.packages[&platform].size, 7);
+
         assert!(PackageResponse::parse(br#"{"packages": {"linux": {}}}"#).is_err());
         assert!(PackageResponse::parse(br#"{"packages": {"a_b": {"hashes": ["x"]}}}"#).is_err());
     }

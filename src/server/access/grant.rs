@@ -8,11 +8,13 @@ pub(super) fn parse_grant(text: &str) -> Option<Vec<String>> {
         return Some(Vec::new());
     }
 
-    let parse = |name: &str| {
-        let is_plain = name.chars().all(|c| c.is_alphanumeric() || "-_".contains(c));
-        (is_plain && !name.is_empty()).then(|| name.to_lowercase())
-    };
-    text.strip_prefix("publish=")?.split(',').map(str::trim).map(parse).collect()
+    let names = text.strip_prefix("publish=")?.split(',');
+    names.map(str::trim).map(parse_namespace).collect()
+}
+
+fn parse_namespace(name: &str) -> Option<String> {
+    let is_plain = name.chars().all(|c| c.is_alphanumeric() || "-_".contains(c));
+    (is_plain && !name.is_empty()).then(|| name.to_lowercase())
 }
 
 impl Token {

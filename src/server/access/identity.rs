@@ -5,7 +5,7 @@ use crate::secret::Secret;
 use crate::server::access::Token;
 use crate::server::sign_in::{Purpose, User};
 
-/// A client that has sent a valid token, or one that was derived from it.
+/// A client that has sent a valid token, or a token derived from a valid one.
 pub(in crate::server) enum Identity<'a> {
     /// A line of the token file.
     Token(&'a Token),
@@ -29,7 +29,8 @@ impl Identity<'_> {
         }
     }
 
-    /// The token to store under the name `host`. It opens only that host's packages.
+    /// The token that a client stores for the registry `host`. It grants access only to the
+    /// packages of that registry.
     pub(in crate::server) fn for_host(&self, host: &Hostname) -> Secret {
         match self {
             Self::Token(token) => token.for_host(host),

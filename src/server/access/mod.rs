@@ -22,7 +22,7 @@ pub(crate) use token::{Token, parse_token_file};
 use crate::address::Hostname;
 use crate::server::access::signed_url::Signature;
 use crate::server::access_log::{record_token, record_user};
-use crate::server::refusal::Refusal;
+use crate::server::error::RequestError;
 use crate::server::routes::Route;
 use crate::server::settings::is_public_registry;
 use crate::server::sign_in::{JwtError, Purpose, SignIn, User};
@@ -55,7 +55,7 @@ impl Access {
         &self,
         route: Option<&Route>,
         request: &Parts,
-    ) -> Result<Option<Identity<'_>>, Refusal> {
+    ) -> Result<Option<Identity<'_>>, RequestError> {
         if !self.requires_token() || route.is_some_and(Route::is_public) {
             return Ok(None);
         }
@@ -79,12 +79,13 @@ impl Access {
 
         let is_open = route.and_then(Route::registry_host).is_some_and(|host| self.is_open(host));
         match verified {
-            Err(reason) if !is_open => Err(Refusal::new(StatusCode::UNAUTHORIZED, reason)),
+            Err(reason) if !is_open => Err(RequestError::new(StatusCode::UNAUTHORIZED, reason)),
             _ => Ok(None),
         }
     }
 
-    /// The client whose token or cookie opens `route`. Fails with the reason for a 401.
+    /// Finds the client whose token or cookie grants access to `route`. Fails with the reason for
+    /// a 401.
     fn identify(
         &self,
         route: Option<&Route>,
@@ -96,6 +97,7 @@ impl Access {
         if let Some(token) = offered().find_map(|token| self.find_token(&token, registry)) {
             return Ok(Identity::Token(token));
         }
+
         let Some(sign_in) = &self.sign_in else {
             return Err("this mirror requires a valid token");
         };
@@ -117,11 +119,11 @@ impl Access {
     fn verify_url(&self, signature: &Signature, request: &Parts) -> Result<(), &'static str> {
         if let Some(sign_in) = &self.sign_in
             && let Some(user) = &signature.user
-            && signature.is_by(&sign_in.keys.url_key(user))
+            && signature.is_signed_by(&sign_in.keys.url_key(user))
         {
             record_user(request, user);
         } else {
-            let signer = self.tokens.iter().find(|token| signature.is_by(token.url_key()));
+            let signer = self.tokens.iter().find(|token| signature.is_signed_by(token.url_key()));
             record_token(request, signer.ok_or("the signature of this URL is invalid")?);
         }
 

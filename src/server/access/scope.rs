@@ -1,4 +1,4 @@
-//! Derived tokens, which open the packages of one registry and nothing else (promise 5).
+//! Derived tokens, which grant access only to the packages of one registry (promise 5).
 //!
 //! The server stores none of them. So every replica accepts them, until their parent is removed.
 
@@ -13,7 +13,8 @@ use crate::secret::Secret;
 use crate::server::access::{Access, Token};
 
 impl Token {
-    /// The token to store under the name `host`. It does not reveal this one.
+    /// Derives the token that a client stores for the registry `host`. The result does not reveal
+    /// this token.
     pub(in crate::server) fn for_host(&self, host: &Hostname) -> Secret {
         let key = hmac::Key::new(hmac::HMAC_SHA256, self.secret().expose().as_bytes());
         let tag = hmac::sign(&key, format!("packages of {}", host.for_comparison()).as_bytes());
@@ -23,7 +24,7 @@ impl Token {
 }
 
 impl Access {
-    /// The line of the token file that is `offered`, or from which that was derived for `registry`.
+    /// Finds the token that equals `offered`, or from which `offered` was derived for `registry`.
     pub(super) fn find_token(
         &self,
         offered: &Secret,

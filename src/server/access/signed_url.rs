@@ -19,7 +19,7 @@ fn message(path: &MirrorPath, expires: i64) -> String {
     format!("{expires} {path}")
 }
 
-/// What a URL claims, not yet verified.
+/// The signature parameters of a URL, not yet verified.
 pub(super) struct Signature {
     message: String,
     expires: i64,
@@ -42,7 +42,7 @@ impl Signature {
         })
     }
 
-    pub(super) fn is_by(&self, key: &hmac::Key) -> bool {
+    pub(super) fn is_signed_by(&self, key: &hmac::Key) -> bool {
         hmac::verify(key, self.message.as_bytes(), &self.tag).is_ok()
     }
 
@@ -100,7 +100,9 @@ mod tests {
             ("/m/2.0.0/module.zip?expires=1900", 0, 1000, false),
         ] {
             let signature = Signature::from_uri(&format!("{uri}&{tag}").parse().unwrap()).unwrap();
-            let is_valid = signature.is_by(tokens[token].url_key()) && !signature.has_expired(now);
+            let is_valid =
+                signature.is_signed_by(tokens[token].url_key()) && !signature.has_expired(now);
+
             assert_eq!(is_valid, expected, "{uri} {token} {now}");
         }
     }

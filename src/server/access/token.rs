@@ -1,4 +1,4 @@
-//! [`Token`]: what a client sends to be admitted, and the file that lists them.
+//! [`Token`]: a client's access token, and the file that lists the valid tokens.
 
 use axum::http::{HeaderMap, header};
 use base64::Engine as _;
@@ -11,7 +11,7 @@ use crate::secret::Secret;
 use crate::server::access::grant::parse_grant;
 use crate::server::request::header_text;
 
-/// A signed URL allows offline guessing of its token.
+/// Tokens must be long, because a signed URL lets an attacker guess its token offline.
 const MIN_TOKEN_LEN: usize = 16;
 
 /// A token in the syntax of RFC 6750, which needs no escaping in a header or in HCL.
@@ -20,11 +20,11 @@ pub(crate) struct Token {
     secret: Secret,
     digest: [u8; 32],
     url_key: hmac::Key,
-    /// Where it may publish, in lower case.
+    /// The namespaces to which the token may publish, in lower case.
     pub(super) namespaces: Vec<String>,
 }
 
-/// Why a file is not a list of tokens. Quotes nothing of it (promise 5).
+/// Why a token file is invalid. The messages never quote the file (promise 5).
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum TokenFileError {
     #[error("it has no token")]
@@ -38,20 +38,23 @@ pub(crate) enum TokenFileError {
 impl Token {
     fn parse(text: &str, name: String, signing_secret: &[u8]) -> Option<Self> {
         let is_plain = |c: char| c.is_ascii_alphanumeric() || "-._~+/=".contains(c);
-        (text.len() >= MIN_TOKEN_LEN && text.chars().all(is_plain)).then(|| {
-            let key = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, signing_secret), text.as_ref());
-            let url_key = hmac::Key::new(hmac::HMAC_SHA256, key.as_ref());
-            Self {
-                name,
-                secret: Secret::new(text),
-                digest: Sha256::digest(text).into(),
-                url_key,
-                namespaces: Vec::new(),
-            }
+        if text.len() < MIN_TOKEN_LEN || !text.chars().all(is_plain) {
+            return None;
+        }
+
+        let signing_key = hmac::Key::new(hmac::HMAC_SHA256, signing_secret);
+        let derived = hmac::sign(&signing_key, text.as_ref());
+
+        Some(Self {
+            name,
+            secret: Secret::new(text),
+            digest: Sha256::digest(text).into(),
+            url_key: hmac::Key::new(hmac::HMAC_SHA256, derived.as_ref()),
+            namespaces: Vec::new(),
         })
     }
 
-    /// What the access log calls the token.
+    /// The name of the token in the access log.
     pub(in crate::server) fn name(&self) -> &str {
         &self.name
     }
@@ -64,7 +67,7 @@ impl Token {
         &self.url_key
     }
 
-    /// Comparing digests reveals neither the token nor its length by the time that it takes.
+    /// Compares digests in constant time, so that timing reveals neither the token nor its length.
     pub(super) fn has_digest(&self, digest: &[u8; 32]) -> bool {
         self.digest.ct_eq(digest).into()
     }
@@ -113,7 +116,7 @@ fn token_name(comment: &str, line_number: usize) -> String {
 }
 
 /// The bearer tokens and passwords in a request. A client that has this server as its `HTTP_PROXY`
-/// uses the second header.
+/// sends them in `Proxy-Authorization`.
 pub(super) fn offered_tokens(headers: &HeaderMap) -> impl Iterator<Item = Secret> {
     let names = [header::AUTHORIZATION, header::PROXY_AUTHORIZATION];
     names.into_iter().filter_map(|name| offered_token(header_text(headers, name)?))
@@ -157,7 +160,7 @@ mod tests {
             ("ada 0123456789abcdef", Err(TokenFileError::InvalidLine(1))),
             ("0123456789abcdef\"", Err(TokenFileError::InvalidLine(1))),
         ] {
-            assert_eq!(parse_token_file(text, b"").map(|it| it.len()), expected, "{text}");
+            assert_eq!(parse_token_file(text, b"").map(|tokens| tokens.len()), expected, "{text}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Which entries have to go so that a new package fits.
+//! Selects the entries to evict so that a new package fits.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -13,12 +13,12 @@ use crate::report::format_bytes;
 pub(super) enum Protection {
     Published,
     Added,
-    /// The entry holds the denial.
+    /// Evicting the entry would also delete its denial.
     Denied,
     /// The mirror may have the only copy.
     ChangedUpstream,
     UpstreamDown,
-    /// The upstream was asked, and has failed or lacks it.
+    /// The upstream did not confirm that it still offers the entry.
     NotOffered,
     InUse,
 }
@@ -65,6 +65,7 @@ pub(super) fn select_evictions(
         if total <= limit {
             break;
         }
+
         total -= candidates[position].size;
         selected.push(position);
     }
@@ -143,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn least_recently_used_entries_go_until_the_package_fits() {
+    fn least_recently_used_entries_are_evicted_until_the_package_fits() {
         for (candidates, needed, expected) in [
             (vec![], 10, Some(vec![])),
             (vec![pulled(4, 2), pulled(4, 1)], 2, Some(vec![])),
@@ -171,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn catalog_protects_what_cannot_be_pulled_again() {
+    fn entries_that_cannot_be_pulled_again_are_protected() {
         let entry = |change: fn(&mut Entry)| {
             let contents = Contents::Repository(Repository::default());
             let mut entry = Entry { pulled: true, ..Entry::new(contents) };

@@ -1,4 +1,5 @@
-//! Makes room: observes the mirror, decides, confirms with the upstreams, and evicts.
+//! Frees space: measures the mirror, selects entries, confirms that their upstreams still offer
+//! them, and evicts them.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -17,7 +18,7 @@ use crate::server::state::ServerState;
 /// All pulls wait while an upstream is asked about an entry.
 const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// What room is made for.
+/// The space that a caller needs.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Demand<'a> {
     /// A package that is about to be stored. The caller removes its reservation.
@@ -26,15 +27,16 @@ pub(super) enum Demand<'a> {
     Bytes(u64),
 }
 
-/// The entries with packages, and a candidate at the same position for each. The further candidates
-/// are reservations.
+/// The entries that have packages. `candidates[i]` describes `entries[i]`, and any remaining
+/// candidates are the reservations of running pulls.
 #[derive(Default)]
 struct Inventory<'c> {
     entries: Vec<(&'c Catalog, &'c Entry)>,
     candidates: Vec<Candidate>,
 }
 
-/// Evicts until `demand` fits. Returns the reason if it cannot, and keeps that for the page.
+/// Evicts entries until `demand` fits. If it cannot fit, returns the shortage, and stores it for the
+/// home page.
 pub(super) async fn make_room(
     state: &Arc<ServerState>,
     demand: Demand<'_>,
@@ -43,17 +45,21 @@ pub(super) async fn make_room(
     let Some(limit) = capacity.limit else { return Ok(None) };
     let _deciding = capacity.deciding.lock().await;
 
-    // A reservation ends after its catalog is written, so in this order none is overlooked.
+    // Read the reservations first. A reservation ends only after its catalog is written, so every
+    // package is counted in at least one of the two.
     let mut reserved = capacity.reserved.lock().clone();
     let catalogs = read_catalogs(state).await?;
     let mut inventory = Inventory::new(state, &catalogs);
 
     for file in inventory.files() {
-        if matches!(demand, Demand::Package(lost) if *lost == file) {
+        // A package that a catalog already lists is counted, so it needs no further space.
+        if matches!(demand, Demand::Package(package) if *package == file) {
             return Ok(None);
         }
         reserved.remove(&file.path);
     }
+
+    // The remaining reservations take up space, but cannot be evicted.
     for size in reserved.into_values() {
         let protection = Some(Protection::InUse);
         inventory.candidates.push(Candidate { size, used: None, protection });
@@ -74,10 +80,11 @@ pub(super) async fn make_room(
         capacity.reserved.lock().insert(file.path.clone(), file.size);
         *capacity.shortage.lock() = None;
     }
+
     Ok(shortage)
 }
 
-/// Takes a shortage off the page if its package would fit now, and deletes the private copies of
+/// Clears the stored shortage if its package would fit now, and deletes the private copies of
 /// the repositories that any server has evicted.
 pub(super) async fn review(state: &ServerState) -> Result<(), Diagnostic> {
     let Some(limit) = state.capacity.limit else { return Ok(()) };
@@ -93,6 +100,7 @@ pub(super) async fn review(state: &ServerState) -> Result<(), Diagnostic> {
             discard_copy(state, &catalog.id).await;
         }
     }
+
     Ok(())
 }
 
@@ -112,6 +120,7 @@ impl<'c> Inventory<'c> {
                 inventory.candidates.push(Candidate { size, used, protection });
             }
         }
+
         inventory
     }
 
@@ -119,7 +128,8 @@ impl<'c> Inventory<'c> {
         self.entries.iter().flat_map(|(catalog, entry)| entry.files(&catalog.id)).collect()
     }
 
-    /// Other servers have to learn of a use long before its entry could be the oldest.
+    /// Lets stored times of last use lag by at most a tenth of the longest idle time. Other servers
+    /// then see that an entry was used long before they would evict it.
     fn set_activity_delay(&self, state: &ServerState) {
         let evictable = self.candidates.iter().filter(|candidate| candidate.protection.is_none());
         let now = Timestamp::now();
@@ -128,7 +138,8 @@ impl<'c> Inventory<'c> {
         state.activity.set_max_delay(now.duration_since(oldest) / 10);
     }
 
-    /// Decides again whenever a selected entry turns out to be protected.
+    /// Evicts one entry at a time. The selection is repeated after each, since an entry may turn
+    /// out to be protected.
     async fn evict(
         &mut self,
         state: &Arc<ServerState>,
@@ -177,7 +188,7 @@ async fn evict_entry(
     let capacity = &state.capacity;
     let id = entry.id();
 
-    // Nobody has asked about an unused entry for long, so its upstream may have changed unnoticed.
+    // The upstream of a long-unused entry may have withdrawn it without the server noticing.
     let confirmation = Box::pin(confirm_offered(state, catalog, &id));
     let is_offered = tokio::time::timeout(CONFIRMATION_TIMEOUT, confirmation).await == Ok(true);
 
@@ -205,6 +216,7 @@ async fn evict_entry(
         discard_copy(state, &catalog.id).await;
     }
 
+    // An entry that stays must count as protected, or the caller would select it forever.
     Ok(snapshot.catalog.get(&id).map(|latest| protection(latest).unwrap_or(Protection::InUse)))
 }
 

@@ -6,7 +6,9 @@ use std::sync::Arc;
 use futures_util::{Stream, StreamExt as _};
 use parking_lot::Mutex;
 
-use crate::server::capacity::EntryKey;
+use crate::mirror::{CatalogId, EntryId};
+
+pub(super) type EntryKey = (CatalogId, EntryId);
 
 /// How many guards each entry has. Clones share them.
 #[derive(Debug, Clone, Default)]

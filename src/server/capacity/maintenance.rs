@@ -14,7 +14,7 @@ use crate::server::state::ServerState;
 
 const MIN_PAUSE: Duration = Duration::from_secs(1);
 const MAX_PAUSE: Duration = Duration::from_secs(300);
-/// How often all catalogs are checked, for the work of another server that was killed.
+/// How often all catalogs are checked for work that a killed server left unfinished.
 const FULL_CHECK_INTERVAL: Duration = Duration::from_secs(24 * 3600);
 
 /// Runs until `stop` becomes true, and then leaves no eviction half done.
@@ -54,7 +54,7 @@ async fn queue_all(state: &ServerState) -> Result<(), Diagnostic> {
     Ok(())
 }
 
-/// A catalog that fails stays queued, unless it is damaged.
+/// Finishes the queued catalogs. A catalog that fails stays queued, unless it is damaged.
 async fn finish_catalogs(state: &ServerState, stop: &watch::Receiver<bool>) {
     let ids = mem::take(&mut *state.capacity.unfinished.lock());
     for id in ids {
@@ -80,10 +80,11 @@ async fn finish_catalog(state: &ServerState, id: &CatalogId) -> Result<(), Diagn
             mirror.delete_evicted(&mut snapshot, &file).await?;
         }
     }
+
     Ok(())
 }
 
-/// Returns whether `result` is a success.
+/// Logs the error in `result`, if any. Returns `true` on success.
 fn log_failure(result: Result<(), Diagnostic>) -> bool {
     result
         .map_err(|error| tracing::warn!("cannot maintain the mirror: {}", with_causes(&error)))

@@ -2,9 +2,9 @@
 //!
 //! The size is the sum of the packages in all catalogs, so servers that share a mirror agree on it.
 //!
-//! - `pull` wraps every pull, and asks for room once a package is verified.
-//! - `decision` selects what has to go, and `eviction` observes for it and applies it.
-//! - `in_use` knows what is being sent or pulled.
+//! - `pull` wraps every pull, and reserves space once a package is verified.
+//! - `decision` selects the entries to evict. `eviction` collects its input and applies its result.
+//! - `in_use` tracks the entries that are being sent or pulled.
 //! - `maintenance` finishes interrupted work, and applies the limit between pulls.
 
 mod decision;
@@ -28,7 +28,7 @@ pub(super) use pull::Pull;
 
 use crate::diagnostic::{Diagnostic, with_causes};
 use crate::mirror::{Catalog, CatalogId, Entry, EntryId, MirrorPath};
-use crate::server::capacity::in_use::{InUse, UseGuard};
+use crate::server::capacity::in_use::{EntryKey, InUse, UseGuard};
 use crate::server::state::ServerState;
 
 /// How long a measured size is shown, unless this server changes the mirror.
@@ -37,9 +37,7 @@ const REUSE_PERIOD: Duration = Duration::from_secs(10);
 const MEASURE_TIMEOUT: Duration = Duration::from_secs(3);
 const MAX_CONCURRENT_READS: usize = 16;
 
-type EntryKey = (CatalogId, EntryId);
-
-/// What pulls, downloads and evictions have to know about each other.
+/// The state that coordinates pulls, downloads and evictions.
 #[derive(Debug, Default)]
 pub(super) struct Capacity {
     /// In bytes.
@@ -47,12 +45,12 @@ pub(super) struct Capacity {
     in_use: InUse,
     /// The sizes of the packages that running pulls may store.
     reserved: Mutex<HashMap<MirrorPath, u64>>,
-    /// Held from measuring to reserving, so that two pulls do not get the same room.
+    /// Held from measuring to reserving, so that two pulls do not reserve the same space.
     deciding: tokio::sync::Mutex<()>,
     /// Held while files are deleted, so that no pull adopts them.
     deleting: tokio::sync::Mutex<()>,
     shortage: Mutex<Option<Shortage>>,
-    /// The sizes of the packages that found no room, so that a retry fails without a download.
+    /// The sizes of the packages that did not fit, so that a retry fails without a download.
     refused: Mutex<HashMap<EntryKey, u64>>,
     /// The catalogs in which a pull or an eviction has failed.
     unfinished: Mutex<BTreeSet<CatalogId>>,
@@ -91,7 +89,7 @@ impl Capacity {
         }
     }
 
-    /// Has the maintenance finish the index files of an upload, and apply the limit.
+    /// Wakes the maintenance task to finish the index files of an upload, and to apply the limit.
     pub(super) fn record_upload(&self, catalog: CatalogId) {
         self.has_changed.store(true, Ordering::Relaxed);
         self.unfinished.lock().insert(catalog);
@@ -107,7 +105,8 @@ impl Capacity {
 }
 
 impl ServerState {
-    /// The current usage, or the last one if the storage is slow. The measurement continues then.
+    /// Returns the current usage. If the storage is slow, returns the previous usage, and finishes
+    /// measuring in the background.
     pub(super) async fn recent_usage(self: &Arc<Self>) -> Option<Usage> {
         let state = Arc::clone(self);
         let measurement = tokio::spawn(async move {
@@ -119,7 +118,7 @@ impl ServerState {
         self.capacity.last_usage.lock().clone()
     }
 
-    /// Has the last known size if the mirror cannot be read.
+    /// Measures the mirror. Falls back to the last known size if the mirror cannot be read.
     pub(super) async fn usage(&self) -> Usage {
         let capacity = &self.capacity;
         let mut measured = capacity.measured.lock().await;

@@ -10,16 +10,16 @@ use parking_lot::Mutex;
 
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::mirror::{CatalogId, EntryId, Mirror, MirrorPath, PackageFile, Quota};
+use crate::server::capacity::Shortage;
 use crate::server::capacity::eviction::{Demand, make_room};
-use crate::server::capacity::in_use::UseGuard;
-use crate::server::capacity::{EntryKey, Shortage};
-use crate::server::refusal::Refusal;
+use crate::server::capacity::in_use::{EntryKey, UseGuard};
+use crate::server::error::RequestError;
 use crate::server::state::ServerState;
 
 /// Clients choose what is pulled, so the number of remembered sizes needs a limit.
 const MAX_REFUSED: usize = 1000;
 
-/// A running pull of one entry. Its room stays reserved until it is dropped.
+/// A running pull of one entry. Its space stays reserved until it is dropped.
 pub(in crate::server) struct Pull {
     state: Arc<ServerState>,
     key: EntryKey,
@@ -29,12 +29,12 @@ pub(in crate::server) struct Pull {
 }
 
 impl Pull {
-    /// Fails with 507 if the entry has found no room before, and there still is none.
+    /// Starts a pull. Fails with 507 if the entry did not fit earlier, and still does not.
     pub(in crate::server) async fn begin(
         state: &Arc<ServerState>,
         catalog: CatalogId,
         entry: EntryId,
-    ) -> Result<Arc<Self>, Refusal> {
+    ) -> Result<Arc<Self>, RequestError> {
         let capacity = &state.capacity;
         let in_use = capacity.protect(&catalog, &entry);
         let key = (catalog, entry);
@@ -64,11 +64,11 @@ impl Pull {
         self.state.mirror.for_pull(Arc::<Self>::clone(self))
     }
 
-    /// Ends the pull, whose error is `failure`. Fails with 507 if it has found no room.
+    /// Ends the pull, whose error is `failure`. Fails with 507 if its package did not fit.
     pub(in crate::server) async fn finish(
         &self,
         failure: Option<&Diagnostic>,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), RequestError> {
         let ServerState { capacity, mirror, .. } = &*self.state;
         let (catalog, entry) = &self.key;
         capacity.has_changed.store(true, Ordering::Relaxed);
@@ -90,13 +90,15 @@ impl Pull {
         if capacity.limit.is_some() {
             capacity.refused.lock().remove(&self.key);
 
-            // Another server may have taken the same room, or evicted this entry.
+            // Another server may have used the same space, or evicted this entry.
             if has_stored {
                 capacity.needs_maintenance.notify_one();
             }
+
             let mut snapshot = mirror.read(catalog).await?;
             Box::pin(mirror.forget_missing(&mut snapshot, entry)).await?;
         }
+
         Ok(())
     }
 
@@ -137,6 +139,6 @@ impl fmt::Debug for Pull {
     }
 }
 
-fn no_room(shortage: &Shortage) -> Refusal {
-    Refusal::new(StatusCode::INSUFFICIENT_STORAGE, shortage.to_string())
+fn no_room(shortage: &Shortage) -> RequestError {
+    RequestError::new(StatusCode::INSUFFICIENT_STORAGE, shortage.to_string())
 }

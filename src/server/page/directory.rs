@@ -7,14 +7,14 @@ use futures_util::{StreamExt as _, stream};
 use parking_lot::Mutex;
 
 use crate::mirror::CatalogId;
-use crate::server::refusal::Refusal;
+use crate::server::error::RequestError;
 use crate::server::state::ServerState;
 
 /// How many catalogs a page reads at once.
 pub(super) const MAX_CONCURRENT_READS: usize = 16;
 
-/// Remembers the sources of repositories and archives. Their ids are digests of these, so they
-/// never change.
+/// Caches the sources of repositories and archives. A catalog id is the digest of its source, so
+/// cached values never become stale.
 #[derive(Debug, Default)]
 pub(in crate::server) struct Directory {
     sources: Mutex<HashMap<CatalogId, String>>,
@@ -33,14 +33,18 @@ impl Directory {
         &self,
         state: &ServerState,
         query: &str,
-    ) -> Result<Vec<Named>, Refusal> {
+    ) -> Result<Vec<Named>, RequestError> {
         let ids = stream::iter(state.mirror.backend().catalog_ids().await?);
-        let all = ids.map(|id| self.name(state, id)).buffered(MAX_CONCURRENT_READS);
+        let names = ids.map(|id| self.name(state, id)).buffered(MAX_CONCURRENT_READS);
+        let all: Vec<Named> = names.collect().await;
+
         let query = query.to_lowercase();
-        let all: Vec<Named> = all.collect().await;
         let mut found: Vec<_> =
-            all.into_iter().filter_map(|it| Some((rank(&it.name, &query)?, it))).collect();
-        found.sort_by_cached_key(|(rank, it)| (*rank, Kind::new(&it.id), it.name.to_lowercase()));
+            all.into_iter().filter_map(|named| Some((rank(&named.name, &query)?, named))).collect();
+        found.sort_by_cached_key(|(rank, named)| {
+            (*rank, Kind::new(&named.id), named.name.to_lowercase())
+        });
+
         Ok(found.into_iter().map(|(_, named)| named).collect())
     }
 
@@ -58,6 +62,7 @@ impl Directory {
         if let Some(source) = self.sources.lock().get(id) {
             return source.clone();
         }
+
         match state.catalogs.get(id).await {
             Ok(cached) if !cached.catalog.is_empty() => {
                 self.sources.lock().insert(id.clone(), cached.catalog.name());
@@ -68,7 +73,8 @@ impl Directory {
     }
 }
 
-/// How many words of a lower-case `query` are not whole parts of `name`; `None` if it lacks one.
+/// Ranks `name` for a lower-case `query`, lower being better: counts the words that match only part
+/// of a path segment. Returns `None` if a word does not occur in `name`.
 fn rank(name: &str, query: &str) -> Option<usize> {
     let name = name.to_lowercase();
     let rank = |word| usize::from(!name.split('/').any(|part| part == word));
@@ -97,7 +103,7 @@ impl Kind {
         }
     }
 
-    /// Also its value in a query, and its class in the style sheet.
+    /// The label of the kind, which is also its query value and its CSS class.
     pub(super) fn name(self) -> &'static str {
         match self {
             Self::Provider => "provider",

@@ -9,21 +9,24 @@ use maud::{Markup, html};
 
 use crate::mirror::{Catalog, Status};
 use crate::report::pluralize;
+use crate::server::error::RequestError;
 use crate::server::page::directory::{Kind, MAX_CONCURRENT_READS, Named};
+use crate::server::page::query::{parameter, query_link};
 use crate::server::page::widgets::{self, Pagination, Title};
-use crate::server::page::{layout, parameter, query_link, setup, status};
-use crate::server::refusal::Refusal;
+use crate::server::page::{layout, setup, status};
 use crate::server::settings::{BaseUrl, ClientSetup};
 use crate::server::state::ServerState;
 
-/// Takes the parameters `q`, `kind` and `page`.
+/// Renders the home page for the query parameters `q`, `kind` and `page`.
 pub(super) async fn render(
     state: &Arc<ServerState>,
     request: &Parts,
     url: &BaseUrl,
-) -> Result<Response, Refusal> {
-    let (query, kind_name) = (parameter(request, "q"), parameter(request, "kind"));
-    let kind = Kind::ALL.into_iter().find(|it| it.name() == kind_name);
+) -> Result<Response, RequestError> {
+    let query = parameter(request, "q");
+    let kind_name = parameter(request, "kind");
+    let kind = Kind::ALL.into_iter().find(|kind| kind.name() == kind_name);
+
     let mut found = state.directory.search(state, &query).await?;
     let tabs = tabs(&found, &query, kind);
     let overview = if query.is_empty() {
@@ -32,10 +35,11 @@ pub(super) async fn render(
         html! {}
     };
 
-    found.retain(|it| kind.is_none_or(|kind| Kind::new(&it.id) == kind));
+    found.retain(|named| kind.is_none_or(|kind| Kind::new(&named.id) == kind));
     let page = Pagination::new(&found, &parameter(request, "page"));
     let rows: Vec<_> = page.rows.iter().map(|named| row(state, named)).collect();
     let rows: Vec<_> = stream::iter(rows).buffered(MAX_CONCURRENT_READS).collect().await;
+
     let content = html! {
         @if query.is_empty() { (introduction(state, url)) }
         (overview)
@@ -49,6 +53,7 @@ pub(super) async fn render(
             (page.links(&[("q", &query), ("kind", &kind_name)]))
         }
     };
+
     Ok(layout::page(request, if query.is_empty() { "Mirror" } else { &query }, &content))
 }
 
@@ -76,9 +81,13 @@ fn introduction(state: &ServerState, url: &BaseUrl) -> Markup {
 
 fn tabs(found: &[Named], query: &str, selected: Option<Kind>) -> Markup {
     let tab = |kind: Option<Kind>| {
-        let count = found.iter().filter(|it| kind.is_none_or(|kind| Kind::new(&it.id) == kind));
-        let (count, is_selected) = (count.count(), kind == selected);
+        let count = found
+            .iter()
+            .filter(|named| kind.is_none_or(|kind| Kind::new(&named.id) == kind))
+            .count();
+        let is_selected = kind == selected;
         let link = query_link(&[("q", query), ("kind", kind.map_or("", Kind::name))]);
+
         html! {
             @if count > 0 || is_selected {
                 a href=(link) aria-current=[is_selected.then_some("page")] {
@@ -87,6 +96,7 @@ fn tabs(found: &[Named], query: &str, selected: Option<Kind>) -> Markup {
             }
         }
     };
+
     html! {
         nav.tabs aria-label="Kinds" { (tab(None)) @for kind in Kind::ALL { (tab(Some(kind))) } }
     }
@@ -106,7 +116,9 @@ fn nothing_found(state: &ServerState, query: &str) -> Markup {
 }
 
 async fn row(state: &ServerState, Named { id, name }: &Named) -> Markup {
-    let (title, cached) = (Title::new(id, name), state.catalogs.get(id).await);
+    let title = Title::new(id, name);
+    let cached = state.catalogs.get(id).await;
+
     html! {
         li {
             (title.icon())
@@ -127,11 +139,17 @@ fn summary(state: &ServerState, catalog: &Catalog) -> Markup {
     let Some(latest) = widgets::latest(&entries) else {
         return html! {};
     };
-    let (id, count) = (latest.id(), entries.iter().filter(|it| it.status.is_listed()).count());
+
+    let id = latest.id();
+    let count = entries.iter().filter(|entry| entry.status.is_listed()).count();
     let blocked = [Status::Denied { reason: None }, Status::HeldBack { until: None }];
     let blocked = blocked.iter().map(widgets::status_label).map(|label| {
-        (entries.iter().filter(|it| widgets::status_label(&it.status) == label).count(), label)
+        (
+            entries.iter().filter(|entry| widgets::status_label(&entry.status) == label).count(),
+            label,
+        )
     });
+
     html! {
         div.badges {
             @for (count, (label, class)) in blocked.filter(|(count, _)| *count > 0) {

@@ -15,6 +15,7 @@ mod home;
 mod layout;
 mod module;
 mod package;
+mod query;
 mod setup;
 mod signed_out;
 mod status;
@@ -26,26 +27,22 @@ use std::sync::Arc;
 use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE, VARY};
 use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
-use url::form_urlencoded;
 
 pub(super) use directory::Directory;
 pub(super) use module::DocumentationCache;
 pub(super) use signed_out::signed_out;
 
-use crate::server::refusal::Refusal;
-use crate::server::request::{accepts_html, base_url, query_parameter};
+use crate::server::error::RequestError;
+use crate::server::request::{accepts_html, base_url};
 use crate::server::routes::PageRoute;
 use crate::server::settings::ClientSetup;
 use crate::server::state::ServerState;
-
-/// In characters. The rest of a query parameter is ignored.
-const MAX_PARAMETER_LEN: usize = 200;
 
 pub(super) async fn get(
     state: &Arc<ServerState>,
     route: &PageRoute,
     request: &Parts,
-) -> Result<Response, Refusal> {
+) -> Result<Response, RequestError> {
     match route {
         PageRoute::Home => root(state, request).await,
         PageRoute::Setup => setup::get(state, request).await,
@@ -62,7 +59,7 @@ fn asset(content_type: &'static str, text: &'static str) -> Response {
 }
 
 /// The home page for a browser, and the instructions as text for `curl`.
-async fn root(state: &Arc<ServerState>, request: &Parts) -> Result<Response, Refusal> {
+async fn root(state: &Arc<ServerState>, request: &Parts) -> Result<Response, RequestError> {
     let url = base_url(request)?;
     let response = if accepts_html(request) {
         home::render(state, request, &url).await?
@@ -70,20 +67,6 @@ async fn root(state: &Arc<ServerState>, request: &Parts) -> Result<Response, Ref
         let setup = ClientSetup::new(&url, &state.access.current());
         setup.instructions(state.pull_through.is_some()).into_response()
     };
+
     Ok(([(VARY, "accept")], response).into_response())
-}
-
-/// The value of a query parameter; empty if there is none.
-fn parameter(request: &Parts, name: &str) -> String {
-    let value = query_parameter(request, name).unwrap_or_default();
-    value.trim().chars().take(MAX_PARAMETER_LEN).collect()
-}
-
-/// A link to the current page with these parameters. Empty ones are left out.
-fn query_link(parameters: &[(&str, &str)]) -> String {
-    let parameters = parameters.iter().filter(|(_, value)| !value.is_empty());
-    format!(
-        "?{}",
-        form_urlencoded::Serializer::new(String::new()).extend_pairs(parameters).finish()
-    )
 }

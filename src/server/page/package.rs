@@ -12,11 +12,12 @@ use crate::address::Platform;
 use crate::mirror::catalog::{Archive, ModuleRelease, ProviderRelease};
 use crate::mirror::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
 use crate::report::format_bytes;
+use crate::server::error::RequestError;
 use crate::server::page::directory::Kind;
+use crate::server::page::query::{parameter, query_link};
 use crate::server::page::widgets::{self, Pagination, Title};
-use crate::server::page::{layout, module, parameter, query_link, status, usage};
+use crate::server::page::{layout, module, status, usage};
 use crate::server::policy::LivePolicy;
-use crate::server::refusal::Refusal;
 use crate::server::state::ServerState;
 use crate::settings::{Rule, RuleAction, format_utc_minute};
 
@@ -34,16 +35,16 @@ struct PackagePage<'a> {
     tags: Vec<(&'a str, String)>,
 }
 
-/// Takes the parameters `version`, `submodule` and `page`.
+/// Renders a package's page for the query parameters `version`, `submodule` and `page`.
 pub(super) async fn get(
     state: &Arc<ServerState>,
     id: &CatalogId,
     request: &Parts,
-) -> Result<Response, Refusal> {
+) -> Result<Response, RequestError> {
     let catalog = match state.catalogs.get(id).await {
         Ok(cached) => with_blocked_versions(&cached.catalog, &state.policy),
-        Err(refusal) if refusal.is_unknown_path() => return Ok(not_found(request)),
-        Err(refusal) => return Err(refusal),
+        Err(error) if error.is_unknown_path() => return Ok(not_found(request)),
+        Err(error) => return Err(error),
     };
 
     let entries = widgets::newest_first(&catalog);
@@ -73,6 +74,7 @@ fn with_blocked_versions(catalog: &Catalog, policy: &LivePolicy) -> Catalog {
         };
         all.insert(Entry { status, ..Entry::new(contents) });
     }
+
     all
 }
 
@@ -83,6 +85,7 @@ pub(super) fn not_found(request: &Parts) -> Response {
             p { a href=(layout::root_link(request)) { "Browse all providers and modules" } }
         }
     };
+
     (StatusCode::NOT_FOUND, layout::page(request, "Not found", &content)).into_response()
 }
 
@@ -96,14 +99,24 @@ impl<'a> PackagePage<'a> {
     ) -> Option<Self> {
         let requested = parameter(request, "version");
         let is_requested = |version: &str| requested.is_empty() || version == requested;
+
         let mut candidates = entries.to_vec();
-        candidates.retain(|it| it.id().version().is_none_or(|version| is_requested(&version)));
+        candidates
+            .retain(|entry| entry.id().version().is_none_or(|version| is_requested(&version)));
         let entry = widgets::latest(&candidates)?;
-        let tags =
-            if let Contents::Repository(it) = &entry.contents { usage::tags(it) } else { vec![] };
-        let tag = tags.iter().find(|(tag, _)| is_requested(tag)).map(|it| it.0.to_owned());
+
+        let tags = if let Contents::Repository(repository) = &entry.contents {
+            usage::tags(repository)
+        } else {
+            vec![]
+        };
+        let tag = tags.iter().find(|(tag, _)| is_requested(tag)).map(|&(tag, _)| tag.to_owned());
         let version = entry.id().version().or(tag);
-        (requested.is_empty() || version.is_some()).then_some(Self {
+        if !requested.is_empty() && version.is_none() {
+            return None;
+        }
+
+        Some(Self {
             request,
             policy,
             catalog,
@@ -118,6 +131,7 @@ impl<'a> PackagePage<'a> {
     fn render(&self, notices: &Markup, documentation: &Markup) -> Markup {
         let name = self.catalog.name();
         let title = Title::new(&self.catalog.id, &name);
+
         html! {
             section.band { (self.heading(&title)) }
             div.wrap.columns {
@@ -137,6 +151,7 @@ impl<'a> PackagePage<'a> {
     fn heading(&self, title: &Title<'_>) -> Markup {
         let kind = Kind::new(&self.catalog.id);
         let list = layout::root_link(self.request) + &query_link(&[("kind", kind.name())]);
+
         html! {
             div.wrap.heading {
                 (title.icon())
@@ -161,7 +176,9 @@ impl<'a> PackagePage<'a> {
     }
 
     fn usage(&self) -> Markup {
-        let (status, version) = (&self.entry.status, self.version.as_deref());
+        let status = &self.entry.status;
+        let version = self.version.as_deref();
+
         html! {
             @if status.is_listed() {
                 section {
@@ -191,6 +208,7 @@ impl<'a> PackagePage<'a> {
         let Contents::Provider(release) = &self.entry.contents else {
             return html! {};
         };
+
         let rows = release.packages.iter().map(|(platform, package)| {
             html! {
                 tr {
@@ -201,6 +219,7 @@ impl<'a> PackagePage<'a> {
             }
         });
         let head = html! { th { "Platform" } th.digest { "SHA-256" } th.number { "Size" } };
+
         html! {
             @if !release.packages.is_empty() {
                 section { h2 { "Packages" } (table(&head, rows)) }
@@ -217,6 +236,7 @@ impl<'a> PackagePage<'a> {
             th { "Released" } th.number.wide { "Size" }
         };
         let rows = page.rows.iter().map(|entry| self.version_row(entry, page.number));
+
         self.list("Versions", self.entries.len(), &table(&head, rows), &page)
     }
 
@@ -232,6 +252,7 @@ impl<'a> PackagePage<'a> {
             Status::HeldBack { until: None } => Some("too new".to_owned()),
             Status::Listed | Status::Pruned { .. } => None,
         };
+
         let cells = html! {
             td {
                 (widgets::status_badge(&entry.status))
@@ -248,6 +269,7 @@ impl<'a> PackagePage<'a> {
             }
             td.number.wide { (size.as_deref().unwrap_or("–")) }
         };
+
         self.row(&id.version().unwrap_or_default(), page, &cells)
     }
 
@@ -257,6 +279,7 @@ impl<'a> PackagePage<'a> {
         let rows = page.rows.iter().map(|(tag, object)| {
             self.row(tag, page.number, &html! { td.digest { code { (object) } } })
         });
+
         self.list("Tags", self.tags.len(), &table(&head, rows), &page)
     }
 
@@ -265,6 +288,7 @@ impl<'a> PackagePage<'a> {
         let page = if page > 1 { page.to_string() } else { String::new() };
         let link = query_link(&[("version", version), ("page", &page)]);
         let is_selected = self.version.as_deref() == Some(version);
+
         html! {
             tr aria-current=[is_selected.then_some("true")] {
                 th scope="row" { a href=(link) { (version) } }
@@ -287,6 +311,7 @@ impl<'a> PackagePage<'a> {
 
     fn details(&self, host: &str) -> Markup {
         let released = self.policy.released(self.catalog, &self.entry.id());
+
         html! {
             section {
                 h2 { "Details" }
@@ -313,6 +338,7 @@ impl<'a> PackagePage<'a> {
         };
         let current = self.policy.current();
         let rules: Vec<_> = current.releases.blocks().filter(applies).collect();
+
         html! {
             @if !rules.is_empty() {
                 section {
@@ -323,7 +349,7 @@ impl<'a> PackagePage<'a> {
                                 RuleAction::Allow => span.badge.good { "allow" },
                                 RuleAction::Deny => span.badge.bad { "deny" },
                             }
-                            @let versions = rule.label.split_once('@').map(|it| it.1);
+                            @let versions = rule.label.split_once('@').map(|(_, rest)| rest);
                             " " code { (versions.unwrap_or("all versions")) }
                             @if let Some(reason) = &rule.reason { p.reason { (reason) } }
                         }
@@ -338,11 +364,12 @@ impl<'a> PackagePage<'a> {
 fn facts(catalog: &Catalog, entry: &Entry) -> Vec<(&'static str, Option<String>)> {
     match &entry.contents {
         Contents::Provider(release) => {
-            let key = release.checksums.as_ref().and_then(|it| catalog.keys.get(&it.key?));
+            let key =
+                release.checksums.as_ref().and_then(|checksums| catalog.keys.get(&checksums.key?));
             vec![
-                ("Signed by key", key.map(|it| it.key_id.clone())),
-                ("Fingerprint", key.map(|it| in_groups(&it.fingerprint))),
-                ("Protocols", Some(release.protocols.join(", ")).filter(|it| !it.is_empty())),
+                ("Signed by key", key.map(|key| key.key_id.clone())),
+                ("Fingerprint", key.map(|key| in_groups(&key.fingerprint))),
+                ("Protocols", Some(release.protocols.join(", ")).filter(|list| !list.is_empty())),
             ]
         }
         Contents::Module(ModuleRelease { package: Some(package), .. })
@@ -353,7 +380,7 @@ fn facts(catalog: &Catalog, entry: &Entry) -> Vec<(&'static str, Option<String>)
         ],
         Contents::Module(_) => Vec::new(),
         Contents::Repository(repository) => {
-            let branch = repository.head.as_ref().and_then(|it| it.strip_prefix("refs/heads/"));
+            let branch = repository.head.as_ref().and_then(|head| head.strip_prefix("refs/heads/"));
             vec![("Default branch", branch.map(str::to_owned))]
         }
     }

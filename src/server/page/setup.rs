@@ -6,16 +6,20 @@ use axum::http::request::Parts;
 use axum::response::Response;
 use maud::{Markup, html};
 
+use crate::server::error::RequestError;
+use crate::server::page::layout;
+use crate::server::page::query::parameter;
 use crate::server::page::widgets::{code_block, prose};
-use crate::server::page::{layout, parameter};
-use crate::server::refusal::Refusal;
 use crate::server::request::base_url;
 use crate::server::settings::{CLI_CONFIG_PATH, ClientSettings, ClientSetup, SetupStep};
 use crate::server::state::ServerState;
 
-/// Shows no token; the downloads of the same files have the client's. The files depend on all
-/// catalogs, so they appear only with `show=files`.
-pub(super) async fn get(state: &Arc<ServerState>, request: &Parts) -> Result<Response, Refusal> {
+/// Renders the setup page. It shows no token, although the downloaded files contain the client's.
+/// Rendering the files reads all catalogs, so they appear only with `show=files`.
+pub(super) async fn get(
+    state: &Arc<ServerState>,
+    request: &Parts,
+) -> Result<Response, RequestError> {
     let url = base_url(request)?;
     let setup = ClientSetup::new(&url, &state.access.current());
 
@@ -67,6 +71,7 @@ pub(super) async fn get(state: &Arc<ServerState>, request: &Parts) -> Result<Res
             }
         }
     };
+
     Ok(layout::page(request, "Set up a client", &content))
 }
 

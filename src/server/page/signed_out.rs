@@ -8,7 +8,7 @@ use maud::html;
 use crate::server::page::layout;
 use crate::server::page::widgets::prose;
 
-/// `reason` is a message in the usual form, and `link` begins a new login.
+/// Renders the page. `reason` is in lower case without a final period, and `link` starts a new login.
 pub(in crate::server) fn signed_out(
     request: &Parts,
     status: StatusCode,
@@ -27,5 +27,6 @@ pub(in crate::server) fn signed_out(
             p { a href=(link) { "Sign in again" } }
         }
     };
+
     (status, layout::page(request, "Not signed in", &content)).into_response()
 }

@@ -21,7 +21,7 @@ use crate::settings::format_utc_minute;
 /// How many problems show before the rest is collapsed.
 const MAX_OPEN_PROBLEMS: usize = 3;
 
-/// The part of the home page. `stored` are the catalogs that have a page to link to.
+/// Renders the status section of the home page. `stored` lists the catalogs that can be linked to.
 pub(super) async fn overview(state: &Arc<ServerState>, stored: &[Named]) -> Markup {
     let usage = state.recent_usage().await;
 
@@ -47,7 +47,7 @@ pub(super) async fn overview(state: &Arc<ServerState>, stored: &[Named]) -> Mark
     }
 }
 
-/// The part of a package's page; empty if all is well.
+/// Renders the problems of one package for its page. Empty if there are none.
 pub(super) fn for_package(state: &ServerState, catalog: &Catalog) -> Markup {
     let is_down = state.pull_through.as_ref().is_some_and(|pull| pull.is_upstream_down(catalog));
     let notices = state.attention.for_catalog(catalog);

@@ -1,4 +1,4 @@
-//! The block that makes a configuration use an entry.
+//! The HCL snippet that users copy into their configuration to use a package.
 
 use crate::address::escape_component;
 use crate::mirror::catalog::{KEPT_TAG_PREFIX, Repository};
@@ -7,7 +7,9 @@ use crate::version::ModuleVersion;
 
 /// HCL for `entry`. `tag` selects a tag of a repository.
 pub(super) fn block(catalog: &Catalog, entry: &Entry, tag: Option<&str>) -> String {
-    let (name, version) = (catalog.name(), entry.id().version().unwrap_or_default());
+    let name = catalog.name();
+    let version = entry.id().version().unwrap_or_default();
+
     match (&catalog.id, &entry.contents) {
         (CatalogId::Provider(addr), _) => format!(
             r#"terraform {{
@@ -23,7 +25,7 @@ pub(super) fn block(catalog: &Catalog, entry: &Entry, tag: Option<&str>) -> Stri
         (CatalogId::Module(addr), _) => registry_block(addr.name(), &name, &version),
         (_, Contents::Repository(repository)) => {
             let url = repository.urls.first().cloned().unwrap_or_else(|| format!("https://{name}"));
-            let query = tag.map(|it| format!("?ref={}", escape_component(it.as_bytes())));
+            let query = tag.map(|tag| format!("?ref={}", escape_component(tag.as_bytes())));
             source_block(&name, &format!("git::{url}{}", query.unwrap_or_default()))
         }
         (_, Contents::Provider(_) | Contents::Module(_) | Contents::Archive(_)) => {
@@ -42,11 +44,12 @@ pub(super) fn submodule_block(catalog: &Catalog, version: &str, path: &str) -> S
 pub(super) fn tags(repository: &Repository) -> Vec<(&str, String)> {
     let refs = repository.refs.iter().filter(|(name, _)| !name.starts_with(KEPT_TAG_PREFIX));
     let mut tags: Vec<_> = refs
-        .filter_map(|(it, id)| Some((it.strip_prefix("refs/tags/")?, id.to_string())))
+        .filter_map(|(name, id)| Some((name.strip_prefix("refs/tags/")?, id.to_string())))
         .collect();
+
     tags.sort_by_cached_key(|(name, _)| {
         let version = name.trim_start_matches('v').parse::<ModuleVersion>().ok();
-        std::cmp::Reverse(version.map(|it| (!it.is_prerelease(), it)))
+        std::cmp::Reverse(version.map(|version| (!version.is_prerelease(), version)))
     });
     tags
 }
@@ -57,12 +60,12 @@ fn registry_block(name: &str, source: &str, version: &str) -> String {
 }
 
 fn source_block(name: &str, source: &str) -> String {
-    let file = name.split('?').next().and_then(|it| it.rsplit('/').next()).unwrap_or_default();
+    let file = name.split('?').next().and_then(|path| path.rsplit('/').next()).unwrap_or_default();
     let stem = file.split('.').next().unwrap_or_default();
     format!("module \"{}\" {{\n  source = {}\n}}", label(stem), quote(source))
 }
 
-/// `name` if it is a plain identifier.
+/// A block label: `name` if it is a plain identifier, and `this` otherwise.
 fn label(name: &str) -> &str {
     let is_plain = name.starts_with(|c: char| c.is_ascii_alphabetic())
         && name.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c));
@@ -84,6 +87,7 @@ mod tests {
         let expected = r#"module "this" {
   source = "https://a.test/\"\n}$${file(1)}%%{if}"
 }"#;
+
         assert_eq!(source_block(source, source), expected);
     }
 }

@@ -6,7 +6,7 @@ use maud::{Markup, html};
 use crate::mirror::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
 use crate::report::{format_bytes, pluralize};
 use crate::server::page::directory::Kind;
-use crate::server::page::query_link;
+use crate::server::page::query::query_link;
 use crate::settings::format_utc_minute;
 use crate::signature::Verdict;
 
@@ -27,8 +27,10 @@ impl<'a> Title<'a> {
     pub(super) fn new(id: &CatalogId, text: &'a str) -> Self {
         let kind = Kind::new(id);
         let text = text.split_once("://").map_or(text, |(_, rest)| rest);
-        let (host, path) = text.split_once('/').filter(|it| !it.1.is_empty()).unwrap_or(("", text));
+        let (host, path) =
+            text.split_once('/').filter(|(_, path)| !path.is_empty()).unwrap_or(("", text));
         let (owner, name) = path.split_at(path.find('/').map_or(0, |slash| slash + 1));
+
         Self { kind, host, owner, name }
     }
 
@@ -38,7 +40,7 @@ impl<'a> Title<'a> {
 
     /// The first letters of the name, in the colour of its kind.
     pub(super) fn icon(&self) -> Markup {
-        let letters: String = self.name.chars().filter(|it| it.is_alphanumeric()).take(2).collect();
+        let letters: String = self.name.chars().filter(|c| c.is_alphanumeric()).take(2).collect();
         html! { span.icon.(self.kind.name()) aria-hidden="true" { (letters) } }
     }
 }
@@ -52,6 +54,7 @@ pub(super) fn newest_first(catalog: &Catalog) -> Vec<&Entry> {
             _ => std::cmp::Ordering::Equal,
         });
     }
+
     entries
 }
 
@@ -62,7 +65,8 @@ pub(super) fn latest<'e>(entries: &[&'e Entry]) -> Option<&'e Entry> {
         EntryId::Module(version) => version.is_prerelease(),
         EntryId::Source => false,
     };
-    entries.iter().copied().min_by_key(|it| (!it.status.is_listed(), is_prerelease(it)))
+
+    entries.iter().copied().min_by_key(|entry| (!entry.status.is_listed(), is_prerelease(entry)))
 }
 
 /// The size of all packages of an entry; `None` if it has none.
@@ -91,8 +95,9 @@ pub(super) fn verdict_badge(entry: &Entry) -> Markup {
     let Contents::Provider(release) = &entry.contents else {
         return html! {};
     };
+
     html! {
-        @match release.packages.values().next().map(|it| &it.verdict) {
+        @match release.packages.values().next().map(|package| &package.verdict) {
             Some(Verdict::Signed { expired: false, .. }) => span.badge.good.check { "signed" },
             Some(Verdict::Signed { .. }) => span.badge.warn { "signed, key expired" },
             Some(Verdict::Checksum | Verdict::Unauthenticated) => span.badge.warn { "not signed" },
@@ -110,6 +115,7 @@ pub(super) fn age(time: Timestamp) -> Markup {
         days @ 60..730 => pluralize(days / 30, "month") + " ago",
         days => pluralize(days / 365, "year") + " ago",
     };
+
     html! { time datetime=(time) title=(format_utc_minute(time)) { (text) } }
 }
 
@@ -122,7 +128,7 @@ pub(super) fn prose(text: &str) -> Markup {
     }
 }
 
-/// Text to copy. The script shows the button.
+/// A code block with a copy button, which stays hidden until `copy.js` runs.
 pub(super) fn code_block(label: &str, text: &str) -> Markup {
     html! {
         figure.code {
@@ -144,7 +150,7 @@ pub(super) fn code_block(label: &str, text: &str) -> Markup {
 #[derive(Debug)]
 pub(super) struct Pagination<'a, T> {
     pub(super) rows: &'a [T],
-    /// From 1.
+    /// The page number, starting at 1.
     pub(super) number: usize,
     count: usize,
 }
@@ -162,6 +168,7 @@ impl<'a, T> Pagination<'a, T> {
         let link = |number: usize| {
             query_link(&[parameters, &[("page", number.to_string().as_str())]].concat()) + "#list"
         };
+
         html! {
             @if self.count > 1 {
                 nav.pages aria-label="Pages" {

@@ -14,10 +14,10 @@ use tokio::time::{Instant, timeout_at};
 use crate::diagnostic::{Diagnostic, with_causes};
 use crate::mirror::policy::age_limit;
 use crate::mirror::{Catalog, CatalogId, EntryId, Status};
+use crate::server::error::RequestError;
 use crate::server::policy::LivePolicy;
-use crate::server::refusal::Refusal;
 
-/// About 20 MiB.
+/// How many dates are cached. They take about 20 MiB.
 const MAX_DATES: usize = 50_000;
 /// How many series are searched at once.
 const MAX_CONCURRENT_SERIES: usize = 8;
@@ -34,9 +34,9 @@ struct Series {
 }
 
 impl LivePolicy {
-    /// Finds the dates that decide which of the upstream `versions` are held back. Those that are
-    /// unknown at `deadline` are left for the next call.
-    pub(in crate::server) async fn learn_dates<F>(
+    /// Requests the dates that decide which of the upstream `versions` are held back. Dates that
+    /// are still unknown at `deadline` are left for the next call.
+    pub(in crate::server) async fn fetch_release_dates<F>(
         &self,
         catalog: &Catalog,
         versions: impl IntoIterator<Item = EntryId>,
@@ -50,6 +50,7 @@ impl LivePolicy {
             versions.into_iter().filter(|id| age_limit(&catalog.id, id, &rules.releases).is_some());
         let searches: Vec<_> =
             into_series(limited).map(|series| self.search(catalog, series, &date)).collect();
+
         let all = stream::iter(searches).buffer_unordered(MAX_CONCURRENT_SERIES).count();
         if timeout_at(deadline, all).await.is_err() {
             tracing::info!("some release dates of `{}` are not known yet", catalog.name());
@@ -68,11 +69,12 @@ impl LivePolicy {
         catalog: &Catalog,
         id: &EntryId,
         date: impl Future<Output = Result<Option<Timestamp>, Diagnostic>>,
-    ) -> Result<Result<(), Refusal>, Diagnostic> {
+    ) -> Result<Result<(), RequestError>, Diagnostic> {
         if self.needs_date(catalog, id) {
-            self.remember(catalog, id, date.await?);
+            self.cache_date(catalog, id, date.await?);
         }
-        Ok(Refusal::blocked(catalog, id, &self.status(catalog, id, None)))
+
+        Ok(RequestError::blocked(catalog, id, &self.status(catalog, id, None)))
     }
 
     /// Goes through a series until a version is old enough, or the origin fails.
@@ -80,7 +82,9 @@ impl LivePolicy {
     where
         F: Future<Output = Result<Option<Timestamp>, Diagnostic>>,
     {
-        let (mut rest, mut batch_len) = (&series[..], 1);
+        let mut rest = &series[..];
+        let mut batch_len = 1;
+
         while !rest.is_empty() {
             let (batch, later) = rest.split_at(batch_len.min(rest.len()));
             let checks: Vec<_> =
@@ -88,7 +92,9 @@ impl LivePolicy {
             if join_all(checks).await.contains(&true) {
                 return;
             }
-            (rest, batch_len) = (later, MAX_BATCH_LEN.min(batch_len * 2));
+
+            rest = later;
+            batch_len = MAX_BATCH_LEN.min(batch_len * 2);
         }
     }
 
@@ -125,37 +131,45 @@ impl LivePolicy {
         self.0.dates.read().get(&(catalog.clone(), id.clone())).copied()
     }
 
-    fn remember(&self, catalog: &Catalog, id: &EntryId, date: Option<Timestamp>) {
+    fn cache_date(&self, catalog: &Catalog, id: &EntryId, date: Option<Timestamp>) {
         let mut dates = self.0.dates.write();
         if dates.len() >= MAX_DATES {
             dates.clear();
         }
         dates.insert((catalog.id.clone(), id.clone()), date);
         drop(dates);
-        if catalog.get(id).is_some_and(|it| it.status != self.status(catalog, id, None)) {
+
+        if catalog.get(id).is_some_and(|entry| entry.status != self.status(catalog, id, None)) {
             self.expire_views();
         }
     }
 }
 
-/// The highest series first, and in each the highest version first.
+/// Groups `versions` by series. The series, and the versions in each, are in descending order.
 fn into_series(versions: impl Iterator<Item = EntryId>) -> impl Iterator<Item = Vec<EntryId>> {
     let mut all: BTreeMap<Series, Vec<([u64; 3], EntryId)>> = BTreeMap::new();
     for id in versions {
         let (numbers, is_prerelease) = match &id {
-            EntryId::Provider(it) => ([it.major(), it.minor(), it.patch()], it.is_prerelease()),
-            EntryId::Module(it) => ([0, 1, 2].map(|part| it.numbers()[part]), it.is_prerelease()),
+            EntryId::Provider(version) => {
+                ([version.major(), version.minor(), version.patch()], version.is_prerelease())
+            }
+            EntryId::Module(version) => {
+                ([0, 1, 2].map(|part| version.numbers()[part]), version.is_prerelease())
+            }
             EntryId::Source => continue,
         };
+
         let [major, minor, patch] = numbers;
         let minor = (patch > 0).then_some(minor);
         let series = Series { is_release: !is_prerelease, major, minor };
         all.entry(series).or_default().push((numbers, id));
     }
+
     let mut all: Vec<_> = all.into_values().collect();
     for series in &mut all {
         series.sort_by(|a, b| b.cmp(a));
     }
     all.sort_by(|a, b| b.first().cmp(&a.first()));
+
     all.into_iter().map(|series| series.into_iter().map(|(_, id)| id).collect())
 }

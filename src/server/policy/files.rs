@@ -1,27 +1,28 @@
-//! The files that have a server's rules.
+//! The files from which a server reads its rules.
 
 use std::path::PathBuf;
 use std::time::Duration;
 
 use crate::diagnostic::Diagnostic;
 use crate::mirror::trust::TrustPolicy;
-use crate::server::policy::Rules;
+use crate::server::policy::rules::Rules;
 use crate::settings::{LoadedProjectFile, ProjectSettings};
 use crate::signature::{KnownSignersFile, SignerFiles};
 
 /// Where the rules come from.
 #[derive(Debug)]
 pub(crate) struct PolicyFiles {
-    /// The outermost first.
+    /// The nested project files, from the outermost to the innermost.
     pub(crate) project_files: Vec<PathBuf>,
-    /// Otherwise the project file may appear later.
+    /// Whether a project file existed at startup. If not, missing files are skipped, and are read
+    /// once they are created.
     pub(crate) has_project_file: bool,
     /// The user's home directory.
     pub(crate) home: Option<PathBuf>,
-    /// Replaces that of the project file.
+    /// Overrides `min_age` in the project file.
     pub(crate) min_age: Option<Duration>,
     pub(crate) signers: SignerFiles,
-    /// Its lists of keys are replaced by those in `signers`.
+    /// The trust settings. Each read replaces their key lists with the contents of `signers`.
     pub(crate) trust: TrustPolicy,
 }
 
@@ -31,7 +32,7 @@ impl PolicyFiles {
         lists.map(|list| list.path().to_owned()).chain(self.project_files.clone()).collect()
     }
 
-    /// Blocks.
+    /// Reads all files, with blocking I/O.
     pub(super) fn read(&self) -> Result<Rules, Diagnostic> {
         let mut project = ProjectSettings::default();
         for path in &self.project_files {
@@ -44,7 +45,12 @@ impl PolicyFiles {
         let SignerFiles { remembered, named } = &self.signers;
         let remembered = remembered.as_ref().map(KnownSignersFile::read).transpose()?;
         let named = named.as_ref().map(KnownSignersFile::read_existing).transpose()?;
-        let (remembered, named) = (remembered.unwrap_or_default(), named.unwrap_or_default());
-        Ok(Rules { releases, trust: TrustPolicy { remembered, named, ..self.trust } })
+        let trust = TrustPolicy {
+            remembered: remembered.unwrap_or_default(),
+            named: named.unwrap_or_default(),
+            ..self.trust
+        };
+
+        Ok(Rules { releases, trust })
     }
 }

@@ -8,20 +8,20 @@ use std::time::{Duration, Instant};
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 
+use crate::server::error::RequestError;
 use crate::server::pull_through::tasks::{SharedTasks, Wait};
-use crate::server::refusal::Refusal;
 
 const MAX_ENTRIES: usize = 1000;
 const MAX_REQUESTS: usize = 64;
 
 type Entries<K, V> = HashMap<K, Cached<V>>;
-type Fetch<V> = BoxFuture<'static, Result<V, Refusal>>;
+type Fetch<V> = BoxFuture<'static, Result<V, RequestError>>;
 
-/// Keeps responses, which are fresh for a time to live. Unknown names are not kept.
+/// Caches responses, which stay fresh for a time to live. "Not found" is never cached.
 #[derive(Debug)]
 pub(super) struct ResponseCache<K, V> {
     entries: Arc<Mutex<Entries<K, V>>>,
-    requests: SharedTasks<K, Result<Arc<V>, Refusal>>,
+    requests: SharedTasks<K, Result<Arc<V>, RequestError>>,
     ttl: Duration,
 }
 
@@ -40,14 +40,15 @@ where
         Self { entries: Arc::default(), requests: SharedTasks::new(MAX_REQUESTS), ttl }
     }
 
-    /// The fresh response for `key`, or else that of `fetch`, or else the last one.
-    pub(super) async fn get(&self, key: K, fetch: Fetch<V>) -> Result<Arc<V>, Refusal> {
+    /// Returns the cached response for `key` if it is fresh, and runs `fetch` otherwise. If that
+    /// fails, falls back to the stale response.
+    pub(super) async fn get(&self, key: K, fetch: Fetch<V>) -> Result<Arc<V>, RequestError> {
         if let Some(value) = self.fresh(&key) {
             return Ok(value);
         }
 
         let response = self.refresh(key.clone(), Wait::Full, fetch).await;
-        response.or_else(|refusal| self.last(&key).ok_or(refusal))
+        response.or_else(|error| self.last(&key).ok_or(error))
     }
 
     pub(super) fn fresh(&self, key: &K) -> Option<Arc<V>> {
@@ -69,20 +70,20 @@ where
         self.entries.lock().remove(key);
     }
 
-    /// Runs `fetch` in a shared task, which keeps its response even if the wait has ended.
+    /// Runs `fetch` in a shared task, which caches its response even if the caller stops waiting.
     pub(super) async fn refresh(
         &self,
         key: K,
         wait: Wait,
         fetch: Fetch<V>,
-    ) -> Result<Arc<V>, Refusal> {
+    ) -> Result<Arc<V>, RequestError> {
         let entries = Arc::clone(&self.entries);
         let task_key = key.clone();
         let work = async move {
             let response = fetch.await.map(Arc::new);
             match &response {
                 Ok(value) => insert(&mut entries.lock(), key, Arc::clone(value)),
-                Err(refusal) if refusal.is_unknown_path() => drop(entries.lock().remove(&key)),
+                Err(error) if error.is_unknown_path() => drop(entries.lock().remove(&key)),
                 Err(_) => {}
             }
             response
@@ -92,7 +93,7 @@ where
     }
 }
 
-/// Makes room by removing the oldest entry.
+/// Inserts a response. If the cache is full, removes the oldest entry first.
 fn insert<K: Eq + Hash + Clone, V>(entries: &mut Entries<K, V>, key: K, value: Arc<V>) {
     if entries.len() >= MAX_ENTRIES && !entries.contains_key(&key) {
         let oldest = entries.iter().min_by_key(|(_, cached)| cached.received);
@@ -115,7 +116,7 @@ mod tests {
     #[tokio::test]
     async fn size_is_limited_and_unknown_names_are_not_kept() {
         let cache = ResponseCache::<usize, usize>::new(Duration::from_secs(3600));
-        assert!(cache.get(0, Box::pin(async { Err(Refusal::not_found()) })).await.is_err());
+        assert!(cache.get(0, Box::pin(async { Err(RequestError::not_found()) })).await.is_err());
         assert!(cache.entries.lock().is_empty());
 
         for key in 0..MAX_ENTRIES + 10 {

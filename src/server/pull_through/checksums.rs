@@ -12,9 +12,9 @@ use crate::mirror::Catalog;
 use crate::mirror::catalog::Checksums;
 use crate::mirror::providers::find_package;
 use crate::registry::PackageResponse;
+use crate::server::error::RequestError;
 use crate::server::providers::package_response;
 use crate::server::pull_through::cache::ResponseCache;
-use crate::server::refusal::Refusal;
 use crate::server::urls::Urls;
 
 /// The checksums that recent responses have named.
@@ -23,17 +23,17 @@ pub(in crate::server) struct IssuedChecksums(ResponseCache<(PackageId, Sha256Dig
 
 impl IssuedChecksums {
     pub(super) fn new() -> Self {
-        // What has a digest in its key never becomes stale.
+        // Keys contain the digest of their value, so entries never become stale.
         Self(ResponseCache::new(Duration::MAX))
     }
 
-    /// The registry's response about a package of `catalog`, whose checksums stay available.
+    /// Builds the registry response for a package, and caches the checksums that its URLs refer to.
     pub(in crate::server) fn issue(
         &self,
         catalog: &Catalog,
         id: &PackageId,
         urls: &Urls<'_>,
-    ) -> Result<PackageResponse, Refusal> {
+    ) -> Result<PackageResponse, RequestError> {
         let Some(checksums) = find_checksums(catalog, id) else {
             return package_response(catalog, id, urls);
         };

@@ -15,12 +15,12 @@ use crate::mirror::catalog::{KEPT_TAG_PREFIX, Repository};
 use crate::mirror::git::{refresh_repository, stored_repository};
 use crate::mirror::{Catalog, CatalogId, EntryId, Status};
 use crate::server::capacity::Pull;
+use crate::server::error::RequestError;
 use crate::server::git::parse_repository;
 use crate::server::pull_through::health::RequestKind;
 use crate::server::pull_through::monitor::Monitor;
 use crate::server::pull_through::tasks::{SharedTasks, Wait, wait_for};
-use crate::server::pull_through::{PullThrough, upstream_refusal, upstream_timeout};
-use crate::server::refusal::Refusal;
+use crate::server::pull_through::{PullThrough, upstream_error, upstream_timeout};
 use crate::server::state::ServerState;
 
 const MAX_FETCHES: usize = 8;
@@ -37,7 +37,7 @@ pub(super) struct GitUpstream {
 enum FetchState {
     /// The origin has listed its refs.
     Responding,
-    Ended(Result<(), Refusal>),
+    Ended(Result<(), RequestError>),
 }
 
 type Fetch = watch::Receiver<Option<FetchState>>;
@@ -54,22 +54,25 @@ pub(in crate::server) async fn prepare(
     state: &Arc<ServerState>,
     address: &str,
     body: Option<&[u8]>,
-) -> Result<bool, Refusal> {
+) -> Result<bool, RequestError> {
     let Some(body) = body else { return update_refs(state, address).await };
     if state.pull_through.is_none() {
         return Ok(false);
     }
+
     let catalog = state.catalog_or_empty(&parse_repository(address)?).await?;
-    if let Some(reference) = stored_repository(&catalog).and_then(|it| unknown_reference(body, it))
+    if let Some(reference) =
+        stored_repository(&catalog).and_then(|stored| unknown_reference(body, stored))
     {
         // Git itself tells the client what is missing.
         let _logged = update(state, address, Some(reference)).await;
     }
+
     Ok(false)
 }
 
 /// Like [`update`], for all refs that the origin has now.
-async fn update_refs(state: &Arc<ServerState>, address: &str) -> Result<bool, Refusal> {
+async fn update_refs(state: &Arc<ServerState>, address: &str) -> Result<bool, RequestError> {
     let Some(upstream) = &state.pull_through else { return Ok(false) };
 
     // A fetch that is already running may have listed the refs before the client's push.
@@ -83,21 +86,24 @@ async fn update_refs(state: &Arc<ServerState>, address: &str) -> Result<bool, Re
 }
 
 /// Fetches the repository `HOST/PATH`. Returns whether it was a miss, which means that the mirror
-/// lacked it or `reference`. Only a miss fails with the origin.
+/// lacked the repository or `reference`. A failure of the origin is an error only on a miss.
 pub(super) async fn update(
     state: &Arc<ServerState>,
     address: &str,
     reference: Option<&str>,
-) -> Result<bool, Refusal> {
+) -> Result<bool, RequestError> {
     let id = parse_repository(address)?;
     let Some(upstream) = &state.pull_through else { return Ok(false) };
     let Some(source) = upstream_source(upstream, address, reference) else { return Ok(false) };
+
     let catalog = state.catalog_or_empty(&id).await?;
-    let status = catalog.get(&EntryId::Source).map(|it| &it.status);
-    status.map_or(Ok(()), |status| Refusal::blocked(&catalog, &EntryId::Source, status))?;
+    let status = catalog.get(&EntryId::Source).map(|entry| &entry.status);
+    if let Some(status) = status {
+        RequestError::blocked(&catalog, &EntryId::Source, status)?;
+    }
     let is_stored = status.is_some_and(Status::is_listed);
 
-    let host = parse_host(address).ok_or_else(Refusal::not_found)?;
+    let host = parse_host(address).ok_or_else(RequestError::not_found)?;
     let monitor = Monitor::new(state, &host, &catalog);
     if !is_stored || reference.is_some() && !state.has_commit(&catalog, &source).await? {
         return finish(join_fetch(&monitor, source)?).await.map(|()| true);
@@ -107,11 +113,12 @@ pub(super) async fn update(
     if source.commit().is_none() {
         let _logged = refresh(&monitor, GitSource { reference: None, ..source }).await;
     }
+
     Ok(false)
 }
 
 /// Updates a stored repository. Once the origin has listed its refs, the fetch may take any time.
-async fn refresh(monitor: &Monitor, source: GitSource) -> Result<(), Refusal> {
+async fn refresh(monitor: &Monitor, source: GitSource) -> Result<(), RequestError> {
     let id = &monitor.catalog.id;
     let is_down = monitor.health().expects_failure(&monitor.host, id);
     let wait = if is_down { Wait::Brief } else { Wait::Full };
@@ -124,13 +131,14 @@ async fn refresh(monitor: &Monitor, source: GitSource) -> Result<(), Refusal> {
     finish(fetch).await
 }
 
-/// Compares a stored repository with its origin, and fetches nothing. Returns whether that responds.
+/// Compares the refs of a stored repository with its origin, without fetching. Returns whether the
+/// origin responds.
 pub(super) async fn check_origin(state: &Arc<ServerState>, catalog: &Arc<Catalog>) -> bool {
     let Some(upstream) = &state.pull_through else { return false };
     let Some(stored) = stored_repository(catalog) else { return false };
     let Some(host) = parse_host(&stored.source) else { return false };
 
-    // The name lacks `.git`, which some hosts need.
+    // Prefer a recorded URL, because `source` lacks the `.git` suffix that some hosts need.
     let spelling = stored.urls.iter().find_map(|url| url.strip_prefix("https://"));
     let Some(source) = upstream_source(upstream, spelling.unwrap_or(&stored.source), None) else {
         return false;
@@ -150,20 +158,27 @@ fn upstream_source(
     address: &str,
     reference: Option<&str>,
 ) -> Option<GitSource> {
-    let (name, path) = address.split_once('/').filter(|_| !address.contains(['?', '#']))?;
+    if address.contains(['?', '#']) {
+        return None;
+    }
+
+    let (name, path) = address.split_once('/')?;
     let host: Hostname = name.parse().ok()?;
+
     // Other spellings of the host would have another catalog.
     if !upstream.upstreams.has_git_host(&host) || !host.for_comparison().eq_ignore_ascii_case(name)
     {
         return None;
     }
+
     let query = encode_pairs(&[("ref".to_owned(), reference.unwrap_or_default().to_owned())]);
     let url = format!("https://{}/{}?{query}", host.for_comparison(), path.trim_matches('/'));
-    // Promise 6: a client gets no more than a third party's module.
+
+    // A client's request is as untrusted as a source in a third party's module (promise 6).
     Some(GitSource { specified_by: SpecifiedBy::ThirdParty, ..GitSource::parse(&url).ok()? })
 }
 
-fn join_fetch(monitor: &Monitor, source: GitSource) -> Result<Fetch, Refusal> {
+fn join_fetch(monitor: &Monitor, source: GitSource) -> Result<Fetch, RequestError> {
     let key = (monitor.catalog.id.clone(), source.commit());
     let fetches = &monitor.pull().git.fetches;
 
@@ -174,7 +189,7 @@ fn join_fetch(monitor: &Monitor, source: GitSource) -> Result<Fetch, Refusal> {
     )
 }
 
-async fn finish(mut fetch: Fetch) -> Result<(), Refusal> {
+async fn finish(mut fetch: Fetch) -> Result<(), RequestError> {
     match wait_for(&mut fetch, |state| matches!(state, FetchState::Ended(_))).await? {
         FetchState::Ended(result) => result,
         FetchState::Responding => unreachable!("the fetch has ended"),
@@ -185,23 +200,23 @@ async fn fetch(
     monitor: &Monitor,
     source: &GitSource,
     progress: &watch::Sender<Option<FetchState>>,
-) -> Result<(), Refusal> {
+) -> Result<(), RequestError> {
     let state = &monitor.state;
     let name = monitor.catalog.name();
-    let refusal = |error: Diagnostic| upstream_refusal(&state.metrics, &name, &hide_private(error));
+    let report = |error: Diagnostic| upstream_error(&state.metrics, &name, &hide_private(error));
     let pull = Pull::begin(state, monitor.catalog.id.clone(), EntryId::Source).await?;
 
-    let origin = Box::pin(list_refs(monitor, source)).await.map_err(refusal)?;
+    let origin = Box::pin(list_refs(monitor, source)).await.map_err(report)?;
     progress.send_replace(Some(FetchState::Responding));
 
     let git = monitor.pull().origins().modules.getter.git;
     let result = Box::pin(refresh_repository(&git, &pull.mirror(), source, &origin)).await;
     pull.finish(result.as_ref().err()).await?;
 
-    result.map_err(refusal)
+    result.map_err(report)
 }
 
-/// Asks the origin for its refs, and records what it has lost of the stored repository.
+/// Lists the origin's refs, and records moved tags or a withdrawn repository in the catalog.
 async fn list_refs(monitor: &Monitor, source: &GitSource) -> Result<Refs, Diagnostic> {
     let git = monitor.pull().origins().modules.getter.git;
     let request = Box::pin(async {
@@ -241,7 +256,8 @@ fn moved_tags(stored: &Repository, origin: &Refs) -> BTreeSet<String> {
     lost.filter_map(|(name, _)| name.strip_prefix(TAG_PREFIX)).map(str::to_owned).collect()
 }
 
-/// Hosts such as GitHub ask for a login if a repository does not exist.
+/// Turns an authentication error into "not found". Hosts such as GitHub ask for a login if a
+/// repository does not exist.
 fn hide_private(error: Diagnostic) -> Diagnostic {
     let needs_login = error.exit_code() == ExitCode::Authentication;
     if needs_login { error.with_exit_code(ExitCode::NotFound) } else { error }
@@ -251,12 +267,19 @@ fn hide_private(error: Diagnostic) -> Diagnostic {
 /// clone names a ref only with `--branch`.
 fn unknown_reference<'b>(request: &'b [u8], stored: &Repository) -> Option<&'b str> {
     let values = |key| packet_lines(request).filter_map(move |line| line.strip_prefix(key));
+
     let tips: BTreeSet<&CommitId> = stored.refs.values().collect();
-    let mut objects = values("want ").filter_map(|it| it.split(' ').next());
-    let object = objects.find(|it| it.parse().is_ok_and(|id: CommitId| !tips.contains(&id)));
-    // These are all spellings of a name, such as `v1` and `refs/tags/v1`.
-    let names = || values("ref-prefix ").filter(|it| !it.ends_with('/') && *it != "HEAD");
-    object.or_else(|| names().next().filter(|_| !names().any(|it| stored.refs.contains_key(it))))
+    let mut objects = values("want ").filter_map(|line| line.split(' ').next());
+    let object = objects.find(|hex| hex.parse().is_ok_and(|id: CommitId| !tips.contains(&id)));
+    if object.is_some() {
+        return object;
+    }
+
+    // Git sends all spellings of one name, such as `v1` and `refs/tags/v1`.
+    let names = || values("ref-prefix ").filter(|name| !name.ends_with('/') && *name != "HEAD");
+    let is_stored = names().any(|name| stored.refs.contains_key(name));
+
+    if is_stored { None } else { names().next() }
 }
 
 /// The lines of a request, each of which starts with its length (`gitprotocol-common(5)`).

@@ -15,7 +15,7 @@ use crate::mirror::{Catalog, CatalogId};
 /// The result of the last request to an upstream.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::server) enum UpstreamState {
-    /// It was not asked yet.
+    /// No request was sent yet.
     Unknown,
     Up,
     Down {
@@ -26,9 +26,9 @@ pub(in crate::server) enum UpstreamState {
 /// The requests for a package that fail separately, since they can go to different hosts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum RequestKind {
-    /// Its versions or refs.
+    /// The package's versions or refs.
     List,
-    /// What the upstream adds to the response about a stored version.
+    /// Additional metadata of a stored version, such as the hashes of other platforms.
     Details,
     /// The files of a version that is not stored.
     Download,
@@ -43,9 +43,9 @@ pub(super) enum HostFailure {
 
 #[derive(Debug, Default)]
 pub(in crate::server) struct Health {
-    /// Has only the hosts that the operator allows. `None` for one that is up.
+    /// The current outage of each upstream, or `None` if it is up. Only allowed hosts are recorded.
     hosts: Mutex<BTreeMap<Hostname, Option<Outage>>>,
-    /// The times of the last failures. Has only stored packages.
+    /// When each kind of request last failed. Only stored packages are recorded.
     packages: Mutex<HashMap<(CatalogId, RequestKind), Instant>>,
 }
 
@@ -125,7 +125,7 @@ impl Health {
         }
     }
 
-    /// Returns whether this begins an outage.
+    /// Records a failed request to `host`. Returns whether this begins an outage.
     pub(super) fn record_down(
         &self,
         host: &Hostname,
@@ -180,6 +180,7 @@ mod tests {
             for name in names.split(' ') {
                 health.record_down(&host, &catalog(name), failure);
             }
+
             assert!(health.is_down(&host));
             assert_eq!(health.expects_failure(&host, &other), expected, "{names}");
 

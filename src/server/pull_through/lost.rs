@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use crate::mirror::{CatalogId, EntryId, PackageFile};
+use crate::server::error::RequestError;
 use crate::server::pull_through::modules::UpstreamModule;
 use crate::server::pull_through::providers::Provider;
 use crate::server::pull_through::{git, packages};
-use crate::server::refusal::Refusal;
 use crate::server::state::ServerState;
 
 /// Pulls a missing package, which has to match its catalog. Does nothing unless its host is an
@@ -14,7 +14,7 @@ use crate::server::state::ServerState;
 pub(in crate::server) async fn pull_again(
     state: &Arc<ServerState>,
     file: &PackageFile,
-) -> Result<(), Refusal> {
+) -> Result<(), RequestError> {
     let catalog = state.catalog_or_empty(&file.catalog).await?;
     if catalog.get(&file.entry).is_some() {
         tracing::warn!("`{}` is missing from the mirror", file.path);
@@ -35,5 +35,6 @@ pub(in crate::server) async fn pull_again(
     if matches!(file.catalog, CatalogId::Repository(_)) {
         git::update(state, &catalog.name(), None).await?;
     }
+
     Ok(())
 }

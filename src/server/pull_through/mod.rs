@@ -44,15 +44,15 @@ use crate::address::{ModuleAddr, Tool};
 use crate::diagnostic::{Diagnostic, ExitCode, with_causes};
 use crate::mirror::{Catalog, CatalogId};
 use crate::module::ModuleResolver;
+use crate::server::error::RequestError;
 use crate::server::metrics::Metrics;
 use crate::server::pull_through::checksums::IssuedChecksums;
 use crate::server::pull_through::git::GitUpstream;
 use crate::server::pull_through::health::{Health, RequestKind};
 use crate::server::pull_through::modules::ModuleUpstream;
 use crate::server::pull_through::providers::ProviderUpstream;
-use crate::server::refusal::Refusal;
 
-/// Where a server gets what its mirror lacks.
+/// The settings of pull-through.
 #[derive(Debug)]
 pub(crate) struct PullThroughOptions {
     pub(crate) upstreams: Upstreams,
@@ -63,7 +63,7 @@ pub(crate) struct PullThroughOptions {
     pub(crate) origins: OriginFactory,
 }
 
-/// What the requests to a pull-through server share.
+/// The state that all requests to a pull-through server share.
 #[derive(Debug)]
 pub(super) struct PullThrough {
     pub(super) upstreams: Upstreams,
@@ -89,7 +89,7 @@ impl PullThrough {
         }
     }
 
-    /// Clients that remember no earlier response.
+    /// Creates new upstream clients, which have no cached responses.
     fn origins(&self) -> Origins {
         self.origins.create()
     }
@@ -104,7 +104,7 @@ impl PullThrough {
         origins
     }
 
-    /// Whether the last request to the host of a package has failed, or that for its list or files.
+    /// Whether the package's host is down, or a recent request for its list or files has failed.
     pub(super) fn is_upstream_down(&self, catalog: &Catalog) -> bool {
         let is_host_down = match &catalog.id {
             CatalogId::Provider(addr) => self.health.is_down(addr.hostname()),
@@ -123,11 +123,11 @@ impl PullThrough {
 
 /// Logs and counts a failure for the package `subject`. The client does not get its message, which
 /// may name private URLs.
-fn upstream_refusal(metrics: &Metrics, subject: &str, error: &Diagnostic) -> Refusal {
+fn upstream_error(metrics: &Metrics, subject: &str, error: &Diagnostic) -> RequestError {
     let kind = error.exit_code();
     if kind == ExitCode::NotFound {
         tracing::debug!("{}", with_causes(error));
-        return Refusal::new(StatusCode::NOT_FOUND, "not in this mirror or its upstream");
+        return RequestError::new(StatusCode::NOT_FOUND, "not in this mirror or its upstream");
     }
 
     // The hints for a refused package name options that `serve` lacks. Its notice has the remedy.
@@ -138,17 +138,21 @@ fn upstream_refusal(metrics: &Metrics, subject: &str, error: &Diagnostic) -> Ref
     tracing::warn!("{subject}: {}", parts.join("; "));
 
     if kind == ExitCode::Local {
-        return Refusal::new(StatusCode::INTERNAL_SERVER_ERROR, "the server cannot store this");
+        return RequestError::new(
+            StatusCode::INTERNAL_SERVER_ERROR,
+            "the server cannot store this",
+        );
     }
+
     metrics.upstream_error();
     let reason = if kind == ExitCode::Verification {
         "the upstream's response failed verification; see the server's log"
     } else {
         "the request to the upstream failed; see the server's log"
     };
-    Refusal::new(StatusCode::BAD_GATEWAY, reason)
+    RequestError::new(StatusCode::BAD_GATEWAY, reason)
 }
 
-fn upstream_timeout() -> Refusal {
-    Refusal::new(StatusCode::GATEWAY_TIMEOUT, "the upstream has not responded yet")
+fn upstream_timeout() -> RequestError {
+    RequestError::new(StatusCode::GATEWAY_TIMEOUT, "the upstream has not responded yet")
 }

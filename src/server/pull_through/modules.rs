@@ -21,6 +21,7 @@ use crate::mirror::modules::{mirror_release, release_subdir, stored_package};
 use crate::mirror::{Catalog, CatalogId, EntryId, Status};
 use crate::module::{ModuleFetchError, ModuleResolver};
 use crate::server::capacity::Pull;
+use crate::server::error::RequestError;
 use crate::server::metrics::mark_miss;
 use crate::server::modules::{module_versions, send_version, stored_versions};
 use crate::server::pull_through::cache::ResponseCache;
@@ -28,7 +29,6 @@ use crate::server::pull_through::monitor::Monitor;
 use crate::server::pull_through::tasks::SharedTasks;
 use crate::server::pull_through::version_lists::{OUTAGE_WARNING, VersionLists};
 use crate::server::pull_through::{PullThrough, packages};
-use crate::server::refusal::Refusal;
 use crate::server::reply::Reply;
 use crate::server::routes::ModuleRoute;
 use crate::server::state::ServerState;
@@ -39,7 +39,7 @@ const MAX_DOWNLOADS: usize = 8;
 /// How long a list may take, with the dates of its versions.
 const LIST_TIMEOUT: Duration = Duration::from_secs(8);
 
-/// In their normal form.
+/// Normalized module versions.
 type Versions = BTreeSet<ModuleVersion>;
 
 /// The responses of module registries, and the running downloads.
@@ -47,7 +47,7 @@ type Versions = BTreeSet<ModuleVersion>;
 pub(super) struct ModuleUpstream {
     pub(super) lists: VersionLists<Versions>,
     subdirs: ResponseCache<(ModuleAddr, ModuleVersion), Option<String>>,
-    downloads: SharedTasks<(ModuleAddr, ModuleVersion), Result<(), Refusal>>,
+    downloads: SharedTasks<(ModuleAddr, ModuleVersion), Result<(), RequestError>>,
 }
 
 impl ModuleUpstream {
@@ -65,7 +65,7 @@ pub(super) async fn pull(
     state: &Arc<ServerState>,
     addr: &ModuleAddr,
     version: &ModuleVersion,
-) -> Result<bool, Refusal> {
+) -> Result<bool, RequestError> {
     let Some(module) = UpstreamModule::find(state, addr).await? else { return Ok(false) };
     let version = version.normalized();
     if module.has_package(&version) {
@@ -85,7 +85,7 @@ pub(in crate::server) struct UpstreamModule<'m> {
 }
 
 impl<'m> UpstreamModule<'m> {
-    /// `None` unless clients may name the host (promise 9).
+    /// Returns `None` unless the module's host is an allowed upstream (promise 9).
     pub(in crate::server) async fn new(
         state: &'m Arc<ServerState>,
         addr: &'m ModuleAddr,
@@ -102,12 +102,12 @@ impl<'m> UpstreamModule<'m> {
     async fn find(
         state: &'m Arc<ServerState>,
         addr: &'m ModuleAddr,
-    ) -> Result<Option<Self>, Refusal> {
+    ) -> Result<Option<Self>, RequestError> {
         let catalog = state.catalog_or_empty(&CatalogId::Module(addr.clone())).await?;
         Ok(Self::new(state, addr, &catalog).await)
     }
 
-    /// Whether the mirror has all that the upstream could add to the response.
+    /// Whether the mirror can respond to `route` without the upstream.
     pub(in crate::server) fn is_stored(&self, route: &ModuleRoute) -> bool {
         match route {
             ModuleRoute::Versions => false,
@@ -130,7 +130,7 @@ impl<'m> UpstreamModule<'m> {
         route: &ModuleRoute,
         urls: &Urls<'_>,
         request: &Parts,
-    ) -> Result<Reply, Refusal> {
+    ) -> Result<Reply, RequestError> {
         match route {
             ModuleRoute::Versions => self.list().await.map(Reply::List),
             ModuleRoute::Location(version) => {
@@ -166,7 +166,7 @@ impl<'m> UpstreamModule<'m> {
     }
 
     /// The versions of the registry and of the mirror.
-    async fn list(&self) -> Result<Bytes, Refusal> {
+    async fn list(&self) -> Result<Bytes, RequestError> {
         let deadline = Instant::now() + LIST_TIMEOUT;
         let versions = match self.versions(None).await {
             Err(_) if !self.catalog.is_empty() => {
@@ -174,28 +174,33 @@ impl<'m> UpstreamModule<'m> {
             }
             versions => versions?,
         };
-        let (policy, catalog) = (&self.state.policy, &*self.catalog);
+
+        let policy = &self.state.policy;
+        let catalog = &*self.catalog;
         let origins = self.origins();
         let date = |id: EntryId| release_date(&origins, self.addr, id);
         let ids: Vec<_> = versions.iter().cloned().map(EntryId::Module).collect();
-        policy.learn_dates(catalog, ids, deadline, date).await;
-        let status =
-            |it: &ModuleVersion| policy.status(catalog, &EntryId::Module(it.clone()), None);
+        policy.fetch_release_dates(catalog, ids, deadline, date).await;
+
+        let status = |version: &ModuleVersion| {
+            policy.status(catalog, &EntryId::Module(version.clone()), None)
+        };
         let offered = versions.iter().map(|version| match status(version) {
             Status::Pruned { .. } => (version, Status::Listed),
             status @ (Status::Listed | Status::Denied { .. } | Status::HeldBack { .. }) => {
                 (version, status)
             }
         });
+
         module_versions(catalog, offered.collect(), None, &self.state.attention)
-            .ok_or_else(Refusal::not_found)
+            .ok_or_else(RequestError::not_found)
     }
 
-    /// The registry's list. It is requested again if it lacks the `wanted` version.
+    /// The registry's list. It is requested again if it lacks the `required` version.
     pub(super) async fn versions(
         &self,
-        wanted: Option<&ModuleVersion>,
-    ) -> Result<Arc<Versions>, Refusal> {
+        required: Option<&ModuleVersion>,
+    ) -> Result<Arc<Versions>, RequestError> {
         let request = || {
             let origins = self.origins();
             let addr = self.addr.clone();
@@ -209,29 +214,32 @@ impl<'m> UpstreamModule<'m> {
             request.boxed()
         };
 
-        let required = wanted.cloned().map(EntryId::Module);
+        let required = required.cloned().map(EntryId::Module);
         self.upstream.modules.lists.get(self.monitor(), required, request).await
     }
 
     /// Fails if a version is denied, too new or unknown. `version` has its normal form.
-    async fn check_version(&self, version: &ModuleVersion) -> Result<(), Refusal> {
+    async fn check_version(&self, version: &ModuleVersion) -> Result<(), RequestError> {
         let policy = &self.state.policy;
         let id = EntryId::Module(version.clone());
-        Refusal::blocked(&self.catalog, &id, &policy.status(&self.catalog, &id, None))?;
+        RequestError::blocked(&self.catalog, &id, &policy.status(&self.catalog, &id, None))?;
 
         if !self.versions(Some(version)).await?.contains(version) {
-            return Err(Refusal::not_found());
+            return Err(RequestError::not_found());
         }
+
         let origins = self.origins();
         let date = release_date(&origins, self.addr, id.clone());
         let checked = policy.check_upstream(&self.catalog, &id, date).await;
         checked.map_err(|error| self.monitor().pull_failed(&id, &error))?
     }
 
-    async fn subdir(&self, version: ModuleVersion) -> Result<Arc<Option<String>>, Refusal> {
-        let (origins, key) = (self.origins(), (self.addr.clone(), version));
-        let (addr, version) = key.clone();
+    async fn subdir(&self, version: ModuleVersion) -> Result<Arc<Option<String>>, RequestError> {
+        let origins = self.origins();
+        let addr = self.addr.clone();
+        let key = (addr.clone(), version.clone());
         let monitor = self.monitor();
+
         let fetch = Box::pin(async move {
             let subdir = monitor.watch_host(release_subdir(&origins, &addr, &version)).await;
             subdir.map_err(|error| monitor.pull_failed(&EntryId::Module(version), &error))
@@ -240,10 +248,13 @@ impl<'m> UpstreamModule<'m> {
         self.upstream.modules.subdirs.get(key, fetch).await
     }
 
-    pub(super) async fn download(&self, version: ModuleVersion) -> Result<(), Refusal> {
-        let (origins, key) = (self.origins(), (self.addr.clone(), version));
-        let (state, (addr, version)) = (Arc::clone(self.state), key.clone());
+    pub(super) async fn download(&self, version: ModuleVersion) -> Result<(), RequestError> {
+        let origins = self.origins();
+        let state = Arc::clone(self.state);
+        let addr = self.addr.clone();
+        let key = (addr.clone(), version.clone());
         let monitor = self.monitor();
+
         let work = async move {
             let entry = EntryId::Module(version.clone());
             let catalog = CatalogId::Module(addr.clone());
@@ -253,6 +264,7 @@ impl<'m> UpstreamModule<'m> {
 
             added.map_err(|error| monitor.pull_failed(&entry, &error))
         };
+
         self.upstream.modules.downloads.run(key, work).await?
     }
 }
@@ -265,5 +277,6 @@ async fn release_date(
     let (Some(registry), EntryId::Module(version)) = (&origins.registry, id) else {
         return Ok(None);
     };
+
     registry.published_at(addr, &version).await
 }

@@ -11,11 +11,11 @@ use crate::diagnostic::{Diagnostic, ExitCode, with_causes};
 use crate::mirror::catalog::UpstreamChanges;
 use crate::mirror::{Catalog, CatalogId, EntryId};
 use crate::server::attention::{Notice, replace_remedy, subject};
+use crate::server::error::RequestError;
 use crate::server::pull_through::health::{Health, HostFailure, RequestKind};
 use crate::server::pull_through::modules::UpstreamModule;
 use crate::server::pull_through::providers::Provider;
-use crate::server::pull_through::{PullThrough, git, upstream_refusal};
-use crate::server::refusal::Refusal;
+use crate::server::pull_through::{PullThrough, git, upstream_error};
 use crate::server::state::ServerState;
 
 /// A request counts as failed after this time, until it succeeds. Clients wait a little longer.
@@ -28,12 +28,13 @@ const FAILURE_PERIOD: Duration = Duration::from_secs(3600);
 /// How long the page shows a refused package.
 const REFUSAL_PERIOD: Duration = Duration::from_secs(7 * 24 * 3600);
 
-/// A package on a pull-through server. Tasks that outlive their request own one.
+/// Observes the upstream requests for one package. It owns its data, so that a task can keep it
+/// after the client's request has ended.
 #[derive(Clone)]
 pub(super) struct Monitor {
     pub(super) state: Arc<ServerState>,
     pub(super) host: Hostname,
-    /// As it was before the request. Empty if the mirror lacks the package.
+    /// The catalog from before the request. Empty if the mirror lacks the package.
     pub(super) catalog: Arc<Catalog>,
 }
 
@@ -107,8 +108,8 @@ impl Monitor {
     }
 
     /// Logs why a version cannot be pulled, and tells the operator what to do.
-    pub(super) fn pull_failed(&self, entry: &EntryId, error: &Diagnostic) -> Refusal {
-        let refusal = upstream_refusal(&self.state.metrics, &subject(&self.catalog, entry), error);
+    pub(super) fn pull_failed(&self, entry: &EntryId, error: &Diagnostic) -> RequestError {
+        let response = upstream_error(&self.state.metrics, &subject(&self.catalog, entry), error);
 
         if error.exit_code() == ExitCode::Verification {
             let version = entry.version().unwrap_or_default();
@@ -129,7 +130,7 @@ impl Monitor {
             self.state.attention.add_failure(&self.catalog, entry, notice, FAILURE_PERIOD);
         }
 
-        refusal
+        response
     }
 
     /// Logs and shows a problem that stays until somebody acts.
@@ -140,7 +141,7 @@ impl Monitor {
         self.state.attention.add_failure(&self.catalog, entry, notice, REFUSAL_PERIOD);
     }
 
-    /// Marks the entries that the origin lacks as withdrawn, and the others as not.
+    /// Marks the entries that the origin lacks as withdrawn, and clears the mark on the others.
     pub(super) async fn record_withdrawn(&self, is_offered: impl Fn(&EntryId) -> bool) {
         let now = Timestamp::now();
 
@@ -155,8 +156,8 @@ impl Monitor {
         self.record_changes(|entry, changes| changes.replaced |= entry == replaced).await;
     }
 
-    /// Stores what `update` changes. It sees only entries that had packages before the request,
-    /// since a later one may be newer than the response.
+    /// Applies `update` to the entries, and stores the changes. Only entries that had packages
+    /// before the request are updated, since an entry added later may be newer than the response.
     pub(super) async fn record_changes(&self, update: impl Fn(&EntryId, &mut UpstreamChanges)) {
         let mut changed = Vec::new();
         for entry in self.catalog.entries() {
@@ -210,6 +211,7 @@ pub(in crate::server) async fn confirm_offered(
         pull.providers.versions.expire(&catalog.id);
         pull.modules.lists.expire(&catalog.id);
     }
+
     if !check_upstream(state, &catalog).await {
         return false;
     }

@@ -1,5 +1,5 @@
-//! The clients that ask upstreams. They remember responses for as long as they exist, so each piece
-//! of work gets new ones.
+//! The clients for upstream requests. They cache responses for as long as they exist, so each task
+//! creates new clients.
 
 use std::fmt;
 use std::sync::Arc;
@@ -26,10 +26,12 @@ pub(crate) struct Origins {
 
 /// Creates [`Origins`] that share one connection pool.
 #[derive(Clone)]
-pub(crate) struct OriginFactory(Arc<dyn Fn() -> Origins + Send + Sync>);
+pub(crate) struct OriginFactory {
+    create: Arc<dyn Fn() -> Origins + Send + Sync>,
+}
 
 impl Origins {
-    /// It does not use the package cache, which may have packages that are not for clients.
+    /// Creates a fetcher without the package cache, which may hold packages that clients must not get.
     pub(super) fn fetcher<'r>(&'r self, reporter: &'r dyn Reporter) -> ProviderFetcher<'r> {
         ProviderFetcher {
             http: &self.http,
@@ -47,11 +49,11 @@ impl Origins {
 
 impl OriginFactory {
     pub(crate) fn new(create: impl Fn() -> Origins + Send + Sync + 'static) -> Self {
-        Self(Arc::new(create))
+        Self { create: Arc::new(create) }
     }
 
     pub(super) fn create(&self) -> Origins {
-        self.0()
+        (self.create)()
     }
 }
 

@@ -28,14 +28,14 @@ use crate::mirror::layout::provider_archive;
 use crate::mirror::providers::{ProviderMirror, ProviderOptions, find_package};
 use crate::report::{PackageOutcome, Reporter, Stage};
 use crate::server::capacity::Pull;
+use crate::server::error::RequestError;
 use crate::server::files::send_listed;
 use crate::server::metrics::mark_miss;
 use crate::server::pull_through::providers::Provider;
 use crate::server::pull_through::tasks::wait_for;
-use crate::server::refusal::Refusal;
 use crate::server::state::ServerState;
 
-/// A zip file cannot be read without its end.
+/// How much of the end is held back until the package is verified. A zip file is unreadable without it.
 const HELD_BACK_BYTES: u64 = 64 << 10;
 /// How much is read for a client at once, and how much has to arrive before clients are woken.
 const CHUNK_BYTES: u64 = 64 << 10;
@@ -45,18 +45,18 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// The state of a download.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Progress {
-    /// It stays readable after it is moved into the mirror or removed.
+    /// The download's file. The handle stays readable after the file is moved or removed.
     file: Option<Arc<Mutex<File>>>,
     /// How often the file was emptied.
     restarts: u32,
-    /// The bytes from an earlier download. They count once the origin continues them.
+    /// The bytes kept from an interrupted download. They count once the origin resumes it.
     resumed: u64,
-    /// In bytes. The last of them may not be in the file yet.
+    /// The bytes received in this attempt. The last of them may not be in the file yet.
     received: u64,
     /// The size that the origin announces.
     total: Option<u64>,
     /// The size of the stored package, once the download has ended.
-    result: Option<Result<u64, Refusal>>,
+    result: Option<Result<u64, RequestError>>,
 }
 
 type Download = watch::Receiver<Option<Progress>>;
@@ -72,19 +72,22 @@ pub(super) async fn send(
     provider: &Provider<'_>,
     id: &PackageId,
     request: &Parts,
-) -> Result<Response, Refusal> {
+) -> Result<Response, RequestError> {
     let ServerState { capacity, activity, .. } = &**provider.state;
     let entry = EntryId::Provider(id.version.clone());
     let in_use = capacity.protect(&provider.catalog.id, &entry);
 
-    // The version may have other platforms.
+    // The mirror may already have this version for other platforms.
     if let Some(stored) = provider.catalog.get(&entry).filter(|stored| stored.status.is_listed()) {
         activity.record_request(&provider.catalog.id, stored);
     }
 
     let mut download = join_download(provider, id)?;
-    let can_respond = |it: &Progress| it.result.is_some() || it.file.is_some() && it.readable() > 0;
+    let can_respond = |progress: &Progress| {
+        progress.result.is_some() || progress.file.is_some() && progress.readable() > 0
+    };
     let Progress { result, restarts, total, .. } = wait_for(&mut download, can_respond).await?;
+
     let response = if result.transpose()?.is_some() {
         send_stored(provider, id, request).await?
     } else {
@@ -92,6 +95,7 @@ pub(super) async fn send(
         let chunks = stream::try_unfold(reader, Reader::next_chunk);
         response(total, Body::from_stream(in_use.attach(chunks)))
     };
+
     Ok(mark_miss(response))
 }
 
@@ -99,7 +103,7 @@ async fn send_stored(
     provider: &Provider<'_>,
     id: &PackageId,
     request: &Parts,
-) -> Result<Response, Refusal> {
+) -> Result<Response, RequestError> {
     let catalog = &provider.state.catalogs.get(&provider.catalog.id).await?.catalog;
     let entry = EntryId::Provider(id.version.clone());
 
@@ -107,8 +111,9 @@ async fn send_stored(
 }
 
 /// Waits until a package is in the mirror.
-pub(super) async fn store(provider: &Provider<'_>, id: &PackageId) -> Result<(), Refusal> {
-    let ended = wait_for(&mut join_download(provider, id)?, |it| it.result.is_some()).await?;
+pub(super) async fn store(provider: &Provider<'_>, id: &PackageId) -> Result<(), RequestError> {
+    let ended =
+        wait_for(&mut join_download(provider, id)?, |progress| progress.result.is_some()).await?;
     ended.result.transpose().map(drop)
 }
 
@@ -117,11 +122,14 @@ fn response(size: Option<u64>, body: Body) -> Response {
     (StatusCode::OK, [(CONTENT_TYPE, "application/zip")], length, body).into_response()
 }
 
-fn join_download(provider: &Provider<'_>, id: &PackageId) -> Result<Download, Refusal> {
+fn join_download(provider: &Provider<'_>, id: &PackageId) -> Result<Download, RequestError> {
     let Provider { state, pull, .. } = provider;
+
     // The rules may have changed since a running download began.
     provider.check_status(&id.version, None)?;
-    let (state, key) = (Arc::clone(state), id.clone());
+
+    let state = Arc::clone(state);
+    let key = id.clone();
     pull.providers.downloads.join(id.clone(), |sender| async move {
         sender.send_replace(Some(Progress::default()));
         let reporter = ProgressSender(sender);
@@ -137,16 +145,18 @@ async fn download(
     state: &Arc<ServerState>,
     id: &PackageId,
     reporter: &dyn Reporter,
-) -> Result<u64, Refusal> {
-    let provider = Provider::find(state, &id.addr).await?.ok_or_else(Refusal::not_found)?;
+) -> Result<u64, RequestError> {
+    let provider = Provider::find(state, &id.addr).await?.ok_or_else(RequestError::not_found)?;
     let entry = EntryId::Provider(id.version.clone());
-    let refusal = |error: Diagnostic| provider.monitor().pull_failed(&entry, &error);
+    let report = |error: Diagnostic| provider.monitor().pull_failed(&entry, &error);
 
     provider.check_version(&id.version).await?;
-    let (origins, rules) = (provider.pull.origins(), state.policy.current());
+
+    let origins = provider.pull.origins();
+    let rules = state.policy.current();
     if find_package(&provider.catalog, id).is_none() {
-        // The source keeps it for the run.
-        let meta = origins.source.package_meta(id).await.map_err(|it| refusal(it.into()))?;
+        // The source caches this metadata, so the run below does not request it again.
+        let meta = origins.source.package_meta(id).await.map_err(|error| report(error.into()))?;
         provider.verify(&meta)?;
     }
 
@@ -159,14 +169,15 @@ async fn download(
         options: ProviderOptions { tool: origins.tool, ..ProviderOptions::default() },
     };
     let summary = Box::pin(run.mirror_packages([id.clone()].into())).await;
-    let outcome = summary.packages.into_iter().find(|it| it.id == *id);
-    let (error, size) = outcome.map(|it| (it.error, it.size)).unwrap_or_default();
+
+    let outcome = summary.packages.into_iter().find(|outcome| outcome.id == *id);
+    let (error, size) = outcome.map(|outcome| (outcome.error, outcome.size)).unwrap_or_default();
     let error = error.into_iter().chain(summary.failures).next();
     pull.finish(error.as_ref()).await?;
 
     match error {
-        Some(error) => Err(refusal(error)),
-        None => size.ok_or_else(Refusal::not_found),
+        Some(error) => Err(report(error)),
+        None => size.ok_or_else(RequestError::not_found),
     }
 }
 
@@ -185,7 +196,7 @@ impl Progress {
 /// The position of one client in a download.
 struct Reader {
     download: Download,
-    /// The attempt from which the client has bytes.
+    /// The value of `Progress::restarts` when the client began to read.
     restarts: u32,
     offset: u64,
 }
@@ -202,14 +213,17 @@ impl Reader {
                 self.download.changed().await.map_err(io::Error::other)?;
                 continue;
             };
+
             let offset = self.offset;
             let chunk = run_blocking(move || read_at(&file, offset, len)).await?;
+
             // A restart is announced before its first byte is written.
             self.check(self.download.borrow().as_ref())?;
             if !chunk.is_empty() {
                 self.offset += chunk.len() as u64;
                 return Ok(Some((chunk.into(), self)));
             }
+
             self.wait_for_write(&progress).await?;
         }
     }
@@ -219,7 +233,7 @@ impl Reader {
         let unwritten = (progress.resumed + progress.received).saturating_sub(self.offset);
         let is_writer_behind = unwritten > MAX_BUFFERED_BYTES;
 
-        // Events report received bytes. None follows when the writer catches up with them.
+        // Events report received bytes, not written ones, so poll while the writer is behind.
         tokio::select! {
             changed = self.download.changed() => changed.map_err(io::Error::other),
             () = tokio::time::sleep(POLL_INTERVAL), if is_writer_behind => Ok(()),
@@ -234,7 +248,10 @@ impl Reader {
 
     fn check(&self, progress: Option<&Progress>) -> io::Result<()> {
         match progress {
-            Some(it) if it.restarts == self.restarts && !matches!(it.result, Some(Err(_))) => {
+            Some(progress)
+                if progress.restarts == self.restarts
+                    && !matches!(progress.result, Some(Err(_))) =>
+            {
                 Ok(())
             }
             _ => Err(io::Error::other("the download from the upstream has failed")),
@@ -263,11 +280,11 @@ impl Reporter for ProgressSender {
     /// If the file cannot be opened, clients wait for the stored package.
     fn on_download_start(&self, _: &PackageId, path: &Path) {
         let file = File::open(path).inspect_err(|error| tracing::debug!("{error}"));
-        self.update(|it| it.file = file.ok().map(|file| Arc::new(Mutex::new(file))));
+        self.update(|progress| progress.file = file.ok().map(|file| Arc::new(Mutex::new(file))));
     }
 
     fn on_download_size(&self, _: &PackageId, bytes: u64) {
-        self.update(|it| it.total = Some(bytes));
+        self.update(|progress| progress.total = Some(bytes));
     }
 
     fn on_download_progress(&self, _: &PackageId, bytes: u64) {
@@ -280,13 +297,16 @@ impl Reporter for ProgressSender {
     }
 
     fn on_download_resume(&self, _: &PackageId, bytes: u64) {
-        self.update(|it| it.resumed = bytes);
+        self.update(|progress| progress.resumed = bytes);
     }
 
     fn on_download_restart(&self, _: &PackageId) {
-        self.update(|it| {
-            *it =
-                Progress { file: it.file.take(), restarts: it.restarts + 1, ..Progress::default() };
+        self.update(|progress| {
+            *progress = Progress {
+                file: progress.file.take(),
+                restarts: progress.restarts + 1,
+                ..Progress::default()
+            };
         });
     }
 

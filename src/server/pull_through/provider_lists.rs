@@ -15,19 +15,20 @@ use crate::mirror::{Catalog, Contents, Entry, EntryId, Status, index};
 use crate::registry::{
     AvailableVersion, AvailableVersions, ListedVersion, MirrorIndex, VersionsResponse,
 };
+use crate::server::error::RequestError;
 use crate::server::policy::Rules;
 use crate::server::pull_through::providers::Provider;
 use crate::server::pull_through::version_lists::{OUTAGE_WARNING, has_packages};
-use crate::server::refusal::Refusal;
 use crate::server::routes::ProviderList;
 
 /// How long a request may take until it has the dates for the minimum age.
 const DATES_TIMEOUT: Duration = Duration::from_secs(7);
 
-/// How long a rendered list is used again. A version that reaches the minimum age shows this late.
+/// How long a rendered list is reused. A version that reaches the minimum age can appear this much
+/// later.
 const REUSE_PERIOD: Duration = Duration::from_secs(1);
 
-/// The lists that were just rendered, since that takes time in proportion to their length.
+/// Caches rendered lists briefly, since rendering a long list is slow.
 #[derive(Debug, Default)]
 pub(super) struct RecentLists(Mutex<HashMap<(ProviderAddr, ProviderList), RecentList>>);
 
@@ -47,12 +48,12 @@ struct Inputs {
 }
 
 impl RecentLists {
-    /// `versions` or `index.json`.
+    /// Returns the `versions` or `index.json` document, depending on `format`.
     pub(super) async fn get(
         &self,
         provider: &Provider<'_>,
         format: ProviderList,
-    ) -> Result<Bytes, Refusal> {
+    ) -> Result<Bytes, RequestError> {
         let deadline = Instant::now() + DATES_TIMEOUT;
         let upstream = match provider.versions(None).await {
             Err(_) if has_packages(&provider.catalog) => return render_stored(provider, format),
@@ -74,12 +75,15 @@ impl RecentLists {
         let catalog = provider.state.catalog_or_empty(&provider.catalog.id).await?;
         let provider = &Provider { catalog, ..*provider };
 
-        learn_dates(provider, &inputs.upstream, deadline).await;
+        fetch_release_dates(provider, &inputs.upstream, deadline).await;
         let body = Bytes::from(render(provider, &inputs.upstream, format)?);
-        let (mut lists, now) = (self.0.lock(), Instant::now());
+
+        let mut lists = self.0.lock();
+        let now = Instant::now();
         lists.retain(|_, list| now < list.expires);
         let list = RecentList { inputs, expires: now + REUSE_PERIOD, body: body.clone() };
         lists.insert(key, list);
+
         Ok(body)
     }
 }
@@ -94,7 +98,7 @@ impl RecentList {
 }
 
 /// The list while the upstream is down. A client may select an older version, so it is told why.
-fn render_stored(provider: &Provider<'_>, format: ProviderList) -> Result<Bytes, Refusal> {
+fn render_stored(provider: &Provider<'_>, format: ProviderList) -> Result<Bytes, RequestError> {
     let warnings = vec![OUTAGE_WARNING.to_owned()];
     let upstream = AvailableVersions { warnings, ..AvailableVersions::default() };
 
@@ -118,13 +122,14 @@ fn render(
     provider: &Provider<'_>,
     upstream: &AvailableVersions,
     format: ProviderList,
-) -> Result<Vec<u8>, Refusal> {
+) -> Result<Vec<u8>, RequestError> {
     let (allowed, catalog) = apply_rules(provider, upstream);
     if format == ProviderList::NetworkMirror {
         return Ok(mirror_index(&allowed, &catalog).render().into());
     }
+
     if allowed.is_empty() {
-        Refusal::unless_any_listed(&catalog)?;
+        RequestError::unless_any_listed(&catalog)?;
     }
 
     let mut warnings = upstream.warnings.clone();
@@ -135,23 +140,33 @@ fn render(
     Ok(serde_json::to_vec(&response).expect("texts make JSON"))
 }
 
-async fn learn_dates(provider: &Provider<'_>, upstream: &AvailableVersions, deadline: Instant) {
+async fn fetch_release_dates(
+    provider: &Provider<'_>,
+    upstream: &AvailableVersions,
+    deadline: Instant,
+) {
     let source = &provider.pull.origins().source;
     let date = |id| async move {
         let EntryId::Provider(version) = id else { return Ok(None) };
         source.release_date(provider.addr, &version).await.map_err(Diagnostic::from)
     };
-    let ids: Vec<_> =
-        upstream.versions.iter().map(|it| EntryId::Provider(it.version.clone())).collect();
-    provider.state.policy.learn_dates(&provider.catalog, ids, deadline, date).await;
+
+    let ids: Vec<_> = upstream
+        .versions
+        .iter()
+        .map(|offered| EntryId::Provider(offered.version.clone()))
+        .collect();
+    provider.state.policy.fetch_release_dates(&provider.catalog, ids, deadline, date).await;
 }
 
-/// The allowed versions, and the catalog with an entry for each of the others.
+/// Returns the allowed versions, and a copy of the catalog with an entry for each blocked version.
 fn apply_rules<'v>(
     provider: &Provider<'_>,
     upstream: &'v AvailableVersions,
 ) -> (Vec<&'v AvailableVersion>, Catalog) {
-    let (mut allowed, mut catalog) = (Vec::new(), Catalog::clone(&provider.catalog));
+    let mut allowed = Vec::new();
+    let mut catalog = Catalog::clone(&provider.catalog);
+
     for offered in &upstream.versions {
         let id = EntryId::Provider(offered.version.clone());
         match provider.state.policy.status(&provider.catalog, &id, None) {
@@ -162,19 +177,24 @@ fn apply_rules<'v>(
             }
         }
     }
+
     (allowed, catalog)
 }
 
 fn mirror_index(allowed: &[&AvailableVersion], catalog: &Catalog) -> MirrorIndex {
-    let stored = index::listed_releases(catalog).filter(|it| !it.packages.is_empty());
-    let versions = stored.map(|it| &it.version).chain(allowed.iter().map(|it| &it.version));
+    let stored = index::listed_releases(catalog).filter(|release| !release.packages.is_empty());
+    let offered = allowed.iter().map(|offered| &offered.version);
+    let versions = stored.map(|release| &release.version).chain(offered);
+
     MirrorIndex { versions: versions.cloned().collect(), ..MirrorIndex::default() }
 }
 
 fn listed_versions(allowed: &[&AvailableVersion], catalog: &Catalog) -> Vec<ListedVersion> {
     let stored = index::listed_releases(catalog);
-    let mut versions: BTreeMap<_, _> =
-        stored.filter_map(|it| Some((&it.version, index::listed_version(it)?))).collect();
+    let mut versions: BTreeMap<_, _> = stored
+        .filter_map(|release| Some((&release.version, index::listed_version(release)?)))
+        .collect();
+
     for offered in allowed {
         let listed = ListedVersion {
             version: offered.version.to_string(),
@@ -184,5 +204,6 @@ fn listed_versions(allowed: &[&AvailableVersion], catalog: &Catalog) -> Vec<List
         };
         versions.insert(&offered.version, listed);
     }
+
     versions.into_values().collect()
 }

@@ -18,6 +18,7 @@ use crate::mirror::trust::TrustError;
 use crate::mirror::{Catalog, CatalogId, Contents, EntryId, index};
 use crate::provider::{ExpectedChecksums, PackageMeta};
 use crate::registry::{ArchiveEntry, AvailableVersions, PackageResponse, VersionDocument};
+use crate::server::error::RequestError;
 use crate::server::providers::checksums;
 use crate::server::pull_through::cache::ResponseCache;
 use crate::server::pull_through::checksums::{find_checksums, has_digest};
@@ -27,15 +28,14 @@ use crate::server::pull_through::packages::{self, Progress};
 use crate::server::pull_through::provider_lists::RecentLists;
 use crate::server::pull_through::tasks::SharedTasks;
 use crate::server::pull_through::version_lists::VersionLists;
-use crate::server::pull_through::{PullThrough, upstream_refusal, upstream_timeout};
-use crate::server::refusal::Refusal;
+use crate::server::pull_through::{PullThrough, upstream_error, upstream_timeout};
 use crate::server::reply::{Reply, to_json};
 use crate::server::routes::{ChecksumsRoute, ProviderRoute};
 use crate::server::state::ServerState;
 use crate::server::urls::Urls;
 use crate::version::Version;
 
-/// Further downloads wait.
+/// How many downloads run at once. Further downloads wait.
 const MAX_DOWNLOADS: usize = 16;
 /// How many platforms are tried for the SHA256SUMS of a version. A registry may list some that it
 /// does not have.
@@ -46,7 +46,7 @@ const TIMEOUT: Duration = Duration::from_millis(7500);
 /// How long a request waits for details that the mirror can do without.
 const DETAILS_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// What the server has from provider registries, and is getting from them.
+/// The cached responses of provider registries, and the running downloads.
 #[derive(Debug)]
 pub(super) struct ProviderUpstream {
     pub(super) versions: VersionLists<AvailableVersions>,
@@ -60,13 +60,16 @@ pub(in crate::server) struct Provider<'a> {
     pub(super) state: &'a Arc<ServerState>,
     pub(super) pull: &'a PullThrough,
     pub(super) addr: &'a ProviderAddr,
-    /// With the current statuses. Empty if the mirror lacks the provider.
+    /// The catalog with the policy applied. Empty if the mirror lacks the provider.
     pub(super) catalog: Arc<Catalog>,
 }
 
 /// Adds a package to the mirror, unless it is there or the rules forbid it.
-pub(super) async fn pull_package(state: &Arc<ServerState>, id: &PackageId) -> Result<(), Refusal> {
-    let provider = Provider::find(state, &id.addr).await?.ok_or_else(Refusal::not_found)?;
+pub(super) async fn pull_package(
+    state: &Arc<ServerState>,
+    id: &PackageId,
+) -> Result<(), RequestError> {
+    let provider = Provider::find(state, &id.addr).await?.ok_or_else(RequestError::not_found)?;
     if provider.has_package(id) { Ok(()) } else { packages::store(&provider, id).await }
 }
 
@@ -99,7 +102,7 @@ impl<'a> Provider<'a> {
     pub(super) async fn find(
         state: &'a Arc<ServerState>,
         addr: &'a ProviderAddr,
-    ) -> Result<Option<Self>, Refusal> {
+    ) -> Result<Option<Self>, RequestError> {
         let catalog = state.catalog_or_empty(&CatalogId::Provider(addr.clone())).await?;
         Ok(Self::new(state, addr, &catalog).await)
     }
@@ -149,7 +152,7 @@ impl<'a> Provider<'a> {
         route: &ProviderRoute,
         urls: &Urls<'_>,
         request: &Parts,
-    ) -> Result<Reply, Refusal> {
+    ) -> Result<Reply, RequestError> {
         if let ProviderRoute::Package(id) = route
             && request.method != Method::HEAD
         {
@@ -169,7 +172,7 @@ impl<'a> Provider<'a> {
         &self,
         route: &ProviderRoute,
         urls: &Urls<'_>,
-    ) -> Result<Reply, Refusal> {
+    ) -> Result<Reply, RequestError> {
         let health = &self.pull.health;
         let reply = self.respond(route, urls);
 
@@ -194,8 +197,8 @@ impl<'a> Provider<'a> {
         Monitor::new(self.state, self.addr.hostname(), &self.catalog)
     }
 
-    /// Downloads no package.
-    async fn respond(&self, route: &ProviderRoute, urls: &Urls<'_>) -> Result<Reply, Refusal> {
+    /// Responds from the upstream's metadata, without downloading a package.
+    async fn respond(&self, route: &ProviderRoute, urls: &Urls<'_>) -> Result<Reply, RequestError> {
         match route {
             ProviderRoute::List(format) => {
                 self.pull.providers.lists.get(self, *format).await.map(Reply::List)
@@ -215,11 +218,11 @@ impl<'a> Provider<'a> {
         }
     }
 
-    /// The versions of the upstream. It is asked at once if its last list lacks a `required` one.
+    /// The upstream's version list. It is requested again if it lacks the `required` version.
     pub(super) async fn versions(
         &self,
         required: Option<&Version>,
-    ) -> Result<Arc<AvailableVersions>, Refusal> {
+    ) -> Result<Arc<AvailableVersions>, RequestError> {
         let request = || {
             let origins = self.pull.origins.clone();
             let addr = self.addr.clone();
@@ -235,7 +238,7 @@ impl<'a> Provider<'a> {
     }
 
     /// The upstream's metadata of a package, if the rules allow its version.
-    async fn meta(&self, id: &PackageId) -> Result<Arc<PackageMeta>, Refusal> {
+    async fn meta(&self, id: &PackageId) -> Result<Arc<PackageMeta>, RequestError> {
         self.check_version(&id.version).await?;
 
         let is_stored = self.is_listed(&id.version);
@@ -245,8 +248,8 @@ impl<'a> Provider<'a> {
     }
 
     /// SHA256SUMS or its signature, if they are not the stored ones.
-    async fn checksums(&self, route: &ChecksumsRoute) -> Result<Reply, Refusal> {
-        let id = route.package(self.addr).ok_or_else(Refusal::not_found)?;
+    async fn checksums(&self, route: &ChecksumsRoute) -> Result<Reply, RequestError> {
+        let id = route.package(self.addr).ok_or_else(RequestError::not_found)?;
         self.check_status(&id.version, None)?;
 
         if let Some(issued) = route.digest.and_then(|digest| self.pull.checksums.get(&id, digest)) {
@@ -258,24 +261,25 @@ impl<'a> Provider<'a> {
         let preview = self.verify(&meta)?;
         if !has_digest(&preview, &id, route.digest) {
             let reason = "the publisher has just signed this version again; try again";
-            return Err(Refusal::new(StatusCode::CONFLICT, reason));
+            return Err(RequestError::new(StatusCode::CONFLICT, reason));
         }
 
         checksums(&preview, route)
     }
 
     /// Fails if a version is denied or too new.
-    pub(super) async fn check_version(&self, version: &Version) -> Result<(), Refusal> {
+    pub(super) async fn check_version(&self, version: &Version) -> Result<(), RequestError> {
         let entry = EntryId::Provider(version.clone());
         let date = async {
             let origins = self.pull.origins();
             origins.source.release_date(self.addr, version).await.map_err(Diagnostic::from)
         };
+
         let checked = self.state.policy.check_upstream(&self.catalog, &entry, date).await;
         checked.map_err(|error| {
             if self.is_listed(version) {
                 self.pull.health.record_failure(&self.catalog, RequestKind::Details);
-                return upstream_refusal(&self.state.metrics, &self.catalog.name(), &error);
+                return upstream_error(&self.state.metrics, &self.catalog.name(), &error);
             }
             self.monitor().pull_failed(&entry, &error)
         })?
@@ -286,14 +290,14 @@ impl<'a> Provider<'a> {
         &self,
         version: &Version,
         released: Option<Timestamp>,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), RequestError> {
         let entry = EntryId::Provider(version.clone());
         let status = self.state.policy.status(&self.catalog, &entry, released);
-        Refusal::blocked(&self.catalog, &entry, &status)
+        RequestError::blocked(&self.catalog, &entry, &status)
     }
 
-    /// Checks all that can be checked without the package, and returns a catalog with only it.
-    pub(super) fn verify(&self, meta: &PackageMeta) -> Result<Catalog, Refusal> {
+    /// Runs the checks that need no download, and returns a catalog with only this package.
+    pub(super) fn verify(&self, meta: &PackageMeta) -> Result<Catalog, RequestError> {
         self.check_status(&meta.id.version, meta.signed_at())?;
 
         let rules = self.state.policy.current();
@@ -301,7 +305,7 @@ impl<'a> Provider<'a> {
     }
 
     /// Logs why a package is refused, with the remedy.
-    fn refuse(&self, meta: &PackageMeta, error: Diagnostic) -> Refusal {
+    fn refuse(&self, meta: &PackageMeta, error: Diagnostic) -> RequestError {
         let PackageId { addr, version, platform } = &meta.id;
         let entry = EntryId::Provider(version.clone());
 
@@ -325,11 +329,15 @@ impl<'a> Provider<'a> {
 
         self.state.metrics.upstream_error();
         self.monitor().report_refusal(&entry, untrusted.to_string(), remedy);
-        Refusal::new(StatusCode::BAD_GATEWAY, format!("{untrusted}; see the server's log"))
+        RequestError::new(StatusCode::BAD_GATEWAY, format!("{untrusted}; see the server's log"))
     }
 
     /// The registry's response about a package, with the hashes that OpenTofu's registry reports.
-    async fn metadata(&self, id: &PackageId, urls: &Urls<'_>) -> Result<PackageResponse, Refusal> {
+    async fn metadata(
+        &self,
+        id: &PackageId,
+        urls: &Urls<'_>,
+    ) -> Result<PackageResponse, RequestError> {
         let meta = self.meta(id).await?;
         let preview = self.verify(&meta)?;
 
@@ -337,7 +345,7 @@ impl<'a> Provider<'a> {
         let catalog = if self.has_checksums(id) { &*self.catalog } else { &preview };
         let mut response = self.pull.checksums.issue(catalog, id, urls)?;
 
-        // The hashes are those of the upstream's document.
+        // The reported hashes belong to the upstream's SHA256SUMS, so add them only if we serve that.
         let document = |catalog| find_checksums(catalog, id).map(|sums| &sums.document);
         if let ExpectedChecksums::Registry { packages, .. } = &meta.checksums
             && document(catalog) == document(&preview)
@@ -353,41 +361,50 @@ impl<'a> Provider<'a> {
         &self,
         version: &Version,
         urls: &Urls<'_>,
-    ) -> Result<VersionDocument, Refusal> {
+    ) -> Result<VersionDocument, RequestError> {
         self.check_status(version, None)?;
+
         let list = self.versions(Some(version)).await?;
-        let mut platforms = list.get(version).ok_or_else(Refusal::not_found)?.platforms.clone();
+        let mut platforms =
+            list.get(version).ok_or_else(RequestError::not_found)?.platforms.clone();
         if platforms.is_empty() {
             platforms.push(Platform::current());
         }
+
         let id =
             |platform| PackageId { addr: self.addr.clone(), version: version.clone(), platform };
         let ids: Vec<PackageId> = platforms.into_iter().map(id).collect();
         let meta = self.any_meta(&ids).await?;
         self.verify(&meta)?;
+
         let listed = |id: &PackageId| {
             let digest = meta.shasums()?.parsed.find_package_digest(id);
-            let digest = meta.announced_digest().filter(|_| meta.id == *id).or(digest)?;
+            let announced = if meta.id == *id { meta.announced_digest() } else { None };
+            let digest = announced.or(digest)?;
+
             let entry =
                 ArchiveEntry::new(urls.file(&provider_archive(id)), [PackageHash::zh(digest)]);
             Some((id.platform.clone(), entry))
         };
         let mut document = VersionDocument { archives: ids.iter().filter_map(listed).collect() };
+
         let entry = self.catalog.get(&EntryId::Provider(version.clone()));
-        if let Some(Contents::Provider(release)) = entry.map(|it| &it.contents) {
+        if let Some(Contents::Provider(release)) = entry.map(|entry| &entry.contents) {
             document.archives.extend(index::archives(self.addr, release, urls).archives);
         }
+
         Ok(document)
     }
 
-    async fn any_meta(&self, ids: &[PackageId]) -> Result<Arc<PackageMeta>, Refusal> {
+    async fn any_meta(&self, ids: &[PackageId]) -> Result<Arc<PackageMeta>, RequestError> {
         for id in ids.iter().rev().take(MAX_PLATFORM_ATTEMPTS) {
             match self.meta(id).await {
-                Err(refusal) if refusal.is_unknown_path() => {}
+                Err(error) if error.is_unknown_path() => {}
                 result => return result,
             }
         }
-        Err(Refusal::not_found())
+
+        Err(RequestError::not_found())
     }
 }
 
@@ -395,7 +412,7 @@ async fn fetch_meta(
     monitor: Monitor,
     id: PackageId,
     kind: RequestKind,
-) -> Result<PackageMeta, Refusal> {
+) -> Result<PackageMeta, RequestError> {
     let entry = EntryId::Provider(id.version.clone());
     let origins = monitor.pull().origins();
     let request = async { origins.source.package_meta(&id).await.map_err(Diagnostic::from) };
@@ -403,13 +420,14 @@ async fn fetch_meta(
     let meta = monitor.watch_package(kind, request).await.map_err(|error| match kind {
         RequestKind::Download => monitor.pull_failed(&entry, &error),
         RequestKind::List | RequestKind::Details => {
-            upstream_refusal(&monitor.state.metrics, &monitor.catalog.name(), &error)
+            upstream_error(&monitor.state.metrics, &monitor.catalog.name(), &error)
         }
     })?;
 
     if is_replaced(&monitor.catalog, &meta) {
         monitor.record_replaced(&entry).await;
     }
+
     Ok(meta)
 }
 

@@ -7,9 +7,9 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 
 use crate::mirror::backend::PullTarget;
+use crate::server::error::RequestError;
 use crate::server::metrics::mark_miss;
 use crate::server::pull_through::{git, modules, providers};
-use crate::server::refusal::Refusal;
 use crate::server::state::ServerState;
 
 /// Less than the ten seconds that a client waits for a response.
@@ -19,16 +19,17 @@ const MAX_WAIT: Duration = Duration::from_secs(6);
 pub(in crate::server) async fn get(
     state: &Arc<ServerState>,
     target: PullTarget,
-) -> Result<Response, Refusal> {
+) -> Result<Response, RequestError> {
     let Ok(is_miss) = tokio::time::timeout(MAX_WAIT, pull(state, target)).await else {
         return Ok(StatusCode::ACCEPTED.into_response());
     };
+
     let response = StatusCode::NO_CONTENT.into_response();
     Ok(if is_miss? { mark_miss(response) } else { response })
 }
 
-/// Returns whether it was a miss.
-async fn pull(state: &Arc<ServerState>, target: PullTarget) -> Result<bool, Refusal> {
+/// Adds `target` to the mirror. Returns whether it was a miss.
+async fn pull(state: &Arc<ServerState>, target: PullTarget) -> Result<bool, RequestError> {
     match target {
         PullTarget::Provider(id) => providers::pull_package(state, &id).await.map(|()| true),
         PullTarget::Module(addr, version) => modules::pull(state, &addr, &version).await,

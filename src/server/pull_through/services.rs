@@ -8,9 +8,9 @@ use crate::diagnostic::with_causes;
 use crate::registry::Services;
 use crate::server::pull_through::PullThrough;
 
-/// The tools give service discovery as long.
+/// The tools use the same timeout for service discovery.
 const TIMEOUT: Duration = Duration::from_secs(10);
-/// For a host whose last request has failed.
+/// The timeout for a host whose last request has failed.
 const OUTAGE_TIMEOUT: Duration = Duration::from_secs(1);
 
 impl PullThrough {

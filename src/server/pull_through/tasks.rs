@@ -1,4 +1,4 @@
-//! Work that all requests for one thing share, and that goes on if their clients hang up.
+//! Background tasks that concurrent requests share. A task continues if its clients disconnect.
 
 use std::collections::HashMap;
 use std::hash::Hash;
@@ -9,8 +9,8 @@ use axum::http::StatusCode;
 use parking_lot::Mutex;
 use tokio::sync::{Semaphore, watch};
 
+use crate::server::error::RequestError;
 use crate::server::pull_through::upstream_timeout;
-use crate::server::refusal::Refusal;
 
 /// The most tasks that run or wait. Clients choose the keys, so their number needs a limit.
 const MAX_TASKS: usize = 1024;
@@ -23,8 +23,8 @@ const BRIEF_WAIT: Duration = Duration::from_millis(500);
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Wait {
     Full,
-    /// For an upstream that is down. Only the client that starts the request waits, and only as
-    /// long as an upstream that is back would take.
+    /// For an upstream that is down. Only the client that starts the request waits, and just long
+    /// enough for a recovered upstream to respond.
     Brief,
 }
 
@@ -53,12 +53,12 @@ where
         Self { tasks: Arc::default(), permits: Arc::new(Semaphore::new(limit)) }
     }
 
-    /// The result of the task for `key`, which is `work` unless there is one already.
+    /// Waits for the result of the task for `key`. Starts `work` if no such task is running.
     pub(in crate::server) async fn run(
         &self,
         key: K,
         work: impl Future<Output = V> + Send + 'static,
-    ) -> Result<V, Refusal> {
+    ) -> Result<V, RequestError> {
         wait_for(&mut self.join(key, |_| work)?, |_| true).await
     }
 
@@ -68,7 +68,7 @@ where
         key: K,
         wait: Wait,
         work: impl Future<Output = V> + Send + 'static,
-    ) -> Result<V, Refusal> {
+    ) -> Result<V, RequestError> {
         let timeout = self.timeout(&key, wait)?;
 
         let result = tokio::time::timeout(timeout, self.run(key, work)).await;
@@ -76,7 +76,7 @@ where
     }
 
     /// How long a client waits for the task `key`. Fails with status 504 if it does not wait.
-    pub(super) fn timeout(&self, key: &K, wait: Wait) -> Result<Duration, Refusal> {
+    pub(super) fn timeout(&self, key: &K, wait: Wait) -> Result<Duration, RequestError> {
         match wait {
             Wait::Full => Ok(FULL_WAIT),
             Wait::Brief if self.tasks.lock().contains_key(key) => Err(upstream_timeout()),
@@ -88,44 +88,52 @@ where
         self.tasks.lock().contains_key(key)
     }
 
-    /// Like [`Self::run`], for a task that sends values on its way. Its result is the last one.
+    /// Like [`Self::run`], for a task that reports progress. The last value sent is its result.
     pub(super) fn join<F: Future<Output = V> + Send + 'static>(
         &self,
         key: K,
         work: impl FnOnce(watch::Sender<Option<V>>) -> F,
-    ) -> Result<watch::Receiver<Option<V>>, Refusal> {
+    ) -> Result<watch::Receiver<Option<V>>, RequestError> {
         let mut tasks = self.tasks.lock();
         if let Some(running) = tasks.get(&key) {
             return Ok(running.clone());
         }
         if tasks.len() >= MAX_TASKS {
             let reason = "too many requests are waiting for upstreams";
-            return Err(Refusal::new(StatusCode::SERVICE_UNAVAILABLE, reason));
+            return Err(RequestError::new(StatusCode::SERVICE_UNAVAILABLE, reason));
         }
+
         let (sender, receiver) = watch::channel(None);
         tasks.insert(key.clone(), receiver.clone());
         drop(tasks);
+
         let registration = Registration { tasks: Arc::clone(&self.tasks), key };
-        let (work, permits) = (Box::pin(work(sender.clone())), Arc::clone(&self.permits));
+        let work = Box::pin(work(sender.clone()));
+        let permits = Arc::clone(&self.permits);
         tokio::spawn(async move {
             let _permit = permits.acquire().await;
             let result = work.await;
-            // A client that has seen a failure starts a new task with its next request.
+
+            // Unregister first, so that a client that sees a failure and retries starts a new task.
             drop(registration);
             sender.send_replace(Some(result));
         });
+
         Ok(receiver)
     }
 }
 
-/// The current or next value of a task that meets `condition`. Fails if the task has ended without.
+/// Waits until a task's value meets `condition`. Fails if the task ends before that.
 pub(super) async fn wait_for<V: Clone>(
     task: &mut watch::Receiver<Option<V>>,
     condition: impl Fn(&V) -> bool,
-) -> Result<V, Refusal> {
-    let value = task.wait_for(|it| it.as_ref().is_some_and(&condition)).await;
-    let failed = || Refusal::new(StatusCode::INTERNAL_SERVER_ERROR, "the server has failed");
-    value.ok().and_then(|it| it.clone()).ok_or_else(failed)
+) -> Result<V, RequestError> {
+    let value = task.wait_for(|value| value.as_ref().is_some_and(&condition)).await;
+    let value = value.ok().and_then(|value| value.clone());
+
+    value.ok_or_else(|| {
+        RequestError::new(StatusCode::INTERNAL_SERVER_ERROR, "the server has failed")
+    })
 }
 
 impl<K: Eq + Hash, V> Drop for Registration<K, V> {

@@ -17,9 +17,10 @@ impl Upstreams {
     /// Each of the `named` hosts may be a registry and a git server.
     pub(crate) fn new(named: &[Hostname]) -> Self {
         let with_defaults = |defaults: &[&str]| {
-            let defaults = defaults.iter().map(|it| it.parse().expect("a valid hostname"));
+            let defaults = defaults.iter().map(|host| host.parse().expect("a valid hostname"));
             defaults.chain(named.iter().cloned()).collect()
         };
+
         Self {
             registries: with_defaults(&Tool::ALL.map(Tool::default_host)),
             git_hosts: with_defaults(&[DEFAULT_GIT_HOST]),
@@ -32,7 +33,7 @@ impl Upstreams {
         let mut registries = hosts.clone();
         let mut git_hosts = hosts;
 
-        // The role of a default host is known.
+        // GitHub is not a registry, and the public registries are not git servers.
         let defaults = Self::new(&[]);
         registries.retain(|host| !defaults.has_git_host(host));
         git_hosts.retain(|host| !defaults.has_registry(host));

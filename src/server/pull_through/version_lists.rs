@@ -16,12 +16,12 @@ use crate::mirror::catalog::ModuleRelease;
 use crate::mirror::modules::release_identity;
 use crate::mirror::{Catalog, CatalogId, Contents, Entry, EntryId};
 use crate::registry::AvailableVersions;
+use crate::server::error::RequestError;
 use crate::server::pull_through::cache::ResponseCache;
 use crate::server::pull_through::health::RequestKind;
 use crate::server::pull_through::monitor::Monitor;
 use crate::server::pull_through::tasks::Wait;
-use crate::server::pull_through::upstream_refusal;
-use crate::server::refusal::Refusal;
+use crate::server::pull_through::upstream_error;
 use crate::version::ModuleVersion;
 
 /// The warning in a list that lacks the versions of the upstream.
@@ -68,14 +68,14 @@ impl<V: VersionList> VersionLists<V> {
 
     /// The list of a package. It is requested again if it lacks a `required` version.
     ///
-    /// Without one, the caller can list what is stored instead, so this fails quickly while the
-    /// upstream is down.
+    /// If no version is required, the caller can list the stored versions instead, so this fails
+    /// quickly while the upstream is down.
     pub(super) async fn get(
         &self,
         monitor: Monitor,
         required: Option<EntryId>,
         request: impl FnOnce() -> Request<V>,
-    ) -> Result<Arc<V>, Refusal> {
+    ) -> Result<Arc<V>, RequestError> {
         let id = &monitor.catalog.id;
         let is_usable = |list: &Arc<V>| match &required {
             Some(entry) => list.offers(entry),
@@ -89,7 +89,7 @@ impl<V: VersionList> VersionLists<V> {
         let can_fall_back = required.is_none() && has_packages(&monitor.catalog);
         let failure_age = health.failure_age(id, RequestKind::List);
         if can_fall_back && failure_age.is_some_and(|age| age < self.retry_delay) {
-            return Err(Refusal::new(StatusCode::BAD_GATEWAY, "the upstream is down"));
+            return Err(RequestError::new(StatusCode::BAD_GATEWAY, "the upstream is down"));
         }
 
         let is_brief = can_fall_back && health.expects_failure(&monitor.host, id);
@@ -107,7 +107,7 @@ fn is_stored(catalog: &Catalog, entry: &Entry) -> bool {
     entry.status.is_listed() && !entry.files(&catalog.id).is_empty()
 }
 
-async fn fetch<V: VersionList>(monitor: Monitor, request: Request<V>) -> Result<V, Refusal> {
+async fn fetch<V: VersionList>(monitor: Monitor, request: Request<V>) -> Result<V, RequestError> {
     let catalog = &monitor.catalog;
     let checked = async {
         let list = match monitor.watch_host(request).await {
@@ -124,9 +124,8 @@ async fn fetch<V: VersionList>(monitor: Monitor, request: Request<V>) -> Result<
     };
 
     let list = monitor.watch_package(RequestKind::List, Box::pin(checked)).await;
-    let list = list.map_err(|error| {
-        upstream_refusal(&monitor.state.metrics, &monitor.catalog.name(), &error)
-    })?;
+    let list = list
+        .map_err(|error| upstream_error(&monitor.state.metrics, &monitor.catalog.name(), &error))?;
 
     monitor.record_withdrawn(|entry| list.offers(entry) || is_unpublished(catalog, entry)).await;
     Ok(list)
@@ -138,8 +137,8 @@ fn is_unpublished(catalog: &Catalog, entry: &EntryId) -> bool {
     matches!(contents, Some(Contents::Provider(release)) if release.checksums.is_none())
 }
 
-/// Fails if the host with the files is down, which is seldom the registry. A failed download does
-/// not show that, since its version may be broken. So this requests a version that has worked.
+/// Fails if the host that serves the files, usually not the registry, is down. One failed download
+/// may just be a broken version, so this requests a version that was downloaded before.
 async fn check_downloads<V: VersionList>(monitor: &Monitor, list: &V) -> Result<(), Diagnostic> {
     let catalog = &monitor.catalog;
     let sample =

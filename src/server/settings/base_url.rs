@@ -27,6 +27,7 @@ impl BaseUrl {
             SocketAddr::V4(socket) => socket.ip().to_string(),
             SocketAddr::V6(socket) => format!("[{}]", socket.ip()),
         };
+
         format!("{scheme}://{host}:{}", socket.port()).parse().expect("a socket makes a URL")
     }
 
@@ -48,6 +49,7 @@ impl FromStr for BaseUrl {
         let is_valid = |url: &Url| {
             matches!(url.scheme(), "http" | "https") && url.as_str().chars().all(is_plain)
         };
+
         url.ok().filter(is_valid).map(Self).ok_or(BaseUrlError)
     }
 }
@@ -74,7 +76,7 @@ mod tests {
             ("https://a\"b/", None),
             ("https://$(id)/", None),
         ] {
-            let url = text.parse::<BaseUrl>().ok().map(|it| it.to_string());
+            let url = text.parse::<BaseUrl>().ok().map(|url| url.to_string());
             assert_eq!(url.as_deref(), expected, "{text}");
         }
     }

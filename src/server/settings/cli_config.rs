@@ -29,8 +29,8 @@ impl ClientSettings {
         paragraphs.join("\n")
     }
 
-    /// Only a comment, because a `provider_installation` block turns off the implied local mirrors,
-    /// and conflicts with the user's own block.
+    /// Lists the unsigned providers. It is only a comment, because a `provider_installation` block
+    /// would turn off the implied local mirrors, and conflict with the user's own block.
     fn unsigned_comment(&self, url: &BaseUrl) -> Option<String> {
         if self.unsigned.is_empty() {
             return None;
@@ -44,6 +44,7 @@ impl ClientSettings {
         if url.is_https() {
             lines.push("# That URL also works as a `network_mirror`.\n".to_owned());
         }
+
         Some(lines.concat())
     }
 }

@@ -12,9 +12,11 @@ use crate::server::settings::{BaseUrl, ClientSettings, HostKind};
 const HEADER: &str = "\n# Your token for the mirror. Keep this file private.\n";
 
 impl ClientSettings {
-    /// The tools send the token of the host in a `host` block, not that of the mirror
-    /// (facts/serving 1.2). A program that ignores the block sends it to that host. So only the
-    /// mirror's own host gets the token itself (promise 5).
+    /// Renders the `credentials` blocks of the CLI configuration.
+    ///
+    /// For a redirected registry, the tools send the token stored under that registry's name
+    /// (facts/serving 1.2). A program that ignores the `host` block sends that token to the real
+    /// registry. So only the mirror's own host gets the full token (promise 5).
     pub(super) fn cli_credentials(
         &self,
         url: &BaseUrl,
@@ -51,6 +53,7 @@ impl ClientSettings {
             );
         }
         text.push_str(&derived);
+
         text
     }
 
@@ -66,7 +69,8 @@ impl ClientSettings {
     }
 }
 
-/// Only a comment, because the name without the port may belong to another service (promise 5).
+/// Explains how to give Terragrunt's provider cache a token. It is only a comment, because the
+/// hostname without the port may belong to another service (promise 5).
 fn provider_cache_comment(url: &BaseUrl) -> Option<String> {
     let port = url.as_url().port()?;
     let name = url.as_url().host_str()?;

@@ -4,14 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::mirror::catalog::Repository;
 use crate::mirror::git::url_prefix;
-use crate::server::settings::{BaseUrl, ClientSettings};
+use crate::server::settings::BaseUrl;
 
 /// Which URLs git fetches from the mirror.
 #[derive(Debug, Default)]
 pub(super) struct GitRules {
-    /// The starts of the URLs of repositories, by host.
+    /// The URL prefixes that are redirected, by host.
     hosts: BTreeMap<String, BTreeSet<String>>,
-    /// Longer starts, which are not redirected.
+    /// Longer prefixes that are exempt from the redirection.
     excluded: BTreeSet<String>,
 }
 
@@ -24,12 +24,13 @@ impl GitRules {
         self.hosts.is_empty()
     }
 
-    /// Redirects the usual spellings of `host`, and returns all that are redirected.
+    /// Redirects the usual URL prefixes of `host`, and returns all of its redirected prefixes.
     pub(super) fn add_host(&mut self, host: &str) -> &mut BTreeSet<String> {
         self.hosts.entry(host.to_owned()).or_insert_with(|| usual_prefixes(host))
     }
 
-    /// Leaves out repositories on a disk, whose rule would redirect all local ones.
+    /// Redirects a repository's URLs, except `file:` URLs, whose rule would match all local
+    /// repositories.
     pub(super) fn add_repository(&mut self, repository: &Repository) {
         let host = repository.source.split('/').next().unwrap_or_default();
 
@@ -53,19 +54,18 @@ impl GitRules {
         } else {
             self.hosts.remove(name).ok_or(InvalidExclusion)?;
         }
+
         Ok(())
     }
-}
 
-impl ClientSettings {
     /// A git configuration file with one rule for each host (facts/serving 6.2).
-    pub(in crate::server) fn git_config(&self, url: &BaseUrl) -> String {
+    pub(super) fn render(&self, url: &BaseUrl) -> String {
         let mut lines = vec![
             format!("# Makes git fetch from the mirror at {url}.\n"),
             format!("# Include it only for download directories; see {url}-/setup.\n"),
         ];
 
-        for (host, prefixes) in &self.git.hosts {
+        for (host, prefixes) in &self.hosts {
             lines.push(format!("\n[url \"{url}git/{host}/\"]\n"));
             lines.extend(prefixes.iter().map(|prefix| format!("  insteadOf = {prefix}\n")));
 
@@ -73,10 +73,11 @@ impl ClientSettings {
             lines.extend(prefixes.iter().map(|prefix| keep_rule("pushInsteadOf", prefix)));
         }
 
-        if !self.git.excluded.is_empty() {
+        if !self.excluded.is_empty() {
             lines.push("\n# These are not redirected, since the longest match wins.\n".to_owned());
-            lines.extend(self.git.excluded.iter().map(|prefix| keep_rule("insteadOf", prefix)));
+            lines.extend(self.excluded.iter().map(|prefix| keep_rule("insteadOf", prefix)));
         }
+
         lines.concat()
     }
 }
@@ -86,12 +87,17 @@ fn keep_rule(key: &str, prefix: &str) -> String {
     format!("[url \"{prefix}\"]\n  {key} = {prefix}\n")
 }
 
-/// The usual starts of the URLs of repositories on `host`.
+/// The usual URL prefixes of repositories on `host`.
 fn usual_prefixes(host: &str) -> BTreeSet<String> {
     let urls = ["https://", "http://", "ssh://git@"].map(|start| format!("{start}{host}/"));
+    let mut prefixes = BTreeSet::from(urls);
 
-    // The scp-like spelling has no port.
-    urls.into_iter().chain((!host.contains(':')).then(|| format!("git@{host}:"))).collect()
+    // The scp-like spelling cannot have a port.
+    if !host.contains(':') {
+        prefixes.insert(format!("git@{host}:"));
+    }
+
+    prefixes
 }
 
 /// Whether part of a URL needs no escaping in a git configuration.

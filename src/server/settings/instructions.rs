@@ -11,7 +11,7 @@ const GIT_CONFIG_FILE: &str = "~/.terraform.d/provender.gitconfig";
 const DOWNLOAD_DIRS: [&str; 3] =
     ["**/.terraform/modules/", "**/.terragrunt-cache/", "**/getter[0-9]*/temp/"];
 
-/// What the commands depend on.
+/// The properties of a server that determine the setup commands.
 #[derive(Debug)]
 pub(crate) struct ClientSetup<'u> {
     url: &'u BaseUrl,

@@ -2,9 +2,9 @@
 //! from.
 //!
 //! - `cli_config` is the file for the tools, and `git_config` the optional one for git.
-//! - `credentials` adds a client's tokens to them, and `serve` hands them out.
+//! - `credentials` adds a client's tokens to both files, and `serve` serves them.
 //! - `instructions` has the commands that install them.
-//! - `web_server` has those for a mirror behind another server, such as `nginx`.
+//! - `web_server` has the settings for a mirror behind another server, such as `nginx`.
 
 mod base_url;
 mod cli_config;
@@ -30,12 +30,12 @@ use crate::mirror::catalog::{ModuleRelease, ProviderRelease};
 use crate::mirror::{Catalog, CatalogId, Contents, Mirror, MirrorPath, index};
 use crate::server::settings::git_config::GitRules;
 
-/// Where the server has [`ClientSettings::cli_config`].
+/// The URL path of [`ClientSettings::cli_config`].
 pub(super) const CLI_CONFIG_PATH: &str = "settings/provender.tfrc";
-/// Where the server has [`ClientSettings::git_config`].
+/// The URL path of [`ClientSettings::git_config`].
 pub(super) const GIT_CONFIG_PATH: &str = "settings/gitconfig";
 
-/// What the settings of clients depend on, from all catalogs of a mirror.
+/// The input for the client settings, collected from all catalogs of a mirror.
 #[derive(Debug, Default)]
 pub(crate) struct ClientSettings {
     /// The hosts of providers and registry modules.
@@ -47,7 +47,7 @@ pub(crate) struct ClientSettings {
     locations: BTreeMap<MirrorPath, String>,
 }
 
-/// What a host of providers or modules offers. Only a mere registry gets a `host` block.
+/// The services of a package's host. Only a host that is just a registry gets a `host` block.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum HostKind {
     Registry,
@@ -70,6 +70,7 @@ impl ClientSettings {
         while let Some(snapshot) = snapshots.try_next().await? {
             settings.add(&snapshot.catalog);
         }
+
         Ok(settings)
     }
 
@@ -98,7 +99,9 @@ impl ClientSettings {
                 }
                 (CatalogId::Module(addr), Contents::Module(ModuleRelease { package, .. })) => {
                     self.add_registry(addr.hostname(), catalog);
-                    if let Some(package) = package.as_ref().filter(|it| it.subdir.is_some()) {
+                    if let Some(package) =
+                        package.as_ref().filter(|package| package.subdir.is_some())
+                    {
                         let files = index::entry_files(catalog, entry).into_iter();
                         let location = index::module_location(package.subdir.as_deref());
                         self.locations.extend(files.map(|file| (file.path, location.clone())));
@@ -110,7 +113,12 @@ impl ClientSettings {
         }
     }
 
-    /// Whether the mirror has repositories, which a static web server cannot hand out.
+    /// Renders the git configuration for clients of the server at `url`.
+    pub(super) fn git_config(&self, url: &BaseUrl) -> String {
+        self.git.render(url)
+    }
+
+    /// Whether the mirror has git repositories, which a static web server cannot serve.
     pub(crate) fn has_repositories(&self) -> bool {
         !self.git.is_empty()
     }
@@ -121,7 +129,7 @@ pub(super) fn is_public_registry(host: &Hostname) -> bool {
 }
 
 fn is_signed(release: &ProviderRelease) -> bool {
-    let has_key = release.checksums.as_ref().is_some_and(|it| it.key.is_some());
+    let has_key = release.checksums.as_ref().is_some_and(|checksums| checksums.key.is_some());
     release.packages.is_empty()
         || (has_key && release.checksummed().count() == release.packages.len())
 }

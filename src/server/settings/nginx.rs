@@ -5,7 +5,7 @@ use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 use crate::mirror::layout::{CATALOGS_DIR, MODULE_ARCHIVE, UNLISTED_DIR};
 use crate::server::settings::{BaseUrl, ClientSettings};
 
-/// What has a meaning inside a quoted string of nginx.
+/// The characters that are special inside a quoted nginx string.
 const SPECIAL: &AsciiSet = &CONTROLS.add(b'"').add(b'\\').add(b'$');
 
 /// Matches the directory of any catalog's packages.
@@ -14,10 +14,13 @@ const PACKAGE_DIR: &str = "(modules(/[^/]+){4}|(git|archives)/[^/]+|[^/]+(/[^/]+
 impl ClientSettings {
     /// A `server` block that serves the directory `root` at `url`.
     pub(crate) fn nginx(&self, url: &BaseUrl, root: &str) -> String {
-        let (host, base) = (url.as_url().host_str().unwrap_or_default(), url.as_url().path());
-        let (listen, subdirs) = (listen(url), self.subdir_rules(base));
+        let host = url.as_url().host_str().unwrap_or_default();
+        let base = url.as_url().path();
+        let listen = listen(url);
+        let subdirs = self.subdir_rules(base);
         let root = root.trim_end_matches('/').replace('\\', r"\\").replace('"', "\\\"");
         let pattern = regex::escape(base);
+
         format!(
             r#"server {{
     server_name {host};
@@ -61,6 +64,7 @@ fn listen(url: &BaseUrl) -> String {
     if !url.is_https() {
         return format!("    listen {port};\n");
     }
+
     format!(
         "    listen {port} ssl;
     ssl_certificate     /etc/nginx/mirror.pem;

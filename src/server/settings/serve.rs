@@ -1,4 +1,4 @@
-//! Hands out the settings, with the hosts from which the server pulls.
+//! Serves the client settings, which also cover the server's upstreams.
 
 use std::borrow::Cow;
 
@@ -11,47 +11,52 @@ use crate::address::Hostname;
 use crate::diagnostic::with_causes;
 use crate::registry::{ServiceId, Services, mirror_host};
 use crate::server::access::Identity;
-use crate::server::refusal::Refusal;
+use crate::server::error::RequestError;
 use crate::server::routes::parse_host;
 use crate::server::settings::{BaseUrl, ClientSettings, HostKind, is_public_registry};
 use crate::server::state::ServerState;
 
-/// Takes the parameter `include=HOST`, any number of times.
+/// Serves the CLI configuration. The query parameter `include=HOST` may be repeated.
 pub(in crate::server) async fn cli_config(
     state: &ServerState,
     url: &BaseUrl,
     identity: Option<&Identity<'_>>,
     query: Option<&str>,
-) -> Result<Response, Refusal> {
+) -> Result<Response, RequestError> {
     let mut settings = ClientSettings::for_server(state, url).await?;
     settings.discover_upstreams(state).await;
 
     for name in parameters(query, "include") {
         let host =
-            parse_host(&name).ok_or_else(|| Refusal::bad_request("`include` takes a host"))?;
-        settings.include(&host).map_err(|error| Refusal::bad_request(&error.to_string()))?;
+            parse_host(&name).ok_or_else(|| RequestError::bad_request("`include` takes a host"))?;
+        settings.include(&host).map_err(|error| RequestError::bad_request(&error.to_string()))?;
     }
 
     let access = state.access.current();
     let mut text = settings.cli_config(url);
     text.extend(identity.map(|identity| settings.cli_credentials(url, &access, identity)));
+
     Ok(private_file(text))
 }
 
-/// Takes the parameter `exclude=HOST[/OWNER]`, any number of times.
+/// Serves the git configuration. The query parameter `exclude=HOST[/OWNER]` may be repeated.
 pub(in crate::server) async fn git_config(
     state: &ServerState,
     url: &BaseUrl,
     identity: Option<&Identity<'_>>,
     query: Option<&str>,
-) -> Result<Response, Refusal> {
+) -> Result<Response, RequestError> {
     let mut settings = ClientSettings::for_server(state, url).await?;
     for name in parameters(query, "exclude") {
-        settings.git.exclude(&name).map_err(|error| Refusal::bad_request(&error.to_string()))?;
+        settings
+            .git
+            .exclude(&name)
+            .map_err(|error| RequestError::bad_request(&error.to_string()))?;
     }
 
     let mut text = settings.git_config(url);
     text.extend(identity.map(|identity| ClientSettings::git_credentials(url, identity)));
+
     Ok(private_file(text))
 }
 
@@ -69,11 +74,11 @@ impl ClientSettings {
     pub(in crate::server) async fn for_server(
         state: &ServerState,
         url: &BaseUrl,
-    ) -> Result<Self, Refusal> {
+    ) -> Result<Self, RequestError> {
         let mut settings = Self::read(&state.mirror).await?;
 
-        // A `host` block would hide the server's own services for logins and uploads. It remains
-        // where discovery cannot find the server.
+        // A `host` block for the server itself would hide its login and upload services. Keep the
+        // block only if service discovery cannot find the server.
         let has_discovery = url.as_url().path() == "/" || state.access.current().sign_in.is_some();
         if url.is_https()
             && has_discovery
@@ -92,10 +97,12 @@ impl ClientSettings {
         for host in pull.upstreams.git_hosts() {
             settings.git.add_host(host.for_comparison());
         }
+
         Ok(settings)
     }
 
-    /// Asks the private upstreams what they offer. The catalogs decide for those that are down.
+    /// Runs service discovery on the private upstreams. An upstream that is down keeps the kind that
+    /// its catalogs record.
     pub(in crate::server) async fn discover_upstreams(&mut self, state: &ServerState) {
         let Some(pull) = &state.pull_through else { return };
 

@@ -1,4 +1,4 @@
-//! `mirror settings`: the settings for a mirror whose files a web server hands out.
+//! `mirror settings`: the settings for a mirror whose files a static web server serves.
 
 use std::path::Path;
 
@@ -16,12 +16,12 @@ const EXAMPLE_ROOT: &str = "/srv/mirror";
 #[derive(Debug)]
 pub(crate) struct SettingsRequest<'a> {
     /// `None` for the configured mirror.
-    pub mirror: Option<&'a str>,
+    pub(crate) mirror: Option<&'a str>,
     /// Where the web server has the mirror's files.
-    pub url: &'a BaseUrl,
+    pub(crate) url: &'a BaseUrl,
     /// The registries to redirect although that hides their other services.
-    pub include: &'a [Hostname],
-    pub kind: SettingsKind,
+    pub(crate) include: &'a [Hostname],
+    pub(crate) kind: SettingsKind,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -35,11 +35,11 @@ pub(crate) enum SettingsKind {
 
 #[derive(Debug, Serialize)]
 pub(crate) struct SettingsReport {
-    pub kind: SettingsKind,
+    pub(crate) kind: SettingsKind,
     /// The text of the file.
-    pub content: String,
+    pub(crate) content: String,
     /// Whether the mirror has git repositories, which a web server cannot serve to git.
-    pub has_repositories: bool,
+    pub(crate) has_repositories: bool,
 }
 
 /// Reads the catalogs of a mirror. Fails if an included host is not one of its registries.

@@ -1,5 +1,5 @@
-//! Sign-in for the pages. The server takes the part of the tool, and keeps the verifier and then the
-//! user's token in cookies.
+//! Sign-in for the pages. The server acts as the OAuth client, and keeps first the PKCE verifier and
+//! then the user's token in cookies.
 
 use std::time::Duration;
 
@@ -12,8 +12,8 @@ use url::{Url, form_urlencoded};
 use crate::diagnostic::Diagnostic;
 use crate::login::PkceVerifier;
 use crate::login::oauth::random_bytes;
+use crate::server::error::RequestError;
 use crate::server::page;
-use crate::server::refusal::Refusal;
 use crate::server::request::{accepts_html, base_url, header_text, query_parameter};
 use crate::server::routes::{Route, SignInRoute};
 use crate::server::settings::BaseUrl;
@@ -23,11 +23,11 @@ use crate::server::sign_in::{
 };
 
 const SESSION_COOKIE: &str = "provender-session";
-/// The address of the wanted page travels in `state`, which issuers limit.
+/// The URL of the requested page is part of the OAuth `state`, whose length issuers limit.
 const MAX_PAGE_URL_LEN: usize = 800;
 
 impl SignIn {
-    /// The user whose session cookie the request has, if that opens `route`.
+    /// The user of the request's session cookie, if a cookie grants access to `route`.
     pub(in crate::server) fn session(&self, route: &Route, request: &Parts) -> Option<User<'_>> {
         if !route.is_for_browsers() {
             return None;
@@ -68,7 +68,7 @@ pub(super) async fn start(
     sign_in: &SignIn,
     base: &BaseUrl,
     request: &Parts,
-) -> Result<Response, Refusal> {
+) -> Result<Response, RequestError> {
     let next = page_url(base, &query_parameter(request, "next").unwrap_or_default());
     let verifier = PkceVerifier::from_random(random_bytes().map_err(Diagnostic::from)?);
     let login = PendingLogin {
@@ -126,7 +126,7 @@ async fn redeem<'a>(
     sign_in.authenticate(&grant, request).await
 }
 
-/// The URL of `path` on this server; that of the home page if `path` leads elsewhere.
+/// The URL of `path` on this server. Falls back to the home page if `path` leads elsewhere.
 fn page_url(base: &BaseUrl, path: &str) -> String {
     let home = base.to_string();
     let url = Url::parse(&format!("{home}{}", path.trim_start_matches('/')));

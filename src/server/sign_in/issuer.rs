@@ -8,7 +8,7 @@ use serde::{Deserialize, Deserializer};
 use url::Url;
 
 use crate::diagnostic::{Diagnostic, ExitCode, ResultExt as _, with_causes};
-use crate::http::{Client, GetRequest, PostRequest, Response, is_https_or_loopback};
+use crate::http::{Client, DocumentRequest, PostRequest, Response, is_https_or_loopback};
 use crate::login::PkceVerifier;
 use crate::login::oauth::OAuthErrorResponse;
 use crate::secret::{RedactedUrl, Secret, sanitize_server_text};
@@ -94,10 +94,11 @@ impl Issuer {
             ("nonce", challenge),
             ("state", state.expose()),
         ]);
+
         Ok(url)
     }
 
-    /// Redeems a code. The issuer refuses one that was used before.
+    /// Redeems an authorization code. The issuer rejects a code that was used before.
     pub(super) async fn redeem(
         &self,
         grant: &Grant<'_>,
@@ -124,6 +125,7 @@ impl Issuer {
         {
             self.add_userinfo(&mut account, endpoint, &Secret::new(token)).await?;
         }
+
         Ok(account)
     }
 
@@ -140,6 +142,7 @@ impl Issuer {
             ("code_verifier", grant.verifier.expose()),
             ("redirect_uri", grant.callback),
         ];
+
         let client_login = metadata.supports_basic_auth().then_some((client_id, client_secret));
         if client_login.is_none() {
             fields.extend([("client_id", client_id), ("client_secret", client_secret.expose())]);
@@ -156,10 +159,12 @@ impl Issuer {
         if tokens.error.is_none() {
             require_success(&response)?;
         }
+
         Ok(tokens)
     }
 
-    /// Some issuers have names and groups only at `userinfo`. Fails only if those are required.
+    /// Adds the claims of the `userinfo` endpoint, the only place where some issuers send names and
+    /// groups. A failed request is an error only if the ID token lacks a required claim.
     async fn add_userinfo(
         &self,
         account: &mut Account,
@@ -179,10 +184,12 @@ impl Issuer {
             Err(error) if is_allowed => tracing::debug!("{}", with_causes(&error)),
             Err(error) => return Err(error),
         }
+
         Ok(())
     }
 
-    /// Issuers refuse unknown scopes, so the default has only those that this one lists.
+    /// The scopes to request. Issuers reject unknown scopes, so by default only advertised ones
+    /// are used.
     fn scopes<'a>(&'a self, metadata: &'a Metadata) -> Vec<&'a str> {
         let is_useful = |scope: &&str| {
             NAME_SCOPES.contains(scope)
@@ -198,10 +205,11 @@ impl Issuer {
         } else {
             scopes.extend(NAME_SCOPES);
         }
+
         scopes
     }
 
-    /// Requested until it has been read once.
+    /// The issuer's discovery document, which is cached after the first successful request.
     async fn metadata(&self) -> Result<&Metadata, Diagnostic> {
         if let Some(metadata) = self.metadata.get() {
             return Ok(metadata);
@@ -215,6 +223,7 @@ impl Issuer {
             let actual = sanitize_server_text(&metadata.issuer);
             return Err(ExitCode::Remote.error(format!("`{expected}` calls itself `{actual}`")));
         }
+
         Ok(self.metadata.get_or_init(|| metadata))
     }
 
@@ -224,7 +233,8 @@ impl Issuer {
         bearer: Option<&Secret>,
     ) -> Result<T, Diagnostic> {
         let accept = Some("application/json");
-        let request = GetRequest { accept, bearer, ..GetRequest::new(url, MAX_RESPONSE_SIZE) };
+        let request =
+            DocumentRequest { accept, bearer, ..DocumentRequest::new(url, MAX_RESPONSE_SIZE) };
         let response = self.http.get(&request).await.context("cannot reach the issuer")?;
         require_success(&response)?;
 

@@ -39,8 +39,8 @@ use crate::diagnostic::{Diagnostic, with_causes};
 use crate::login::oauth::OAuthErrorResponse;
 use crate::secret::Secret;
 use crate::server::access_log::record_user;
+use crate::server::error::RequestError;
 use crate::server::page;
-use crate::server::refusal::Refusal;
 use crate::server::request::{base_url, query_parameter};
 use crate::server::routes::SignInRoute;
 use crate::server::settings::BaseUrl;
@@ -55,9 +55,9 @@ const LOGIN_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 pub(crate) struct SignInOptions {
     pub(crate) issuer: BaseUrl,
     pub(crate) client_id: String,
-    /// Not empty: many issuers sign in anybody.
+    /// The claims that a user must have. Never empty, since many issuers sign in anybody.
     pub(crate) claims: Vec<RequiredClaim>,
-    /// Empty for the default.
+    /// The OAuth scopes to request; empty for the default.
     pub(crate) scopes: Vec<String>,
     /// How long a login lasts.
     pub(crate) ttl: Duration,
@@ -71,7 +71,7 @@ pub(super) struct SignIn {
     pub(super) keys: Keys,
 }
 
-/// A login whose user is at the issuer.
+/// A login that waits for the user to return from the issuer.
 #[derive(Serialize, Deserialize)]
 struct PendingLogin {
     /// The URL to which the issuer redirects.
@@ -86,7 +86,7 @@ struct PendingLogin {
 #[serde(rename_all = "snake_case")]
 enum LoginClient {
     Tool(tool::Listener),
-    /// With the URL of the page that it wants.
+    /// A browser, with the URL of the page to show after the login.
     Browser(String),
 }
 
@@ -114,9 +114,9 @@ pub(super) async fn respond(
     route: SignInRoute,
     request: &Parts,
     body: Body,
-) -> Result<Response, Refusal> {
+) -> Result<Response, RequestError> {
     let access = state.access.current();
-    let sign_in = access.sign_in.as_ref().ok_or_else(Refusal::not_found)?;
+    let sign_in = access.sign_in.as_ref().ok_or_else(RequestError::not_found)?;
     let base = base_url(request)?;
 
     let response = match route {

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use url::{Url, form_urlencoded};
 
 use crate::login::{PkceVerifier, redirect_uri};
-use crate::server::refusal::Refusal;
+use crate::server::error::RequestError;
 use crate::server::reply::{Reply, to_json};
 use crate::server::request::{form_field, query_parameter};
 use crate::server::routes::SignInRoute;
@@ -27,7 +27,8 @@ const CHALLENGE_LEN: usize = 43;
 const MAX_STATE_LEN: usize = 512;
 const MAX_FORM_LEN: usize = 64 << 10;
 
-/// Where a tool waits for its code. Having only a port, it cannot be another machine (promise 5).
+/// The local server on which a tool waits for its code. Only the port is stored, so a code cannot
+/// be sent to another machine (promise 5).
 #[derive(Clone, Serialize, Deserialize)]
 pub(super) struct Listener {
     port: u16,
@@ -54,29 +55,34 @@ pub(in crate::server) fn login_service(base: &BaseUrl) -> Value {
     })
 }
 
-/// Redirects to the issuer. Fails with 400 unless the request is one of a tool (facts/login 2.3).
+/// Redirects to the issuer. Fails with 400 unless the request has the parameters that the tools
+/// send (facts/login 2.3).
 pub(super) async fn authorize(
     sign_in: &SignIn,
     base: &BaseUrl,
     request: &Parts,
-) -> Result<Response, Refusal> {
+) -> Result<Response, RequestError> {
     let parameter = |name: &str| query_parameter(request, name).unwrap_or_default();
 
     let Some(port) = local_port(&parameter("redirect_uri")) else {
-        return Err(Refusal::bad_request("`redirect_uri` must be `http://localhost:PORT/login`"));
+        return Err(RequestError::bad_request(
+            "`redirect_uri` must be `http://localhost:PORT/login`",
+        ));
     };
     if parameter("response_type") != "code" {
-        return Err(Refusal::bad_request("`response_type` must be `code`"));
+        return Err(RequestError::bad_request("`response_type` must be `code`"));
     }
 
     let challenge = parameter("code_challenge");
     if parameter("code_challenge_method") != "S256" || challenge.len() != CHALLENGE_LEN {
-        return Err(Refusal::bad_request("a `code_challenge` with the method `S256` is required"));
+        return Err(RequestError::bad_request(
+            "a `code_challenge` with the method `S256` is required",
+        ));
     }
 
     let listener = Listener { port, state: parameter("state") };
     if listener.state.len() > MAX_STATE_LEN {
-        return Err(Refusal::bad_request("`state` is too long"));
+        return Err(RequestError::bad_request("`state` is too long"));
     }
 
     let client = LoginClient::Tool(listener.clone());
@@ -86,8 +92,8 @@ pub(super) async fn authorize(
     Ok(response.unwrap_or_else(|error| redirect_with_code(sign_in, &login, &listener, Err(error))))
 }
 
-/// A refusal also becomes a code, which fails at `token`: the tools ignore an error in a redirect,
-/// and keep waiting (facts/login 2.5).
+/// Redirects to the tool's listener. A failed login also gets a code, which then fails at `token`,
+/// because the tools ignore an error in a redirect and keep waiting (facts/login 2.5).
 pub(super) fn redirect_with_code(
     sign_in: &SignIn,
     login: &PendingLogin,
@@ -114,14 +120,15 @@ pub(super) async fn token(
     sign_in: &SignIn,
     request: &Parts,
     body: Body,
-) -> Result<Response, Refusal> {
+) -> Result<Response, RequestError> {
     let form = to_bytes(body, MAX_FORM_LEN).await.map_err(|_| {
-        Refusal::new(StatusCode::PAYLOAD_TOO_LARGE, "the request is too large or incomplete")
+        RequestError::new(StatusCode::PAYLOAD_TOO_LARGE, "the request is too large or incomplete")
     })?;
 
     if form_field(&form, "grant_type").as_deref() != Some("authorization_code") {
         return Ok(oauth_error("unsupported_grant_type", "only `authorization_code` is supported"));
     }
+
     let user = match redeem(sign_in, request, &form).await {
         Ok(user) => user,
         Err(SignInError(reason)) => return Ok(oauth_error("invalid_grant", &reason)),

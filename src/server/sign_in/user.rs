@@ -35,12 +35,12 @@ impl<'a> User<'a> {
         Ok(Self { subject: payload.content, expires: payload.exp, keys })
     }
 
-    /// What the logs call the user.
+    /// The name of the user in the logs.
     pub(in crate::server) fn name(&self) -> &str {
         &self.subject.sub
     }
 
-    /// A token that ends with the login, so that deriving one never extends it.
+    /// Issues a token that expires with the login, so that deriving tokens never extends a login.
     pub(in crate::server) fn token(&self, purpose: Purpose<'_>) -> Secret {
         self.keys.sign(purpose, self.expires, &self.subject)
     }

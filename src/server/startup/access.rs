@@ -136,6 +136,7 @@ impl SecretSource {
             let error = format!("the secret in `{}` is empty", path.user_display());
             return Err(ExitCode::Usage.error(error).hint("write the secret into the file"));
         }
+
         Ok(secret)
     }
 }

@@ -1,6 +1,6 @@
-//! What `provender serve` checks at its start, so that the operator hears of it before a client does.
+//! The startup checks of `provender serve`, which report a problem before a client runs into it.
 //!
-//! The results are warnings, since the server can still hand out what it has stored.
+//! The results are warnings, since the server can still serve its stored packages.
 
 use crate::context::RunContext;
 use crate::diagnostic::with_causes;

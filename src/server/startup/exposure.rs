@@ -21,13 +21,15 @@ pub(super) async fn check_exposure(
     let listens_locally = request.listen.ip().to_canonical().is_loopback();
 
     if request.access.requires_token() {
-        if !public_url.map_or(request.tls.is_some() || listens_locally, is_https_or_loopback) {
+        let has_secure_listener = request.tls.is_some() || listens_locally;
+        if !public_url.map_or(has_secure_listener, is_https_or_loopback) {
             return Err(ExitCode::Usage
                 .error("clients would send their tokens over the network without TLS")
                 .hint("add `--tls-cert` and `--tls-key`, or name a proxy that has TLS with `--public-url https://HOST`"));
         }
 
-        // A public registry can name any location for a package, also a private one.
+        // `--open-public-packages` needs the checks below, because a public registry can name a
+        // private location for a package.
         if !request.access.opens_public_packages {
             return Ok(HostCheck::AnyName);
         }
@@ -67,6 +69,7 @@ async fn find_private_access(context: &RunContext<'_>, request: &ServeRequest) -
             return Some(format!("the upstream `{host}`, which has no public address,"));
         }
     }
+
     None
 }
 

@@ -72,7 +72,7 @@ pub(crate) async fn serve(
         instructions: setup.instructions(pulls),
     };
 
-    // In this order, signals are caught before anybody learns the address.
+    // `run` is polled first, so signal handlers are installed before the address is announced.
     tokio::join!(server.run(stop), async { on_start(&start) });
     Ok(())
 }

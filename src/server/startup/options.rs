@@ -9,7 +9,7 @@ use crate::git::GitClient;
 use crate::mirror::trust::TrustPolicy;
 use crate::mirror::{Mirror, MirrorLocation, existing_mirror, open_mirror};
 use crate::server::activity::{Activity, ActivityMode};
-use crate::server::listener::ServerOptions;
+use crate::server::options::ServerOptions;
 use crate::server::origin_factory::origin_factory;
 use crate::server::policy::{LivePolicy, PolicyFiles};
 use crate::server::pull_through::{PullThroughOptions, Upstreams};
@@ -63,10 +63,11 @@ pub(super) async fn resolve_options(
     if !pulls {
         warn_about_unused_options(context, &request.pull);
     }
+
     Ok((mirror, options))
 }
 
-/// The mirror, and where it gets what it lacks.
+/// Opens the mirror, and returns it with the pull-through options if the server pulls.
 async fn open_served_mirror(
     context: &RunContext<'_>,
     request: &ServeRequest,
@@ -93,6 +94,7 @@ fn default_mirror(context: &RunContext<'_>) -> Result<MirrorLocation, Diagnostic
         let error = ExitCode::Usage.error("no mirror is named, and there is no home directory");
         error.hint("run `provender serve MIRROR --pull-through`")
     })?;
+
     Ok(MirrorLocation::Dir(context.resolve_path(&dir).join("mirror")))
 }
 
@@ -133,7 +135,7 @@ fn load_policy(context: &RunContext<'_>, keys: Option<&Path>) -> Result<LivePoli
     })
 }
 
-/// `mirror` is the argument of the command.
+/// Decides how the server may write to its mirror. `mirror` is the command-line argument.
 fn activity_mode(context: &RunContext<'_>, mirror: Option<&str>, pulls: bool) -> ActivityMode {
     if pulls {
         ActivityMode::PullThrough

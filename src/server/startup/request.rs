@@ -1,4 +1,4 @@
-//! What the operator asks of a server.
+//! The arguments of `provender serve`.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;

@@ -21,7 +21,7 @@ use crate::mirror::publish::wire::{UploadError, UploadLimits, UploadResult};
 use crate::mirror::publish::{CheckedRelease, PublishAction, ReleaseId, StoreError};
 use crate::server::access::Token;
 use crate::server::discovery::is_publishing;
-use crate::server::refusal::Refusal;
+use crate::server::error::RequestError;
 use crate::server::reply::{Reply, to_json};
 use crate::server::routes::parse_host;
 use crate::server::state::ServerState;
@@ -32,7 +32,7 @@ use crate::server::upload::receive::receive;
 pub(crate) struct PublishingOptions {
     /// In bytes.
     pub(crate) max_upload_size: u64,
-    /// Whether the server's name leads to public packages although it has own releases.
+    /// Whether public packages are served under the server's name even if it has own releases.
     pub(crate) has_public_fallback: bool,
     /// False if only a file in a checkout has named the mirror (promise 2).
     pub(crate) is_writable: bool,
@@ -40,8 +40,9 @@ pub(crate) struct PublishingOptions {
 }
 
 impl ServerState {
-    /// Whether `host` is that of the public URL, or else this server on loopback. The `Host` header
-    /// does not count: with it, a token could publish under the name of any registry (promise 9).
+    /// Whether `host` is the public URL's host or, without a public URL, this server on loopback.
+    /// The `Host` header is ignored, since it would let a token publish under the name of any
+    /// registry (promise 9).
     fn is_own_name(&self, host: &Hostname) -> bool {
         match &self.public_url {
             Some(url) => parse_host(url.as_url().authority()).as_ref() == Some(host),
@@ -49,8 +50,9 @@ impl ServerState {
         }
     }
 
-    /// Whether no upstream may add to a `catalog` of `host` (promise 9). The catalog is newer than
-    /// the listing of the mirror, and a listing that fails keeps the upstream out.
+    /// Whether this server is the origin of `catalog`, so that no upstream may add to it (promise 9).
+    /// The catalog is checked first, because the listing of the mirror may be stale. If listing
+    /// fails, the result is `true`.
     pub(super) async fn is_origin_of(&self, host: &Hostname, catalog: &Catalog) -> bool {
         catalog.id.may_have_own_releases()
             && self.is_own_name(host)
@@ -64,7 +66,7 @@ pub(super) async fn respond(
     token: Option<&Token>,
     request: &Parts,
     body: Body,
-) -> Result<Response, Refusal> {
+) -> Result<Response, RequestError> {
     let publisher = authorize(state, id, token)?.name().to_owned();
     if request.method != Method::PUT {
         let limits = UploadLimits { max_size: state.publishing.max_upload_size };
@@ -79,7 +81,7 @@ pub(super) async fn respond(
         Err(error) => return Err(cannot_store(error)),
     };
 
-    // A task goes on if the client hangs up.
+    // Store in a separate task, which continues if the client disconnects.
     let task = tokio::spawn(store(Arc::clone(state), id.clone(), release, publisher).boxed());
     task.await.map_err(|error| cannot_store(Diagnostic::from_error(ExitCode::Local, &error)))?
 }
@@ -88,8 +90,8 @@ fn authorize<'t>(
     state: &ServerState,
     id: &ReleaseId,
     token: Option<&'t Token>,
-) -> Result<&'t Token, Refusal> {
-    let refuse = |reason: String| Refusal::new(StatusCode::FORBIDDEN, reason);
+) -> Result<&'t Token, RequestError> {
+    let refuse = |reason: String| RequestError::new(StatusCode::FORBIDDEN, reason);
 
     let namespace = id.namespace();
     let token = token.filter(|token| token.may_publish(namespace)).ok_or_else(|| {
@@ -111,6 +113,7 @@ fn authorize<'t>(
             "the mirror is read-only; name it on the server's command line".to_owned(),
         ));
     }
+
     Ok(token)
 }
 
@@ -119,7 +122,7 @@ async fn store(
     id: ReleaseId,
     release: CheckedRelease,
     publisher: String,
-) -> Result<Response, Refusal> {
+) -> Result<Response, RequestError> {
     let stored = release.store(&state.mirror, &state.policy.current().trust).await;
     state.capacity.record_upload(id.catalog());
 
@@ -150,11 +153,11 @@ fn reject(status: StatusCode, id: &ReleaseId, error: &Diagnostic) -> Response {
 }
 
 /// Logs the error. The client does not get it, since it names the server's storage.
-fn cannot_store(error: impl Into<Diagnostic>) -> Refusal {
+fn cannot_store(error: impl Into<Diagnostic>) -> RequestError {
     let error: Diagnostic = error.into();
     tracing::warn!("cannot store an upload: {}", with_causes(&error));
 
-    Refusal::new(
+    RequestError::new(
         StatusCode::INTERNAL_SERVER_ERROR,
         "the server cannot store the release; see its log",
     )

@@ -10,7 +10,7 @@ use crate::fs::{DiskError, RootedPath, TempDir, run_blocking};
 use crate::mirror::publish::wire::UploadHeader;
 use crate::mirror::publish::{Release, ReleaseId};
 use crate::report::format_bytes;
-use crate::server::refusal::Refusal;
+use crate::server::error::RequestError;
 use crate::server::upload::{PublishingOptions, cannot_store};
 
 /// Enough for SHA256SUMS, its signature and a key of the largest size.
@@ -31,7 +31,7 @@ pub(super) async fn receive(
     id: &ReleaseId,
     body: Body,
     options: &PublishingOptions,
-) -> Result<Release, Refusal> {
+) -> Result<Release, RequestError> {
     let mut body = BodyReader { chunks: body.into_data_stream(), unread: Bytes::new() };
     let line = body.read_line().await?;
     let UploadHeader { manifest, sizes } = serde_json::from_slice(&line)
@@ -41,7 +41,7 @@ pub(super) async fn receive(
     if size > options.max_upload_size || sizes.len() > MAX_ARCHIVES {
         let limit = format_bytes(options.max_upload_size);
         let reason = format!("an upload may have at most {limit} and {MAX_ARCHIVES} archives");
-        return Err(Refusal::new(StatusCode::PAYLOAD_TOO_LARGE, reason));
+        return Err(RequestError::new(StatusCode::PAYLOAD_TOO_LARGE, reason));
     }
 
     let temp_dir = options.temp_dir.clone();
@@ -58,12 +58,13 @@ pub(super) async fn receive(
     if body.has_more().await? {
         return Err(broken("it is longer than announced"));
     }
+
     Ok(Release { id: id.clone(), manifest, archives, scratch })
 }
 
 impl BodyReader {
     /// Waits for unread bytes. Returns `false` at the end of the body.
-    async fn has_more(&mut self) -> Result<bool, Refusal> {
+    async fn has_more(&mut self) -> Result<bool, RequestError> {
         while self.unread.is_empty() {
             let Some(chunk) = self.chunks.next().await else { return Ok(false) };
             self.unread = chunk.map_err(|_| broken("its connection has ended or stalled"))?;
@@ -71,11 +72,11 @@ impl BodyReader {
         Ok(true)
     }
 
-    async fn require_more(&mut self) -> Result<(), Refusal> {
+    async fn require_more(&mut self) -> Result<(), RequestError> {
         if self.has_more().await? { Ok(()) } else { Err(broken("it ends too early")) }
     }
 
-    async fn read_line(&mut self) -> Result<Vec<u8>, Refusal> {
+    async fn read_line(&mut self) -> Result<Vec<u8>, RequestError> {
         let mut line = Vec::new();
         while !line.ends_with(b"\n") {
             self.require_more().await?;
@@ -87,11 +88,12 @@ impl BodyReader {
                 return Err(broken("its first line is too long"));
             }
         }
+
         Ok(line)
     }
 
     /// Writes the next `size` bytes to a new file.
-    async fn copy_to(&mut self, path: &RootedPath, size: u64) -> Result<(), Refusal> {
+    async fn copy_to(&mut self, path: &RootedPath, size: u64) -> Result<(), RequestError> {
         let write_error = |cause| cannot_store(DiskError::wrap("write", path.unchecked())(cause));
         let file = tokio::fs::File::from_std(path.create_new().map_err(cannot_store)?);
         let mut file = BufWriter::with_capacity(BUFFER_LEN, file);
@@ -104,10 +106,11 @@ impl BodyReader {
             file.write_all(&self.unread.split_to(len)).await.map_err(write_error)?;
             remaining -= len as u64;
         }
+
         file.flush().await.map_err(write_error)
     }
 }
 
-fn broken(problem: &str) -> Refusal {
-    Refusal::new(StatusCode::UNPROCESSABLE_ENTITY, format!("the upload is broken: {problem}"))
+fn broken(problem: &str) -> RequestError {
+    RequestError::new(StatusCode::UNPROCESSABLE_ENTITY, format!("the upload is broken: {problem}"))
 }

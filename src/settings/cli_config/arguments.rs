@@ -1,9 +1,9 @@
 //! Reads the arguments of blocks in which a mistake drops only the block, not the whole file.
 
-use crate::hcl::v1::{Body, Item, Value, ValueKind};
+use crate::hcl::v1::{Body, Value, ValueKind};
 use crate::settings::cli_config::decode::{as_string, type_mismatch_message};
 
-/// The names of arguments are case-insensitive.
+/// The arguments of one block. Their names are case-insensitive.
 pub(super) struct BlockArguments<'b> {
     /// The name of the block.
     pub(super) block: &'b str,
@@ -14,16 +14,16 @@ pub(super) struct BlockArguments<'b> {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{reason}; this `{name}` is ignored")]
 pub struct IgnoredSetting {
-    pub name: String,
-    pub reason: String,
+    pub(crate) name: String,
+    pub(crate) reason: String,
 }
 
 impl<'b> BlockArguments<'b> {
     /// The last value of an argument, or `None` if it is null.
     pub(super) fn value(&self, name: &str) -> Option<&'b Value> {
-        let has_name = |item: &&Item| item.keys[0].text.eq_ignore_ascii_case(name);
-        let value = self.body.items.iter().rfind(has_name).map(|item| &item.value);
-        value.filter(|value| value.kind != ValueKind::Null)
+        let item =
+            self.body.items.iter().rfind(|item| item.keys[0].text.eq_ignore_ascii_case(name))?;
+        (item.value.kind != ValueKind::Null).then_some(&item.value)
     }
 
     /// A string, or `None` if it is empty.
@@ -32,8 +32,9 @@ impl<'b> BlockArguments<'b> {
     }
 
     pub(super) fn any_string(&self, name: &str) -> Result<Option<&'b str>, IgnoredSetting> {
-        let read = |value| as_string(value).ok_or_else(|| self.type_error(name, "a string", value));
-        self.value(name).map(read).transpose()
+        self.value(name)
+            .map(|value| as_string(value).ok_or_else(|| self.type_error(name, "a string", value)))
+            .transpose()
     }
 
     pub(super) fn boolean(&self, name: &str) -> Result<Option<bool>, IgnoredSetting> {
@@ -50,6 +51,7 @@ impl<'b> BlockArguments<'b> {
         let Some(value) = self.value(name) else {
             return Ok(Vec::new());
         };
+
         let type_error = || self.type_error(name, "a list of strings", value);
         let values = value.kind.as_list().ok_or_else(type_error)?;
         let texts = values.iter().map(|value| as_string(value).ok_or_else(type_error));

@@ -42,6 +42,7 @@ pub(super) fn labelled_blocks<'b>(
         [_, labels @ ..] => collect_blocks(name, labels, item, &mut blocks)?,
         [] => {}
     }
+
     Ok(blocks)
 }
 
@@ -54,6 +55,7 @@ fn collect_blocks<'b>(
     let [label] = labels else {
         return type_error(item.position(), format!("`{name}` must have exactly one label"));
     };
+
     for body in objects(&item.value, &format!("`{name}` with its label"))? {
         blocks.push(LabelledBlock { label: &label.text, position: item.position(), body });
     }
@@ -64,12 +66,13 @@ fn collect_blocks<'b>(
 pub(super) fn objects<'b>(value: &'b Value, what: &str) -> Result<Vec<&'b Body>, TypeError> {
     let one = std::slice::from_ref(value);
     let values = value.kind.as_list().filter(|values| !values.is_empty());
-    let object = |value: &'b Value| {
-        let message = || format!("{what} must be an object, not {}", value.kind.name());
-        match value.kind.as_object() {
-            Some(body) => Ok(body),
-            None => type_error(value.position, message()),
-        }
+
+    let object = |value: &'b Value| match value.kind.as_object() {
+        Some(body) => Ok(body),
+        None => type_error(
+            value.position,
+            format!("{what} must be an object, not {}", value.kind.name()),
+        ),
     };
     values.unwrap_or(one).iter().map(object).collect()
 }
@@ -89,6 +92,7 @@ pub(super) fn read_bool(name: &str, item: &Item) -> Result<bool, TypeError> {
     {
         return Ok(value);
     }
+
     let message = type_mismatch_message(name, "`true` or `false`", &item.value);
     type_error(item.value.position, message)
 }

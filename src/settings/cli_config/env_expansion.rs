@@ -19,6 +19,7 @@ pub(super) fn expand_strictly(text: &str, environment: &Environment) -> Result<S
             ""
         })
     });
+
     match unset {
         Some(name) => Err(name),
         None => Ok(expanded),
@@ -35,6 +36,7 @@ fn replace_references<'v>(text: &str, mut lookup: impl FnMut(&str) -> &'v str) -
         expanded.push_str(value);
         rest = remaining;
     }
+
     expanded.push_str(rest);
     expanded
 }
@@ -67,6 +69,7 @@ mod tests {
             [("HOME".to_owned(), "/h".to_owned()), ("A_1".to_owned(), "a".to_owned())]
                 .into_iter()
                 .collect();
+
         for (input, expected) in [
             ("$HOME/x", "/h/x"),
             ("${HOME}x$A_1", "/hxa"),

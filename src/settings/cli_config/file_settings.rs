@@ -48,7 +48,7 @@ pub(super) fn decode_settings(
     Ok(reader.settings)
 }
 
-/// Settings of earlier versions and of one tool alone, which have no effect here.
+/// Settings that are obsolete or specific to one tool, and have no effect here.
 const IGNORED_SETTINGS: [&str; 5] = [
     "providers",
     "provisioners",
@@ -116,6 +116,7 @@ impl Reader<'_> {
         if IGNORED_SETTINGS.contains(&name) {
             return;
         }
+
         self.settings.warnings.push(CliConfigWarning {
             file: self.file.to_owned(),
             position: Some(item.position()),
@@ -133,6 +134,7 @@ impl Reader<'_> {
             unsupported: Vec::new(),
         };
         let blocks = reader.read_blocks(item);
+
         self.settings.warnings.extend(reader.warnings);
         self.settings.unsupported.extend(reader.unsupported);
         self.settings.provider_installations.extend(blocks);
@@ -146,6 +148,7 @@ impl Reader<'_> {
             warnings: Vec::new(),
         };
         read(&mut reader);
+
         self.settings.warnings.extend(reader.warnings);
         self.settings.oci.extend(reader.blocks);
     }
@@ -161,12 +164,14 @@ impl Reader<'_> {
         if item.value.kind == ValueKind::Null {
             return Ok(());
         }
+
         let Some(path) = as_string(&item.value) else {
             return type_error(
                 item.value.position,
                 type_mismatch_message("plugin_cache_dir", "a string", &item.value),
             );
         };
+
         self.settings.plugin_cache_dir = None;
         if !path.is_empty() {
             self.settings.plugin_cache_dir = Some((path.to_owned(), item.position()));
@@ -256,6 +261,7 @@ fn read_services(body: &Body) -> Result<BTreeMap<String, ServiceValue>, TypeErro
             }
         }
     }
+
     Ok(services)
 }
 
@@ -276,6 +282,7 @@ fn read_token(body: &Body) -> Result<Member<Option<Secret>>, TypeError> {
                 "a member of `credentials` must not be an object",
             );
         }
+
         if item.keys[0].text == "token" {
             token = Member::Present(match &item.value.kind {
                 ValueKind::String(text) => Some(Secret::new(text.clone())),
@@ -287,6 +294,7 @@ fn read_token(body: &Body) -> Result<Member<Option<Secret>>, TypeError> {
             });
         }
     }
+
     Ok(token)
 }
 
@@ -307,6 +315,7 @@ fn read_helper_args(body: &Body) -> Result<Vec<String>, TypeError> {
                 type_mismatch_message("args", "a list of strings", &item.value),
             );
         };
+
         arguments = values
             .iter()
             .map(|value| match as_string(value) {
@@ -318,5 +327,6 @@ fn read_helper_args(body: &Body) -> Result<Vec<String>, TypeError> {
             })
             .collect::<Result<_, _>>()?;
     }
+
     Ok(arguments)
 }

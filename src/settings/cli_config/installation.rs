@@ -18,17 +18,19 @@ pub struct ProviderInstallation {
     pub methods: Vec<InstallationMethod>,
     /// Providers under development, each with the directory that contains its executable.
     pub dev_overrides: BTreeMap<ProviderAddr, PathBuf>,
-    pub location: SettingLocation,
+    pub(crate) location: SettingLocation,
 }
 
 /// One method of a `provider_installation` block, with the providers that it applies to.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct InstallationMethod {
+    /// The type of the block, with the arguments that only this type has.
     pub kind: InstallationMethodKind,
     /// The providers that the method serves, or all if this is empty.
     pub include: Vec<ProviderPattern>,
     /// The providers that the method does not serve. Takes precedence over `include`.
     pub exclude: Vec<ProviderPattern>,
+    /// Where the block is written, for messages.
     pub location: SettingLocation,
 }
 
@@ -38,19 +40,27 @@ pub enum InstallationMethodKind {
     /// The provider's origin registry.
     Direct,
     /// A directory as written. Relative paths start from the root module's directory.
-    FilesystemMirror { path: PathBuf },
+    FilesystemMirror {
+        /// The directory that has a subdirectory for each hostname.
+        path: PathBuf,
+    },
+    /// A server of the provider network mirror protocol.
     NetworkMirror {
+        /// The base of `HOST/NAMESPACE/TYPE/index.json`.
         url: Url,
         /// Whether all hashes listed for a version may be locked once one of them has matched.
         trust_all_hashes: bool,
     },
     /// A mirror in an OCI registry.
-    OciMirror { template: RepositoryTemplate },
+    OciMirror {
+        /// `repository_template`, which maps a provider address to a repository.
+        template: RepositoryTemplate,
+    },
 }
 
 /// Why a method does or does not serve a provider.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum MatchReason<'m> {
+pub(crate) enum MatchReason<'m> {
     NoPatterns,
     /// This `include` pattern matches, and no `exclude` pattern does.
     Included(&'m ProviderPattern),
@@ -64,7 +74,7 @@ pub enum MatchReason<'m> {
 
 impl InstallationMethod {
     /// Whether the method serves `addr`, and why.
-    pub fn match_reason(&self, addr: &ProviderAddr) -> MatchReason<'_> {
+    pub(crate) fn match_reason(&self, addr: &ProviderAddr) -> MatchReason<'_> {
         let find_match = |patterns: &'_ [ProviderPattern]| {
             patterns.iter().position(|pattern| pattern.matches(addr))
         };
@@ -77,13 +87,14 @@ impl InstallationMethod {
         }
     }
 
+    /// Whether the `include` and `exclude` patterns admit `addr`.
     pub fn serves(&self, addr: &ProviderAddr) -> bool {
         self.match_reason(addr).is_served()
     }
 }
 
 impl MatchReason<'_> {
-    pub fn is_served(self) -> bool {
+    pub(crate) fn is_served(self) -> bool {
         match self {
             Self::NoPatterns | Self::Included(_) | Self::NotExcluded => true,
             Self::Excluded(_) | Self::NotIncluded => false,
@@ -99,18 +110,6 @@ impl fmt::Display for MatchReason<'_> {
             Self::NotExcluded => f.write_str("`exclude` has no pattern for it"),
             Self::Excluded(pattern) => write!(f, "`exclude` has `{pattern}`"),
             Self::NotIncluded => f.write_str("`include` has no pattern for it"),
-        }
-    }
-}
-
-impl InstallationMethodKind {
-    /// The name of its block, e.g. `network_mirror`.
-    pub fn name(&self) -> &'static str {
-        match self {
-            Self::Direct => "direct",
-            Self::FilesystemMirror { .. } => "filesystem_mirror",
-            Self::NetworkMirror { .. } => "network_mirror",
-            Self::OciMirror { .. } => "oci_mirror",
         }
     }
 }

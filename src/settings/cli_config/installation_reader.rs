@@ -58,12 +58,13 @@ impl InstallationReader<'_> {
                 self.warn(item.position(), InstallationProblem::UnexpectedLabel(name.into()));
             }
         }
+
         let Some(bodies) = bodies(&item.value) else {
             self.warn(item.position(), InstallationProblem::NotABlock(name.into()));
             return Vec::new();
         };
-        let read = |body| self.read_block(item.position(), body);
-        bodies.into_iter().map(read).collect()
+
+        bodies.into_iter().map(|body| self.read_block(item.position(), body)).collect()
     }
 
     fn read_block(&mut self, position: Position, body: &Body) -> ProviderInstallation {
@@ -72,12 +73,14 @@ impl InstallationReader<'_> {
             dev_overrides: BTreeMap::new(),
             location: self.location(position),
         };
+
         let is_object = |item: &Item| item.value.kind.as_object().is_some();
         let has_items = !body.items.is_empty();
         if self.syntax == Syntax::Json && has_items && body.items.iter().all(is_object) {
             self.warn(position, InstallationProblem::JsonMethodsNotLists);
             return block;
         }
+
         for item in &body.items {
             self.read_item(item, &mut block);
         }
@@ -86,23 +89,25 @@ impl InstallationReader<'_> {
 
     fn read_item(&mut self, item: &Item, block: &mut ProviderInstallation) {
         let name = item.keys[0].text.as_str();
-        let is_assigned = self.syntax == Syntax::Native && item.assigned;
         let bodies = match self.syntax {
+            Syntax::Native if item.assigned => None,
             Syntax::Native => item.value.kind.as_object().map(|body| vec![body]),
             Syntax::Json => bodies(&item.value),
         };
-        let Some(bodies) = bodies.filter(|_| !is_assigned) else {
+        let Some(bodies) = bodies else {
             self.warn(item.position(), InstallationProblem::NotABlock(name.into()));
             return;
         };
         if item.keys.len() > 1 {
             self.warn(item.position(), InstallationProblem::UnexpectedLabel(name.into()));
         }
+
         for body in bodies {
             if name == "dev_overrides" {
                 self.read_dev_overrides(item.position(), body, block);
                 continue;
             }
+
             match self.read_method(name, item.position(), body) {
                 Ok(method) => {
                     let is_oci = matches!(method.kind, InstallationMethodKind::OciMirror { .. });
@@ -150,19 +155,21 @@ impl InstallationReader<'_> {
             ),
             (unknown, _) => return Err(InstallationProblem::UnknownMethod(unknown.to_owned())),
         };
+
         let method = InstallationMethod {
             kind,
             include: self.read_patterns(&arguments, "include")?,
             exclude: self.read_patterns(&arguments, "exclude")?,
             location: self.location(position),
         };
+
         self.warn_ignored_arguments(&arguments, known_arguments);
         Ok(method)
     }
 
-    /// Warns about arguments that the tool silently ignores, and about one that this program does
-    /// not support. `trust_all_hashes` is exempt, because files for both tools contain it, such as
-    /// those that `mirror` writes.
+    /// Warns about arguments that the tool silently ignores, and records `download_retry_count` as
+    /// unsupported. `trust_all_hashes` causes no warning, because files meant for both tools
+    /// contain it, such as those that `mirror` writes.
     fn warn_ignored_arguments(&mut self, arguments: &BlockArguments<'_>, known_arguments: &[&str]) {
         for item in &arguments.body.items {
             let name = item.keys[0].text.to_ascii_lowercase();
@@ -203,8 +210,8 @@ impl InstallationReader<'_> {
         name: &str,
     ) -> Result<Vec<ProviderPattern>, InstallationProblem> {
         let texts = arguments.strings(name)?.into_iter();
-        let parse = |text| ProviderPattern::parse(text, self.tool);
-        let patterns = texts.map(parse).collect::<Result<_, _>>();
+        let patterns =
+            texts.map(|text| ProviderPattern::parse(text, self.tool)).collect::<Result<_, _>>();
         patterns.map_err(|problem| InstallationProblem::Pattern {
             method: arguments.block.to_owned(),
             problem,
@@ -220,16 +227,20 @@ impl InstallationReader<'_> {
         if !block.methods.is_empty() {
             return self.warn(position, InstallationProblem::OverridesNotFirst);
         }
+
         let is_not_string = |item: &&Item| item.keys.len() > 1 || as_string(&item.value).is_none();
         if let Some(item) = body.items.iter().find(is_not_string) {
             let reason = type_mismatch_message(&item.keys[0].text, "a string", &item.value);
             let problem = IgnoredSetting { name: "dev_overrides".to_owned(), reason };
             return self.warn(item.position(), problem.into());
         }
+
         for item in &body.items {
             let path = as_string(&item.value).unwrap_or_default();
             match self.parse_dev_override(&item.keys[0].text, path) {
-                Ok((addr, path)) => _ = block.dev_overrides.insert(addr, path),
+                Ok((addr, path)) => {
+                    block.dev_overrides.insert(addr, path);
+                }
                 Err(problem) => self.warn(item.position(), problem),
             }
         }
@@ -254,6 +265,7 @@ impl InstallationReader<'_> {
                 ));
             }
         };
+
         let expanded = expand_strictly(path, self.environment);
         let expanded = expanded.map_err(|variable| InstallationProblem::UnsetVariable {
             path: path.to_owned(),
@@ -323,6 +335,7 @@ mod tests {
         let expected = ["`filesystem_mirror` of `/a`", "`filesystem_mirror` of `/b`", "`direct`"];
         assert_eq!(methods(&config), expected);
         assert_eq!(config.warnings, []);
+
         let text = r#"{"provider_installation": {"filesystem_mirror": {"path": "/a"}}}"#;
         let config = load(Tool::Terraform, text);
         assert_eq!(methods(&config), [""; 0]);
@@ -345,6 +358,7 @@ mod tests {
         assert_eq!(methods(&config), ["`filesystem_mirror` of `/a`"]);
         let expected = ["`Direct` is not an installation method; it is ignored"];
         assert_eq!(warnings(&config), expected);
+
         let config = load(Tool::Terraform, "Provider_Installation {\n}\n");
         assert_eq!(config.provider_installations, []);
         let expected = ["`Provider_Installation` is not a setting; it is ignored"];
@@ -372,6 +386,7 @@ mod tests {
         ];
         assert_eq!(methods(&config), expected);
         assert_eq!(config.warnings, []);
+
         let config = load(Tool::Terraform, text);
         assert_eq!(methods(&config), expected);
         assert_eq!(config.warnings.len(), 2, "{:?}", warnings(&config));

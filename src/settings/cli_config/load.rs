@@ -35,25 +35,26 @@ pub struct CliConfig {
     /// warning.
     pub provider_installations: Vec<ProviderInstallation>,
     /// The `oci_credentials` and `oci_default_credentials` blocks.
-    pub oci: OciSettings,
+    pub(crate) oci: OciSettings,
     /// `TF_PLUGIN_CACHE_DIR` as it is, or `plugin_cache_dir` with its references expanded.
     pub plugin_cache_dir: Option<PathBuf>,
     /// Whether the plugin cache may be used when the lock file does not contain a hash for the
     /// package.
     pub plugin_cache_may_break_dependency_lock_file: bool,
     /// Settings in the files that this version does not support.
-    pub unsupported: Vec<UnsupportedSetting>,
+    pub(crate) unsupported: Vec<UnsupportedSetting>,
+    /// The problems that were found while reading, for the caller to report.
     pub warnings: Vec<CliConfigWarning>,
     /// The files that were read, in that order.
-    pub files: Vec<PathBuf>,
+    pub(crate) files: Vec<PathBuf>,
     /// The hosts in the credentials file, if `TF_CLI_CONFIG_FILE` keeps the tools from reading it.
-    pub ignored_token_files: BTreeMap<Hostname, PathBuf>,
+    pub(crate) ignored_token_files: BTreeMap<Hostname, PathBuf>,
 }
 
 impl CliConfig {
-    /// The name under which clients save the settings that a server hands out.
+    /// The file name under which clients save the settings that `serve` generates.
     pub(crate) const SERVER_SETTINGS_NAME: &str = "provender.tfrc";
-    /// How those settings start, under any name.
+    /// The text that starts these settings, and identifies them under any other file name.
     pub(crate) const SERVER_SETTINGS_HEADER: &str = "# Makes `terraform` and `tofu` use the mirror";
 
     /// Finds, reads and merges the configuration of `tool`.
@@ -64,6 +65,7 @@ impl CliConfig {
     pub fn load(tool: Tool, environment: &Environment, home: Option<&Path>, cwd: &Path) -> Self {
         let search = CliConfigSearch { tool, os: OsFamily::current(), environment, home, cwd };
         let location = search.locate(Path::exists);
+
         let mut loader = Loader { tool, environment, config: Self::default() };
         if let Some(main) = &location.main_file {
             loader.load_file(main, location.is_explicit);
@@ -72,22 +74,26 @@ impl CliConfig {
             loader.load_file(&file, false);
         }
         let config = loader.finish();
+
         if !location.is_explicit {
             return config;
         }
+
         let unread = credentials_file(tool, environment, home);
         let unread = unread.filter(|file| !config.files.contains(file));
         let mut other = Loader { tool, environment, config: Self::default() };
         if let Some(file) = unread {
             other.load_file(&file, false);
         }
+
         let hosts = other.config.credentials.into_iter();
         let hosts = hosts.map(|(host, entry)| (host, entry.location.file));
         Self { ignored_token_files: hosts.collect(), ..config }
     }
 
-    /// The configuration without the files that a server has handed out. Their `host` blocks would
-    /// lead a server to itself, and their tokens replace those of its upstreams (promise 5).
+    /// The configuration without the files that `serve` generated for clients. Their `host` blocks
+    /// would point a server at itself, and their tokens would replace its upstream tokens
+    /// (promise 5).
     pub(crate) fn without_server_settings(self, tool: Tool, environment: &Environment) -> Self {
         if !self.files.iter().any(|file| is_server_settings(file)) {
             return self;
@@ -147,6 +153,7 @@ impl<'e> Loader<'e> {
             }
         };
         self.config.files.push(path.to_owned());
+
         let body = match v1::parse(&bytes) {
             Ok(body) => body,
             Err(error) => {
@@ -154,6 +161,7 @@ impl<'e> Loader<'e> {
                 return self.warn(path, Some(error.position), problem);
             }
         };
+
         // The parser uses the same rule.
         let syntax =
             if bytes.trim_ascii_start().starts_with(b"{") { Syntax::Json } else { Syntax::Native };
@@ -192,6 +200,7 @@ impl<'e> Loader<'e> {
         config.warnings.extend(settings.warnings);
         config.plugin_cache_may_break_dependency_lock_file |=
             settings.plugin_cache_may_break_dependency_lock_file;
+
         let Some((raw_path, position)) = settings.plugin_cache_dir else {
             return;
         };
@@ -231,16 +240,19 @@ impl<'e> Loader<'e> {
             .environment
             .non_empty(environment::TF_PLUGIN_CACHE_MAY_BREAK_DEPENDENCY_LOCK_FILE)
             .is_some_and(|value| value != "0");
+
         let helper = self.config.helpers.values().nth(1).map(|helper| helper.location.clone());
         if let Some(location) = helper {
             self.warn(&location.file, Some(location.position), CliConfigProblem::SeveralHelpers);
         }
+
         let installation =
             self.config.provider_installations.get(1).map(|block| block.location.clone());
         if let Some(location) = installation {
             let problem = CliConfigProblem::SeveralProviderInstallations;
             self.warn(&location.file, Some(location.position), problem);
         }
+
         self.config
     }
 }
@@ -288,7 +300,7 @@ mod tests {
             [(Tool::Terraform, vec![]), (Tool::Tofu, vec![TofuSetting::RegistryProtocols])]
         {
             let config = load(tool, text);
-            let settings = config.unsupported.iter().map(|it| it.setting);
+            let settings = config.unsupported.iter().map(|unsupported| unsupported.setting);
             assert_eq!(settings.collect::<Vec<_>>(), expected);
             assert_eq!(config.warnings.len(), 1, "`foo` alone is unknown");
         }

@@ -31,7 +31,7 @@ pub use load::CliConfig;
 pub(crate) use oci_settings::{OciAuthMethod, OciSettings, is_safe_helper_name};
 #[cfg(test)]
 pub(crate) use setting::CredentialsEntry;
-pub(crate) use setting::{HelperSetting, HostServices, TofuSetting, UnsupportedSetting};
+pub(crate) use setting::{HelperSetting, HostServices, TofuSetting};
 pub use setting::{ServiceValue, SettingLocation};
 pub(crate) use tool_dirs::{
     HelperInstallDir, helper_install_dir, tofu_only_config_file, tofu_xdg_config_dir,

@@ -26,13 +26,13 @@ const FILES: &str = "docker_style_config_files";
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum OciBlock {
-    /// With its label.
+    /// An `oci_credentials` block with its label.
     Credentials(String, OciCredentials),
     Defaults(OciDefaults),
 }
 
 impl OciBlock {
-    /// Adds the block to those of all files. Returns a warning if an earlier one takes precedence.
+    /// Adds the block to the merged `settings`. Returns a warning if an earlier block wins.
     pub(super) fn add_to(self, settings: &mut OciSettings) -> Option<CliConfigWarning> {
         match self {
             Self::Credentials(label, block) => {
@@ -69,6 +69,7 @@ impl OciReader<'_> {
             let reason = "expected a block with one label, e.g. `registry.example.com`";
             return self.warn(item.position(), ignored(CREDENTIALS, reason));
         }
+
         match labelled_blocks(CREDENTIALS, item) {
             Ok(blocks) => blocks.iter().for_each(|block| self.read_credentials_block(block)),
             Err(error) => self.warn(error.position, ignored(CREDENTIALS, error.message)),
@@ -91,10 +92,12 @@ impl OciReader<'_> {
             let reason = "expected a block without a label";
             return self.warn(item.position(), ignored(DEFAULTS, reason));
         }
+
         let bodies = match objects(&item.value, &format!("`{DEFAULTS}`")) {
             Ok(bodies) => bodies,
             Err(error) => return self.warn(error.position, ignored(DEFAULTS, error.message)),
         };
+
         for body in bodies {
             let arguments = BlockArguments { block: DEFAULTS, body };
             match self.read_defaults_block(item.position(), &arguments) {
@@ -116,6 +119,7 @@ impl OciReader<'_> {
             arguments.strings(FILES)?.into_iter().map(|file| directory.join(file)).collect();
         let is_listed = arguments.value(FILES).is_some();
         let helper = arguments.any_string(HELPER)?.map(str::to_owned);
+
         if is_listed && !discovers_ambient {
             let reason = "`discover_ambient_credentials` is `false`";
             self.warn(position, ignored(FILES, reason));
@@ -123,6 +127,7 @@ impl OciReader<'_> {
         if helper.as_deref().is_some_and(|name| !is_safe_helper_name(name)) {
             self.warn(position, ignored(HELPER, invalid_helper_message()));
         }
+
         Ok(OciDefaults {
             files: match (discovers_ambient, is_listed) {
                 (false, _) => Some(Vec::new()),
@@ -148,9 +153,11 @@ fn read_auth(label: &str, arguments: &BlockArguments<'_>) -> Result<OciAuthMetho
         let reason = "the label must be a registry or repository, e.g. `registry.example.com/team`";
         return Err(ignored(CREDENTIALS, reason));
     }
+
     let password = (arguments.non_empty_string("username")?, arguments.any_string("password")?);
     let tokens =
         (arguments.non_empty_string("access_token")?, arguments.any_string("refresh_token")?);
+
     match (password, tokens, arguments.any_string(HELPER)?) {
         ((Some(username), Some(password)), (None, None), None) => Ok(OciAuthMethod::Password {
             username: username.to_owned(),
@@ -182,10 +189,12 @@ fn is_valid_label(label: &str) -> bool {
     let is_domain = !domain.contains(['@', '?', '#', '\\'])
         && !domain.ends_with(':')
         && Url::parse(&format!("https://{domain}")).is_ok();
+
     let is_name_part = |part: &str| {
-        let allowed =
-            |it: u8| it.is_ascii_lowercase() || it.is_ascii_digit() || b"._-".contains(&it);
-        !part.is_empty() && part.bytes().all(allowed)
+        !part.is_empty()
+            && part.bytes().all(|byte| {
+                byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"._-".contains(&byte)
+            })
     };
     is_domain && path.split('/').all(is_name_part)
 }
@@ -227,6 +236,7 @@ mod tests {
         let refresh = "refresh_token = \"hunter2\"\n";
         let helper = "docker_credentials_helper = \"pass\"\n";
         let path = "docker_credentials_helper = \"../pass\"\n";
+
         for (label, arguments, problem) in [
             ("x.example", vec![user, password], None),
             ("x.example:5000/a/b-c", vec![user, password], None),
@@ -255,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn blocks_in_json_and_other_notations() {
+    fn credentials_accept_json_and_warn_about_invalid_notations() {
         let login = r#"{"username": "u", "password": "p"}"#;
         for (text, count) in [
             (
@@ -279,18 +289,21 @@ mod tests {
         let login = |user: &str| {
             format!("{CREDENTIALS} \"x\" {{\n  username = \"{user}\"\n  password = \"\"\n}}\n")
         };
+
         let config =
             load(&format!("{}{}{DEFAULTS} {{\n}}\n{DEFAULTS} {{\n}}\n", login("a"), login("b")));
+
         let access = &config.oci.credentials["x"].auth;
         assert!(matches!(access, OciAuthMethod::Password { username, .. } if username == "a"));
         assert_eq!(config.oci.defaults.unwrap().location.position.line, 9);
-        let lines = config.warnings.iter().map(|it| it.position.unwrap().line);
+        let lines = config.warnings.iter().map(|warning| warning.position.unwrap().line);
         assert_eq!(lines.collect::<Vec<_>>(), [5, 11]);
     }
 
     #[test]
     fn ambient_credentials_discovery_is_configurable() {
-        let (off, list) = ("discover_ambient_credentials = false", "docker_style_config_files");
+        let off = "discover_ambient_credentials = false";
+        let list = "docker_style_config_files";
         for (arguments, files, helper, warnings) in [
             (String::new(), None, None, 0),
             (off.to_owned(), Some(vec![]), None, 0),
@@ -303,11 +316,13 @@ mod tests {
             let config = load(&format!("{DEFAULTS} {{\n{arguments}\n}}\n"));
             let defaults = config.oci.defaults.unwrap();
             let directory = defaults.location.file.parent().unwrap();
-            let files = files.map(|files| files.iter().map(|it| directory.join(it)).collect());
+            let files = files.map(|files| files.iter().map(|file| directory.join(file)).collect());
+
             assert_eq!(defaults.files, files, "{arguments}");
             assert_eq!(defaults.helper.as_deref(), helper, "{arguments}");
             assert_eq!(config.warnings.len(), warnings, "{arguments}");
         }
+
         let config = load(&format!("{DEFAULTS} {{\n  {list} = \"a\"\n}}\n"));
         assert_eq!((config.oci.defaults, config.warnings.len()), (None, 1));
     }

@@ -8,22 +8,22 @@ use crate::settings::cli_config::setting::SettingLocation;
 
 /// The OCI blocks of all files. Of two blocks for the same thing, the first is kept.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct OciSettings {
+pub(crate) struct OciSettings {
     /// `oci_credentials` blocks by label, which is `DOMAIN` or `DOMAIN/PATH`.
-    pub credentials: BTreeMap<String, OciCredentials>,
+    pub(crate) credentials: BTreeMap<String, OciCredentials>,
     /// The `oci_default_credentials` block.
-    pub defaults: Option<OciDefaults>,
+    pub(crate) defaults: Option<OciDefaults>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct OciCredentials {
-    pub auth: OciAuthMethod,
-    pub location: SettingLocation,
+pub(crate) struct OciCredentials {
+    pub(crate) auth: OciAuthMethod,
+    pub(crate) location: SettingLocation,
 }
 
 /// How an `oci_credentials` block authenticates.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum OciAuthMethod {
+pub(crate) enum OciAuthMethod {
     Password {
         username: String,
         password: Secret,
@@ -37,12 +37,12 @@ pub enum OciAuthMethod {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct OciDefaults {
+pub(crate) struct OciDefaults {
     /// The files of Docker and similar programs to read. `None` for those at the default paths.
-    pub files: Option<Vec<PathBuf>>,
+    pub(crate) files: Option<Vec<PathBuf>>,
     /// The name of the helper for all other registries.
-    pub helper: Option<String>,
-    pub location: SettingLocation,
+    pub(crate) helper: Option<String>,
+    pub(crate) location: SettingLocation,
 }
 
 /// Whether `docker-credential-NAME` can be a program in `PATH`.

@@ -58,6 +58,7 @@ impl CliConfigSearch<'_> {
                 directory: None,
             };
         }
+
         match (self.os, self.tool) {
             (OsFamily::Unix, Tool::Terraform) => self.unix_terraform(),
             (OsFamily::Unix, Tool::Tofu) => self.unix_tofu(exists),
@@ -87,8 +88,10 @@ impl CliConfigSearch<'_> {
         let Some(home) = self.home() else {
             return CliConfigPaths::default();
         };
+
         let xdg = self.environment.non_empty(environment::XDG_CONFIG_HOME);
         let xdg = xdg.map(|directory| Path::new(directory).join("opentofu"));
+
         let tofu_file = home.join(".tofurc");
         let terraform_file = home.join(".terraformrc");
         let main = match &xdg {
@@ -97,11 +100,13 @@ impl CliConfigSearch<'_> {
             Some(xdg) => xdg.join("tofurc"),
             None => tofu_file,
         };
+
         let home_config_dir = home.join(".terraform.d");
         let directory = match xdg {
             Some(xdg) if !exists(&home_config_dir) => xdg,
             _ => home_config_dir,
         };
+
         CliConfigPaths { main_file: Some(main), is_explicit: false, directory: Some(directory) }
     }
 
@@ -114,6 +119,7 @@ impl CliConfigSearch<'_> {
         let Some(data) = data else {
             return CliConfigPaths::default();
         };
+
         let terraform_file = data.join("terraform.rc");
         let tofu_file = data.join("tofu.rc");
         let main = match tool {
@@ -121,6 +127,7 @@ impl CliConfigSearch<'_> {
             Tool::Tofu if !exists(&tofu_file) && exists(&terraform_file) => terraform_file,
             Tool::Tofu => tofu_file,
         };
+
         let directory = data.join("terraform.d");
         CliConfigPaths { main_file: Some(main), is_explicit: false, directory: Some(directory) }
     }
@@ -134,6 +141,7 @@ pub(super) fn list_tfrc_files(directory: &Path) -> io::Result<Vec<PathBuf>> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
         Err(error) => return Err(error),
     };
+
     let names = entries.map(|entry| Ok(entry?.file_name()));
     let mut names = names.collect::<io::Result<Vec<_>>>()?;
     names.retain(|name| {
@@ -165,12 +173,14 @@ mod tests {
             home: Some(Path::new("/passwd")),
             cwd: Path::new("/cwd"),
         };
+
         search.locate(|path| existing.iter().any(|existing| Path::new(existing) == path))
     }
 
     #[test]
     fn unix_locations_follow_the_tools() {
         use Tool::{Terraform, Tofu};
+
         let home = ("HOME", "/h");
         let xdg = ("XDG_CONFIG_HOME", "/x");
         for (tool, variables, existing, main, directory) in [

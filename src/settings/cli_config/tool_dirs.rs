@@ -25,6 +25,7 @@ pub(crate) fn tofu_only_config_file(
         };
         search.locate(Path::exists).main_file
     };
+
     let file = config_file(Tool::Tofu)?;
     (config_file(Tool::Terraform).as_ref() != Some(&file) && file.is_file()).then_some(file)
 }
@@ -73,9 +74,9 @@ pub(crate) fn tofu_xdg_config_dir(
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct HelperInstallDir {
     /// May not exist yet.
-    pub dir: PathBuf,
+    pub(crate) dir: PathBuf,
     /// The directory that `tofu` stops reading when `dir` is created.
-    pub shadowed_dir: Option<PathBuf>,
+    pub(crate) shadowed_dir: Option<PathBuf>,
 }
 
 /// The first directory in which `tool` looks for helpers. If creating it would hide another
@@ -90,12 +91,16 @@ pub(crate) fn helper_install_dir(
     let shadowed_dir = tofu_xdg_config_dir(environment, home)
         // Many people have this variable set and never run `tofu`.
         .filter(|dir| tool == Tool::Tofu || has_settings(dir));
+
     let terraform_dir = config_dir(Tool::Terraform, environment, home)?;
     let non_shadowing = dirs.iter().find(|dir| !dir.starts_with(&terraform_dir));
-    if let (Some(dir), true) = (non_shadowing, shadowed_dir.is_some()) {
+    if shadowed_dir.is_some()
+        && let Some(dir) = non_shadowing
+    {
         let dir = dir.clone();
         return Some(HelperInstallDir { dir, shadowed_dir: None });
     }
+
     let dir = dirs.into_iter().next()?;
     Some(HelperInstallDir { dir, shadowed_dir })
 }
@@ -113,6 +118,7 @@ pub fn helper_dirs(tool: Tool, environment: &Environment, home: Option<&Path>) -
     if tool == Tool::Tofu && !cfg!(windows) {
         bases.extend(data.map(|data| Path::new(data).join("opentofu")));
     }
+
     let platform = Platform::current().to_string();
     let plugin_dirs = |base: PathBuf| {
         let plugins = base.join("plugins");
@@ -147,8 +153,10 @@ mod tests {
             let plugins = format!("{base}/plugins");
             [plugins.clone(), format!("{plugins}/{platform}")].map(PathBuf::from)
         };
+
         let terraform = helper_dirs(Tool::Terraform, &environment, None);
         assert_eq!(terraform, plugin_dirs("/h/.terraform.d"));
+
         let tofu = helper_dirs(Tool::Tofu, &environment, None);
         assert_eq!(tofu, [plugin_dirs("/h/.terraform.d"), plugin_dirs("/d/opentofu")].concat());
     }

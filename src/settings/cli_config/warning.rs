@@ -10,8 +10,9 @@ use crate::settings::cli_config::installation_problem::InstallationProblem;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CliConfigWarning {
     /// The file, or the environment variable that has the setting.
-    pub file: PathBuf,
-    pub position: Option<Position>,
+    pub(crate) file: PathBuf,
+    pub(crate) position: Option<Position>,
+    /// Displays as the message, without the location.
     pub problem: CliConfigProblem,
 }
 
@@ -27,6 +28,7 @@ impl std::fmt::Display for CliConfigWarning {
 
 /// A mistake in the CLI configuration. `Syntax` and `Type` make the whole file count as empty.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[expect(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum CliConfigProblem {
     #[error("the CLI configuration file set in the environment does not exist")]
     Missing,

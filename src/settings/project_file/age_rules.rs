@@ -8,17 +8,17 @@ use crate::settings::project_file::blocked_release::{AgeScope, BlockReason};
 use crate::settings::project_file::release_pattern::ReleasePattern;
 
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct AgeRules {
-    pub min_age: Option<Duration>,
-    /// For some packages, in the order of the file. The last one that matches counts.
-    pub min_age_overrides: Vec<(ReleasePattern, Duration)>,
+pub(crate) struct AgeRules {
+    pub(crate) min_age: Option<Duration>,
+    /// Minimum ages for specific packages, in the order of the file. The last match wins.
+    pub(crate) min_age_overrides: Vec<(ReleasePattern, Duration)>,
     /// Later releases are too new.
-    pub not_after: Option<Timestamp>,
+    pub(crate) not_after: Option<Timestamp>,
 }
 
 /// The minimum age and the cutoff date that apply to one release.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct AgeLimit {
+pub(crate) struct AgeLimit {
     min_age: Duration,
     scope: AgeScope,
     not_after: Option<Timestamp>,
@@ -36,6 +36,7 @@ impl AgeRules {
             Some((_, min_age)) => (*min_age, AgeScope::SomePackages),
             None => (self.min_age.unwrap_or_default(), AgeScope::All),
         };
+
         let limit = AgeLimit { min_age, scope, not_after: self.not_after };
         (!min_age.is_zero() || self.not_after.is_some()).then_some(limit)
     }
@@ -51,10 +52,11 @@ impl AgeLimit {
     }
 
     /// Why a release of this date is too new; `None` if it is not.
-    pub fn block_reason(self, released: Timestamp, now: Timestamp) -> Option<BlockReason> {
+    pub(crate) fn block_reason(self, released: Timestamp, now: Timestamp) -> Option<BlockReason> {
         if let Some(not_after) = self.not_after.filter(|not_after| released > *not_after) {
             return Some(BlockReason::AfterCutoff { released, not_after });
         }
+
         let until = released.saturating_add(self.min_age).unwrap_or(Timestamp::MAX);
         (until > now).then_some(BlockReason::TooNew { until, scope: self.scope })
     }

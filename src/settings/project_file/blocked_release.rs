@@ -11,16 +11,16 @@ use crate::diagnostic::{Classification, Classify, ExitCode, hint};
 /// A release that is denied or held back. It is also the error for requiring that release.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct BlockedRelease {
-    pub addr: String,
-    pub version: String,
-    pub reason: BlockReason,
+    pub(crate) addr: String,
+    pub(crate) version: String,
+    pub(crate) reason: BlockReason,
     /// The root modules and files that need it, as far as they are known.
-    pub needed_by: BTreeSet<String>,
+    pub(crate) needed_by: BTreeSet<String>,
 }
 
 /// The rule that blocks a release.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub enum BlockReason {
+pub(crate) enum BlockReason {
     /// A `deny` block matches.
     Denied {
         reason: Option<String>,
@@ -35,7 +35,7 @@ pub enum BlockReason {
 
 /// For which releases a minimum age was set.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum AgeScope {
+pub(crate) enum AgeScope {
     All,
     /// By a `provider` or `module` block, which `--min-age` does not replace.
     SomePackages,
@@ -43,34 +43,38 @@ pub enum AgeScope {
 
 impl BlockedRelease {
     #[expect(clippy::unnecessary_box_returns, reason = "it keeps the results that carry it small")]
-    pub fn new(
+    pub(crate) fn new(
         addr: &dyn fmt::Display,
         version: &dyn fmt::Display,
         reason: BlockReason,
     ) -> Box<Self> {
-        let (addr, version) = (addr.to_string(), version.to_string());
-        Box::new(Self { addr, version, reason, needed_by: BTreeSet::new() })
+        Box::new(Self {
+            addr: addr.to_string(),
+            version: version.to_string(),
+            reason,
+            needed_by: BTreeSet::new(),
+        })
     }
 
     /// Whether `other` refuses the same release for the same reason.
-    pub fn is_same(&self, other: &Self) -> bool {
+    pub(crate) fn is_same(&self, other: &Self) -> bool {
         (&self.addr, &self.version, &self.reason) == (&other.addr, &other.version, &other.reason)
     }
 
     /// Whether a `deny` block matches, as opposed to an age rule.
-    pub fn is_denied(&self) -> bool {
+    pub(crate) fn is_denied(&self) -> bool {
         matches!(self.reason, BlockReason::Denied { .. })
     }
 
     /// When it reaches the minimum age. `None` if waiting does not unblock it.
-    pub fn until(&self) -> Option<Timestamp> {
+    pub(crate) fn until(&self) -> Option<Timestamp> {
         self.reason.until()
     }
 }
 
 impl BlockReason {
     /// See [`BlockedRelease::until`].
-    pub fn until(&self) -> Option<Timestamp> {
+    pub(crate) fn until(&self) -> Option<Timestamp> {
         match self {
             Self::TooNew { until, .. } => Some(*until),
             Self::Denied { .. } | Self::AfterCutoff { .. } => None,
@@ -110,9 +114,11 @@ impl std::error::Error for BlockedRelease {}
 impl Classify for BlockedRelease {
     fn classify(&self) -> Classification {
         let allow = format!("`allow \"{}@{}\" {{}}`", self.addr, self.version);
-        let needed_by: Vec<String> = self.needed_by.iter().map(|it| format!("`{it}`")).collect();
+        let needed_by: Vec<String> =
+            self.needed_by.iter().map(|name| format!("`{name}`")).collect();
         let needed_by = needed_by.join(", ");
         let needed = (!needed_by.is_empty()).then(|| hint!("it is needed by {needed_by}"));
+
         let hints = match &self.reason {
             BlockReason::Denied { .. } => vec![
                 hint!(
@@ -130,6 +136,7 @@ impl Classify for BlockedRelease {
                 vec![hint!("to use it now, add {allow} to the project file")]
             }
         };
+
         ExitCode::NotFound.hints(needed.into_iter().chain(hints))
     }
 }

@@ -11,15 +11,16 @@ pub(crate) const PROJECT_FILE_NAME: &str = "provender.hcl";
 /// The settings in `provender.hcl`. All are optional, and command-line options override them.
 #[derive(Debug, Clone, Default)]
 pub struct ProjectFile {
-    pub tool: Option<Tool>,
+    pub(crate) tool: Option<Tool>,
     /// Empty if not set.
-    pub platforms: BTreeSet<Platform>,
+    pub(crate) platforms: BTreeSet<Platform>,
     /// Whether commands for root modules act as with `--recursive`.
-    pub recursive: Option<bool>,
-    /// Directories that `--recursive` skips, relative to that of the file.
-    pub exclude: Vec<DirPattern>,
-    /// A URL, or a directory relative to that of the file.
-    pub mirror: Option<String>,
+    pub(crate) recursive: Option<bool>,
+    /// Directories that `--recursive` skips, relative to the project file's directory.
+    pub(crate) exclude: Vec<DirPattern>,
+    /// A URL, or a path relative to the project file's directory.
+    pub(crate) mirror: Option<String>,
+    /// Which releases are denied or held back.
     pub rules: ReleaseRules,
     pub(super) providers: Vec<MirrorEntry<ProviderAddr, VersionConstraints>>,
     pub(super) modules: Vec<MirrorEntry<ModuleAddr, ModuleConstraints>>,
@@ -29,14 +30,15 @@ pub struct ProjectFile {
 /// require.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MirrorEntry<A, C> {
+    /// Parsed once for each tool, since their default hosts differ.
     pub addr: PerTool<A>,
-    pub constraints: C,
-    pub latest: LatestVersions,
+    pub(crate) constraints: C,
+    pub(crate) latest: LatestVersions,
 }
 
 impl ProjectFile {
     /// Whether the file names packages to mirror.
-    pub fn has_mirror_entries(&self) -> bool {
+    pub(crate) fn has_mirror_entries(&self) -> bool {
         !(self.providers.is_empty() && self.modules.is_empty())
     }
 

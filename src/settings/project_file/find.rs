@@ -17,14 +17,11 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
-use crate::fs::{LinkedFile, ReadRoot};
+use crate::diagnostic::{Diagnostic, UserDisplay};
 use crate::settings::checkout::find_repository_root;
-use crate::settings::project_file::file::{PROJECT_FILE_NAME, ProjectFile};
-use crate::settings::project_file::nested::ProjectSettings;
-
-/// Enough for more than a thousand rules.
-const MAX_BYTES: u64 = 128 << 10;
+use crate::settings::project_file::file::PROJECT_FILE_NAME;
+use crate::settings::project_file::loaded::LoadedProjectFile;
+use crate::settings::project_file::nested::{ProjectSettings, canonical};
 
 /// The project files of a run. Each is read once, also by clones. The default has none.
 #[derive(Debug, Clone, Default)]
@@ -32,7 +29,7 @@ pub(crate) struct ProjectFiles {
     run: ProjectSettings,
     /// The highest directory that is searched; `None` if no other file is read.
     top: Option<PathBuf>,
-    /// By canonical directory.
+    /// The settings read so far, by canonical directory.
     known: Arc<Mutex<HashMap<PathBuf, ProjectSettings>>>,
 }
 
@@ -104,61 +101,6 @@ fn warn_about_ignored_mirror(outer: &ProjectSettings, nested: &LoadedProjectFile
     }
 }
 
-/// The path without links, if it exists.
-pub(super) fn canonical(path: &Path) -> PathBuf {
-    crate::fs::canonicalize(path).unwrap_or_else(|_| path.to_owned())
-}
-
-/// A parsed project file and its path.
-#[derive(Debug)]
-pub(crate) struct LoadedProjectFile {
-    pub path: PathBuf,
-    pub file: ProjectFile,
-}
-
-impl LoadedProjectFile {
-    /// Reads the file that the user named.
-    pub(crate) fn read(path: PathBuf, home: Option<&Path>) -> Result<Self, Diagnostic> {
-        let mut links = path.ancestors().filter(|it| it.is_symlink());
-        if let Some(repository_root) =
-            links.find_map(|link| find_repository_root(link.parent()?, home))
-        {
-            return Self::read_in_repository(&path, &repository_root);
-        }
-        let bytes = crate::fs::read_capped(&path, MAX_BYTES)?;
-        Self::parse(path, &bytes)
-    }
-
-    fn read_in_repository(path: &Path, repository_root: &Path) -> Result<Self, Diagnostic> {
-        let unreadable = |cause| {
-            let message = format!("cannot read the project file `{}`", path.user_display());
-            ExitCode::Local.error(message).caused_by(&cause)
-        };
-        let file = ReadRoot::for_checkout(repository_root).read_following_links(path, MAX_BYTES);
-        let LinkedFile { bytes, outside } = file.map_err(unreadable)?;
-        match (Self::parse(path.to_owned(), &bytes), outside) {
-            // The problems would quote the file (promise 5).
-            (Err(_), Some(cause)) => Err(ExitCode::Usage
-                .error(format!("the project file `{}` is invalid", path.user_display()))
-                .caused_by(&cause)
-                .hint("to see its problems, pass the target of the link with `--config FILE`")),
-            (parsed, _) => parsed,
-        }
-    }
-
-    fn parse(path: PathBuf, bytes: &[u8]) -> Result<Self, Diagnostic> {
-        let text = String::from_utf8_lossy(bytes);
-        match ProjectFile::parse(&text, &path.user_display().to_string()) {
-            Ok(file) => Ok(Self { path, file }),
-            Err(error) => {
-                let message = format!("cannot use the project file `{}`", path.user_display());
-                let error = Diagnostic::from(error.without_snippets_if(path.is_symlink()));
-                Err(error.context(message).with_exit_code(ExitCode::Usage))
-            }
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use std::fs;
@@ -175,6 +117,7 @@ mod tests {
             fs::create_dir_all(file.parent().unwrap()).unwrap();
             fs::write(file, "").unwrap();
         }
+
         let loaded = ProjectFiles::discover(&root.join(dir), Some(&root.join("home"))).unwrap();
         Some(loaded.for_run().path()?.strip_prefix(&root).unwrap().display().to_string())
     }
@@ -217,9 +160,11 @@ mod tests {
         fs::create_dir_all(repository.join(".git")).unwrap();
         fs::write(root.path().join("secret"), "password = 1\n").unwrap();
         std::os::unix::fs::symlink("../secret", repository.join("provender.hcl")).unwrap();
+
         let error = ProjectFiles::discover(&repository, None).unwrap_err();
         assert!(error.to_string().ends_with("is invalid"), "{error}");
         assert!(!format!("{error:?}").contains("password"), "{error:?}");
+
         fs::write(root.path().join("secret"), "tool = \"tofu\"\n").unwrap();
         assert!(ProjectFiles::discover(&repository, None).unwrap().for_run().tool().is_some());
     }

@@ -1,13 +1,14 @@
 //! The project file, `provender.hcl`: default options, packages to mirror, and rules for releases.
 //!
-//! `find` locates the file, and `read` parses it into a [`ProjectFile`]. `release_rules` applies
-//! its `allow` and `deny` blocks, and `age_rules` its `min_age` and `not_after`. `nested`
-//! combines the files of a directory and its parents.
+//! `find` locates the file, `loaded` reads it from disk, and `read` parses it into a
+//! [`ProjectFile`]. `release_rules` applies its `allow` and `deny` blocks, and `age_rules` its
+//! `min_age` and `not_after`. `nested` combines the files of a directory and its parents.
 
 mod age_rules;
 mod blocked_release;
 mod file;
 mod find;
+mod loaded;
 mod nested;
 mod read;
 mod release_pattern;
@@ -18,7 +19,8 @@ pub(crate) use age_rules::AgeLimit;
 pub(crate) use blocked_release::{BlockReason, BlockedRelease, format_utc_minute};
 pub(crate) use file::PROJECT_FILE_NAME;
 pub use file::ProjectFile;
-pub(crate) use find::{LoadedProjectFile, ProjectFiles};
+pub(crate) use find::ProjectFiles;
+pub(crate) use loaded::LoadedProjectFile;
 pub(crate) use nested::ProjectSettings;
 pub(crate) use release_pattern::KnownProviders;
 pub(crate) use release_rules::{ReleaseRules, Rule, RuleAction};

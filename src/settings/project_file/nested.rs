@@ -1,19 +1,19 @@
 //! Combines the project files of a directory and of those above it.
 
 use std::collections::BTreeSet;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
 use crate::address::{DirPattern, Platform, Tool};
 use crate::settings::project_file::file::ProjectFile;
-use crate::settings::project_file::find::{LoadedProjectFile, canonical};
+use crate::settings::project_file::loaded::LoadedProjectFile;
 use crate::settings::project_file::release_rules::ReleaseRules;
 
 /// What the project files say about one directory. The default has no file.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct ProjectSettings {
-    /// The outermost first.
+    /// The project files, outermost first.
     files: Vec<Arc<LoadedProjectFile>>,
 }
 
@@ -23,7 +23,7 @@ impl ProjectSettings {
         self.files.push(Arc::new(file));
     }
 
-    /// The outermost first.
+    /// The project files, outermost first.
     pub(crate) fn files(&self) -> &[Arc<LoadedProjectFile>] {
         &self.files
     }
@@ -76,15 +76,17 @@ impl ProjectSettings {
         excluded
     }
 
-    /// The rules of all files, each of which has to accept a release. `min_age` replaces theirs.
+    /// Combines the rules of all files. A release is allowed only if every file allows it. If
+    /// `min_age` is given, it replaces the top-level `min_age` of the files.
     ///
-    /// `run` has the files of the directory in which the command runs. The files below it concern
-    /// only some of its root modules, so they hide nothing in a mirror.
+    /// `run` has the files of the directory in which the command runs. Files below that directory
+    /// apply to only some root modules, so they do not hide versions in a mirror.
     pub(crate) fn rules(&self, min_age: Option<Duration>, run: &Self) -> ReleaseRules {
         let mut combined = ReleaseRules::none();
 
         for (depth, loaded) in self.files.iter().enumerate() {
-            // Root modules with equal rules share their sources.
+            // Skip empty rules, so that root modules with the same effective rules compare equal
+            // and share their package sources.
             if loaded.file.rules.is_empty() {
                 continue;
             }
@@ -103,6 +105,11 @@ impl ProjectSettings {
         combined.age.min_age = min_age.or(combined.age.min_age);
         combined
     }
+}
+
+/// The path without links, if it exists.
+pub(super) fn canonical(path: &Path) -> PathBuf {
+    crate::fs::canonicalize(path).unwrap_or_else(|_| path.to_owned())
 }
 
 #[cfg(test)]

@@ -38,8 +38,11 @@ const WILDCARD_MESSAGE: &str =
     "an address with `*` can only have `min_age`, because registries do not list what it matches";
 
 impl ProjectFile {
-    /// Parses the text of a project file. `path` is only used in messages. Unknown blocks and
-    /// arguments are errors.
+    /// Parses the text of a project file. `path` is only used in messages.
+    ///
+    /// # Errors
+    ///
+    /// Fails for invalid syntax or values, merge conflicts, and unknown blocks or arguments.
     pub fn parse(text: &str, path: &str) -> Result<Self, HclFileError> {
         read_hcl_file(
             text,
@@ -47,12 +50,14 @@ impl ProjectFile {
             |body, problems| {
                 let rules = ReleaseRules { file: path.to_owned(), ..ReleaseRules::none() };
                 let mut reader = Reader { file: Self::default(), rules, problems };
+
                 for argument in &body.attributes {
                     reader.read_argument(argument);
                 }
                 for block in &body.blocks {
                     reader.read_block(block);
                 }
+
                 Self { rules: reader.rules, ..reader.file }
             },
         )
@@ -121,14 +126,14 @@ impl Reader<'_> {
     fn read_block(&mut self, block: &Block<'_>) {
         match block.kind {
             "provider" => {
-                let (pattern, addr) =
-                    (with_hcl_errors(ProviderPattern::parse), with_hcl_errors(ProviderAddr::parse));
+                let pattern = with_hcl_errors(ProviderPattern::parse);
+                let addr = with_hcl_errors(ProviderAddr::parse);
                 let entry = self.read_package(block, pattern, addr, ReleasePattern::Provider);
                 self.file.providers.extend(entry);
             }
             "module" => {
-                let (pattern, addr) =
-                    (with_hcl_errors(ModulePattern::parse), with_hcl_errors(ModuleAddr::parse));
+                let pattern = with_hcl_errors(ModulePattern::parse);
+                let addr = with_hcl_errors(ModuleAddr::parse);
                 let entry = self.read_package(block, pattern, addr, ReleasePattern::Module);
                 self.file.modules.extend(entry);
             }
@@ -138,8 +143,8 @@ impl Reader<'_> {
         }
     }
 
-    /// Reads a `provider` or `module` block: rules for the packages that its label matches, and
-    /// what to mirror of the one that it names.
+    /// Reads a `provider` or `module` block. Records its `min_age` for all packages that the label
+    /// matches, and returns its mirror entry if the block selects versions to mirror.
     fn read_package<A, P, C>(
         &mut self,
         block: &Block<'_>,
@@ -155,9 +160,11 @@ impl Reader<'_> {
         if let Some(age) = arguments.min_age {
             self.rules.age.min_age_overrides.push((releases(pattern, C::default()), age));
         }
+
         if !arguments.is_mirror_entry() {
             return None;
         }
+
         let addr = self.label(block, |text| {
             if text.contains('*') {
                 return Err(WILDCARD_MESSAGE.into());
@@ -174,11 +181,13 @@ impl Reader<'_> {
         read: impl FnOnce(&str) -> Result<T, HclMessage>,
     ) -> Option<T> {
         let [label] = &block.labels[..] else {
-            let (kind, count) = (block.kind, block.labels.len());
+            let kind = block.kind;
+            let count = block.labels.len();
             let message = format!("a `{kind}` block must have one label, an address, not {count}");
             self.problems.add(block.offset, message);
             return None;
         };
+
         read(label).map_err(|message| self.problems.add(block.labels_offset, message)).ok()
     }
 
@@ -187,6 +196,7 @@ impl Reader<'_> {
         block: &Block<'_>,
     ) -> PackageArguments<C> {
         self.reject_nested_blocks(block);
+
         let problems = &mut *self.problems;
         let mut arguments =
             PackageArguments { constraints: None, count: None, per: None, min_age: None };
@@ -202,12 +212,14 @@ impl Reader<'_> {
                 ),
             }
         }
+
         arguments
     }
 
     /// Reads an `allow` or `deny` block.
     fn read_rule(&mut self, block: &Block<'_>, action: RuleAction) {
         self.reject_nested_blocks(block);
+
         let mut reason = None;
         for argument in &block.body.attributes {
             match argument.name {
@@ -217,6 +229,7 @@ impl Reader<'_> {
                     .add(argument.offset, unknown_name_message("argument", name, &["reason"])),
             }
         }
+
         if let Some(releases) = self.label(block, read_releases) {
             let text = block.labels.first().map(ToString::to_string).unwrap_or_default();
             let line = self.problems.line(block.offset);
@@ -252,6 +265,7 @@ fn read_releases(text: &str) -> Result<ReleasePattern, HclMessage> {
     if constraints.is_some_and(|constraints| constraints.trim().is_empty()) {
         return Err(format!("`{text}` has nothing after the `@`").into());
     }
+
     Ok(if ModuleAddr::looks_like(address) {
         let pattern = PerTool::parse(|tool| with_hcl_errors(ModulePattern::parse)(address, tool))?;
         let constraints = constraints.map(parse).transpose()?;
@@ -267,6 +281,7 @@ fn read_releases(text: &str) -> Result<ReleasePattern, HclMessage> {
 /// The length is limited, because each denied version gets a copy of the reason.
 fn read_reason(text: &str) -> Result<String, HclMessage> {
     const MAX_LEN: usize = 1000;
+
     if text.len() > MAX_LEN {
         return Err(format!("the reason has more than {MAX_LEN} bytes").into());
     }
@@ -307,6 +322,7 @@ fn read_timestamp(text: &str) -> Result<Timestamp, HclMessage> {
         |day: Date| Offset::UTC.to_timestamp(day.to_datetime(time(23, 59, 59, 999_999_999)));
     let is_day = text.len() == "2026-12-01".len();
     let timestamp = if is_day { text.parse().and_then(end_of_day) } else { text.parse() };
+
     timestamp.map_err(|_| {
         "expected a day or a time in `not_after`, e.g. `2026-12-01` or `2026-12-01T12:00:00Z`"
             .into()

@@ -12,7 +12,7 @@ pub(crate) type KnownProviders = BTreeMap<ProviderAddr, Option<BTreeSet<Version>
 
 /// Releases of providers or modules.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum ReleasePattern {
+pub(crate) enum ReleasePattern {
     Provider(PerTool<ProviderPattern>, VersionConstraints),
     Module(PerTool<ModulePattern>, ModuleConstraints),
 }
@@ -24,30 +24,34 @@ impl ReleasePattern {
         let Self::Provider(pattern, constraints) = self else {
             return None;
         };
-        let mut matching =
-            known.iter().filter(|(addr, _)| pattern.any(|it| it.matches(addr))).peekable();
+
+        let mut matching = known
+            .iter()
+            .filter(|(addr, _)| pattern.any(|pattern| pattern.matches(addr)))
+            .peekable();
         if matching.peek().is_none() {
             let similar = find_similar_provider(label, known.keys())?;
             return Some(format!("provider of the mirror; did you mean `{similar}`?"));
         }
+
         let allows = |version: &Version| constraints.allows(version, Prereleases::Included);
-        let is_met =
-            matching.any(|(_, known)| known.as_ref().is_none_or(|it| it.iter().any(allows)));
+        let is_met = matching
+            .any(|(_, known)| known.as_ref().is_none_or(|versions| versions.iter().any(allows)));
         let is_typo = !is_met && !allows(&Version::new(u64::MAX, 0, 0));
         is_typo.then(|| "published version".to_owned())
     }
 
     /// Whether the address matches, whatever the version.
-    pub fn names_provider(&self, addr: &ProviderAddr) -> bool {
-        matches!(self, Self::Provider(pattern, _) if pattern.any(|it| it.matches(addr)))
+    pub(crate) fn names_provider(&self, addr: &ProviderAddr) -> bool {
+        matches!(self, Self::Provider(pattern, _) if pattern.any(|pattern| pattern.matches(addr)))
     }
 
     /// Whether the address matches, whatever the version.
-    pub fn names_module(&self, addr: &ModuleAddr) -> bool {
-        matches!(self, Self::Module(pattern, _) if pattern.any(|it| it.matches(addr)))
+    pub(crate) fn names_module(&self, addr: &ModuleAddr) -> bool {
+        matches!(self, Self::Module(pattern, _) if pattern.any(|pattern| pattern.matches(addr)))
     }
 
-    pub fn matches_provider(&self, addr: &ProviderAddr, version: &Version) -> bool {
+    pub(crate) fn matches_provider(&self, addr: &ProviderAddr, version: &Version) -> bool {
         match self {
             Self::Provider(pattern, constraints) => {
                 pattern.any(|pattern| pattern.matches(addr))
@@ -57,7 +61,7 @@ impl ReleasePattern {
         }
     }
 
-    pub fn matches_module(&self, addr: &ModuleAddr, version: &ModuleVersion) -> bool {
+    pub(crate) fn matches_module(&self, addr: &ModuleAddr, version: &ModuleVersion) -> bool {
         match self {
             Self::Module(pattern, constraints) => {
                 pattern.any(|pattern| pattern.matches(addr)) && constraints.allows(version)

@@ -16,9 +16,9 @@ const MAX_RULES_CHECKED_FOR_TYPOS: usize = 1000;
 pub struct ReleaseRules {
     /// The path of the project file, for messages.
     pub(super) file: String,
-    /// In the order of the file. The last one that matches a release counts.
+    /// The `allow` and `deny` blocks, in the order of the file. The last match wins.
     pub(super) rules: Vec<Rule>,
-    pub age: AgeRules,
+    pub(crate) age: AgeRules,
     /// Whether the blocks of this file leave the status of versions in a mirror alone.
     pub(super) is_selection_only: bool,
     /// The rules of the project files below this one. Each has to accept a release, too.
@@ -27,18 +27,18 @@ pub struct ReleaseRules {
 
 /// An `allow` or `deny` block.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Rule {
-    pub action: RuleAction,
-    pub releases: ReleasePattern,
-    pub reason: Option<String>,
+pub(crate) struct Rule {
+    pub(crate) action: RuleAction,
+    pub(crate) releases: ReleasePattern,
+    pub(crate) reason: Option<String>,
     /// The label of the block.
-    pub label: String,
+    pub(crate) label: String,
     /// Where the block begins.
-    pub line: usize,
+    pub(crate) line: usize,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum RuleAction {
+pub(crate) enum RuleAction {
     /// Overrides earlier `deny` blocks and all age rules of its own file.
     Allow,
     Deny,
@@ -46,7 +46,7 @@ pub enum RuleAction {
 
 impl ReleaseRules {
     /// Rules that allow all releases.
-    pub const fn none() -> Self {
+    pub(crate) const fn none() -> Self {
         Self {
             file: String::new(),
             rules: Vec::new(),
@@ -62,7 +62,7 @@ impl ReleaseRules {
     }
 
     /// The `allow` and `deny` blocks of all files.
-    pub fn blocks(&self) -> impl Iterator<Item = &Rule> {
+    pub(crate) fn blocks(&self) -> impl Iterator<Item = &Rule> {
         self.files().flat_map(|file| &file.rules)
     }
 
@@ -78,11 +78,15 @@ impl ReleaseRules {
 
     /// Only the `allow` and `deny` blocks.
     #[must_use]
-    pub fn without_age_limits(&self) -> Self {
+    pub(crate) fn without_age_limits(&self) -> Self {
         let nested = self.nested.iter().map(Self::without_age_limits).collect();
         Self { age: AgeRules::none(), nested, ..self.clone() }
     }
 
+    /// Applies the rules to one version of a provider.
+    ///
+    /// # Errors
+    ///
     /// Fails if a version of a provider is denied.
     pub fn check_provider(
         &self,
@@ -92,6 +96,10 @@ impl ReleaseRules {
         self.check(addr, version, |releases| releases.matches_provider(addr, version))
     }
 
+    /// Applies the rules to one version of a registry module.
+    ///
+    /// # Errors
+    ///
     /// Fails if a version of a module is denied.
     pub fn check_module(
         &self,
@@ -101,9 +109,9 @@ impl ReleaseRules {
         self.check(addr, version, |releases| releases.matches_module(addr, version))
     }
 
-    /// Describes the blocks that seem to have a typo. `known` has the providers of a mirror, with
-    /// all versions of those whose registry was queried.
-    pub fn likely_typos(&self, known: &KnownProviders) -> Vec<String> {
+    /// Describes the blocks that seem to have a typo. `known` lists the providers of a mirror. It
+    /// includes the published versions of each provider whose registry was queried.
+    pub(crate) fn likely_typos(&self, known: &KnownProviders) -> Vec<String> {
         let rules = self.rules.iter().take(MAX_RULES_CHECKED_FOR_TYPOS);
         let typos = rules.filter_map(|Rule { releases, label, line, .. }| {
             let typo = releases.likely_typo(label, known)?;
@@ -113,22 +121,30 @@ impl ReleaseRules {
     }
 
     /// The rule that decides the status of a provider's version in a mirror.
-    pub fn provider_rule(&self, addr: &ProviderAddr, version: &Version) -> Option<&Rule> {
+    pub(crate) fn provider_rule(&self, addr: &ProviderAddr, version: &Version) -> Option<&Rule> {
         self.mirror_rule(|releases| releases.matches_provider(addr, version))
     }
 
     /// The rule that decides the status of a module's version in a mirror.
-    pub fn module_rule(&self, addr: &ModuleAddr, version: &ModuleVersion) -> Option<&Rule> {
+    pub(crate) fn module_rule(&self, addr: &ModuleAddr, version: &ModuleVersion) -> Option<&Rule> {
         self.mirror_rule(|releases| releases.matches_module(addr, version))
     }
 
     /// The limit for the age of a provider's version; `None` if it may have any age.
-    pub fn provider_age_limit(&self, addr: &ProviderAddr, version: &Version) -> Option<AgeLimit> {
+    pub(crate) fn provider_age_limit(
+        &self,
+        addr: &ProviderAddr,
+        version: &Version,
+    ) -> Option<AgeLimit> {
         self.age_limit(|releases| releases.matches_provider(addr, version))
     }
 
     /// The limit for the age of a module's version; `None` if it may have any age.
-    pub fn module_age_limit(&self, addr: &ModuleAddr, version: &ModuleVersion) -> Option<AgeLimit> {
+    pub(crate) fn module_age_limit(
+        &self,
+        addr: &ModuleAddr,
+        version: &ModuleVersion,
+    ) -> Option<AgeLimit> {
         self.age_limit(|releases| releases.matches_module(addr, version))
     }
 

@@ -10,6 +10,7 @@ pub(super) fn unknown_name_message(what: &str, name: &str, known: &[&str]) -> St
     let similarity = |known: &&&str| strsim::jaro(name, known);
     let likely = known.iter().filter(|known| similarity(known) > MIN_SIMILARITY);
     let suggestion = likely.max_by(|a, b| similarity(a).total_cmp(&similarity(b)));
+
     let name = name.escape_debug();
     match suggestion {
         Some(suggestion) => format!("unknown {what} `{name}`; did you mean `{suggestion}`?"),
@@ -23,10 +24,11 @@ pub(super) fn find_similar_provider<'p>(
     mut known: impl Iterator<Item = &'p ProviderAddr>,
 ) -> Option<&'p ProviderAddr> {
     let address = text.split('@').next().unwrap_or_default().to_lowercase();
-    // The comparison takes as long as both lengths multiplied.
+    // Compare lengths first, because the edit distance takes quadratic time.
     let is_similar = |name: &str| {
         name.len().abs_diff(address.len()) <= 1 && strsim::damerau_levenshtein(&address, name) == 1
     };
+
     known.find(|addr| {
         is_similar(&addr.to_string()) || is_similar(&format!("{}/{}", addr.namespace(), addr.ty()))
     })
@@ -40,6 +42,7 @@ mod tests {
     fn the_most_similar_name_is_suggested() {
         let known = ["min_age", "platforms", "tool"];
         let message = |name| unknown_name_message("argument", name, &known);
+
         assert_eq!(message("platfroms"), "unknown argument `platfroms`; did you mean `platforms`?");
         assert_eq!(message("minage"), "unknown argument `minage`; did you mean `min_age`?");
         let all = "unknown argument `x`; expected `min_age`, `platforms`, `tool`";

@@ -34,17 +34,22 @@ fn exec(fixture: &Fixture, line: &str) -> Outcome {
 fn other_commands_reach_the_tool_with_their_exit_code_and_signal() {
     let fixture = fixture();
     fixture.root([("acme/net", "")]);
+
     for args in ["plan -var init", "init -help", "-version"] {
         let outcome = exec(&fixture, &format!("-- terraform {args}")).expect_code(0);
         assert_eq!((outcome.stdout.trim(), outcome.stderr.as_str()), (args, ""));
     }
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
+
     fixture.run(["exec", "sh", "-c", "! command -v tofu"]).expect_code(0);
+
     write_program(&fixture, "bin/terraform", "exit 42");
     exec(&fixture, "terraform init").expect_code(42);
+
     write_program(&fixture, "bin/terraform", "kill -TERM $$");
     let output = fixture.cx.command(["exec", "terraform", "init"]).output().unwrap();
     assert_eq!(output.status.signal(), Some(15));
+
     assert!(exec(&fixture, "no-such-program").expect_code(1).stderr.contains("cannot run"));
 }
 
@@ -55,15 +60,19 @@ fn flags_of_init_decide_what_is_installed() {
     let init = |fixture: &Fixture, flags: &str| {
         exec(fixture, &format!("terraform -chdir=app init {flags}")).expect_code(0)
     };
+
     fixture.root_in("app", [("acme/net", "1.0.0")]);
     assert!(init(&fixture, "-lockfile=readonly").stderr.starts_with("warning: "));
     assert_eq!(fixture.names("app"), ["main.tf"]);
+
     let outcome = init(&fixture, "-input=false");
     assert_eq!((&*outcome.stdout, &*outcome.stderr), ("-chdir=app init -input=false\n", ""));
+
     fixture.root_in("app", [("acme/net", "")]);
     fixture.cx.env("TF_CLI_ARGS_init", "-upgrade");
     init(&fixture, "-upgrade=false");
     assert!(lock(&fixture).contains("\"1.0.0\""));
+
     assert_eq!(init(&fixture, "-no-color").stdout, "-chdir=app init -no-color -upgrade=false\n");
     assert!(lock(&fixture).contains("\"2.0.0\""));
 }
@@ -91,10 +100,12 @@ fn from_module_is_copied_first_so_that_the_policy_applies() {
         fs::create_dir_all(fixture.cx.work_dir().join(dir).join(".terraform")).unwrap();
         exec(&fixture, &format!("terraform -chdir={dir} init -from-module {source}"))
     };
+
     let outcome = init("a", "../template").expect_code(0);
     assert_eq!(outcome.stdout, "-chdir=a init -from-module ../template -from-module=\n");
     assert!(fixture.cx.read("a/.terraform.lock.hcl").contains("acme/net"));
     assert!(!fixture.cx.work_dir().join("a/.hidden").exists());
+
     let template = fixture.cx.read("template/main.tf");
     fixture.cx.write("a/main.tf", "# edited");
     assert_eq!(fixture.cx.read("template/main.tf"), template);
@@ -106,6 +117,7 @@ fn from_module_is_copied_first_so_that_the_policy_applies() {
 
     assert!(init("b", "../missing").expect_code(1).stderr.contains("cannot copy module"));
     assert_eq!(fs::read_dir(fixture.cx.work_dir().join("b")).unwrap().count(), 1);
+
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net\" {{ reason = \"no\" }}\n"));
     let outcome = init("b", "../template").expect_code(1);
     assert!(outcome.stdout.is_empty() && outcome.stderr.contains("acme/net"), "{outcome}");
@@ -114,9 +126,11 @@ fn from_module_is_copied_first_so_that_the_policy_applies() {
 #[test]
 fn from_module_takes_a_directory_of_a_git_repository() {
     let modules = ModuleFixture::new();
-    let (fixture, repository) = (&modules.fixture, modules.repository("net"));
+    let fixture = &modules.fixture;
+    let repository = modules.repository("net");
     write_program(fixture, "bin/terraform", PRINT_ARGS);
     repository.commit([("main.tf", "# top"), ("sub/main.tf", "# sub")], "v1");
+
     let source = repository.source("//sub?ref=v1");
     exec(fixture, &format!("terraform init -from-module={source}")).expect_code(0);
     assert_eq!(fixture.cx.read("main.tf"), "# sub");
@@ -129,6 +143,7 @@ fn mirror_is_found_from_any_directory_unless_the_call_has_a_plugin_dir() {
         let address = format!("{HOST}/acme/net@{version}");
         fixture.run(["mirror", &address, "--to", mirror]).expect_code(0);
     }
+
     for (dir, flag, passed, version) in [
         ("a", "-no-color", "-no-color -plugin-dir .terraform/providers", "1.0.0"),
         ("b", "-plugin-dir=../plugins", "-plugin-dir=../plugins", "2.0.0"),
@@ -151,6 +166,7 @@ fn unreadable_configuration_is_left_to_the_tool_but_a_denied_version_is_not() {
         assert!(outcome.stderr.starts_with("warning: `terraform` installs without"), "{outcome}");
         assert_eq!(outcome.stdout, "init\n");
     }
+
     fixture.cx.write("main.tf", module([("acme/net", "1.0.0")]));
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net\" {{ reason = \"no\" }}\n"));
     assert_eq!(exec(&fixture, "terraform init").expect_code(1).stdout, "");
@@ -159,7 +175,8 @@ fn unreadable_configuration_is_left_to_the_tool_but_a_denied_version_is_not() {
 #[test]
 fn module_lock_of_the_unit_applies_in_its_working_directory() {
     let modules = ModuleFixture::new();
-    let (fixture, repository) = (&modules.fixture, modules.repository("net"));
+    let fixture = &modules.fixture;
+    let repository = modules.repository("net");
     write_program(fixture, "bin/terraform", PRINT_ARGS);
     repository.commit([("main.tf", "# locked")], "v1");
     let configuration = call("net", &repository.source("?ref=v1"));
@@ -169,11 +186,14 @@ fn module_lock_of_the_unit_applies_in_its_working_directory() {
         fixture.cx.write(&format!("{dir}/terragrunt.hcl"), "");
     }
     fixture.run(["lock", "-C", "unit"]).expect_code(0);
+
     repository.commit([("main.tf", "# moved")], "v1");
     let init = format!("--no-cache -C {working_dir} terraform init -lockfile=readonly");
     assert_eq!(exec(fixture, &init).expect_code(1).stdout, "");
+
     exec(fixture, &format!("terraform -chdir={working_dir} get")).expect_code(0);
     assert_eq!(modules.content(working_dir, "net/main.tf"), "# locked");
+
     fixture.cx.write("unit/.provender.lock.hcl", "<<<<<<<");
     assert_eq!(exec(fixture, &init).expect_code(1).stdout, "");
 }
@@ -181,11 +201,13 @@ fn module_lock_of_the_unit_applies_in_its_working_directory() {
 #[test]
 fn variables_of_the_call_select_the_source() {
     let modules = ModuleFixture::new();
-    let (fixture, repository) = (&modules.fixture, modules.repository("net"));
+    let fixture = &modules.fixture;
+    let repository = modules.repository("net");
     write_program(fixture, "bin/tofu", PRINT_ARGS);
     repository.commit([("main.tf", "# one")], "it's");
     let configuration = call("net", &repository.source("?ref=${var.ref}"));
     fixture.cx.write("main.tf", format!("variable \"ref\" {{}}\n{configuration}"));
+
     assert_eq!(exec(fixture, "tofu init -var ref=it's").expect_code(0).stderr, "");
     assert_eq!(modules.content(".", "net/main.tf"), "# one");
 }
@@ -194,18 +216,22 @@ fn variables_of_the_call_select_the_source() {
 fn shim_files_work_alone_and_behind_a_wrapper() {
     let mut fixture = fixture();
     fixture.root([("acme/net", "")]);
+
     exec(&fixture, "--shims .").expect_code(1);
     for _ in 0..2 {
         exec(&fixture, "--shims files").expect_code(0);
     }
+
     // Like the shim of a version manager, it runs the next `terraform` on `PATH`.
     let wrapper = "[ -z \"$AGAIN\" ] || exit 9\nAGAIN=1 PATH=${PATH#*:} exec terraform \"$@\"";
     write_program(&fixture, "shims/terraform", wrapper);
     let dirs = ["shims", "place/files", "bin"].map(|dir| fixture.cx.path(dir));
     fixture.cx.env("PATH", std::env::join_paths(dirs).unwrap());
+
     let outcome = fixture.cx.run_program(&fixture.cx.path("place/files/terraform"), ["init"]);
     assert_eq!(outcome.expect_code(0).stdout, "init\n");
     assert!(fixture.lock_file().is_some());
+
     let outcome = fixture.cx.run_program(&fixture.cx.path("place/files/tofu"), ["init"]);
     assert!(outcome.expect_code(1).stderr.contains("the real one is not on `PATH`"));
 }

@@ -1,4 +1,4 @@
-//! What the tests of commands arrange: a registry that answers for `registry.example.test`, and a sealed place beside it.
+//! The basic fixture of command tests: a registry for `registry.example.test`, and an isolated directory to run in.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -13,10 +13,10 @@ use crate::support::{Outcome, ProviderSpec, TestContext, TestRegistry, tree};
 /// The host of all providers.
 pub(super) const HOST: &str = "registry.example.test";
 
-/// The platform of all tests that do not need another: what this machine is must not matter.
+/// The default platform of tests, so that results do not depend on the machine.
 pub(super) const LINUX: &str = "linux_amd64";
 
-/// A registry and a place to run in.
+/// A test registry, and an isolated environment for the binary.
 pub(super) struct Fixture {
     pub(super) cx: TestContext,
     pub(super) registry: TestRegistry,
@@ -34,7 +34,7 @@ impl Fixture {
         Self::with_providers([net.version("1.0.0").version("1.1.0").version("2.0.0")])
     }
 
-    /// A registry with choices made.
+    /// Starts a registry with custom settings.
     pub(super) fn from_builder(builder: RegistryBuilder) -> Self {
         Self::from_registry(builder.start())
     }
@@ -44,13 +44,15 @@ impl Fixture {
         cx.config(&registry.host_block(HOST));
         cx.filter(Signer::publisher().key_id(), "[KEY]");
         cx.filter(Signer::untrusted().key_id(), "[UNTRUSTED_KEY]");
-        // The waits between tries begin at a second: one is enough.
+
+        // Retry only once, because the delay between attempts starts at one second.
         cx.env("TF_REGISTRY_DISCOVERY_RETRY", "1");
         cx.env("TF_PROVIDER_DOWNLOAD_RETRY", "1");
+
         Self { cx, registry }
     }
 
-    /// Writes a root module that requires `NAMESPACE/TYPE` with a constraint, each.
+    /// Writes a root module from pairs of `NAMESPACE/TYPE` and version constraint.
     pub(super) fn root<const N: usize>(&self, requirements: [(&str, &str); N]) {
         self.cx.write("main.tf", module(requirements));
     }
@@ -82,12 +84,12 @@ impl Fixture {
         self.cx.run(install_arguments(dir, arguments))
     }
 
-    /// Starts what [`Self::install_in`] runs.
+    /// Like [`Self::install_in`], but does not wait for the process.
     pub(super) fn start_install_in(&self, dir: &str) -> RunningProcess {
         self.cx.spawn(install_arguments(dir, []))
     }
 
-    /// Deletes what is installed in the root module in a directory; its lock file stays.
+    /// Deletes `.terraform` in the root module `dir`. The lock file stays.
     pub(super) fn uninstall_in(&self, dir: &str) {
         let installed = self.cx.work_dir().join(dir).join(".terraform");
         fs::remove_dir_all(installed).expect("something is installed");
@@ -99,7 +101,7 @@ impl Fixture {
         providers.join(format!("{HOST}/acme/net/{version}/{LINUX}/{file}"))
     }
 
-    /// How often the archive of `acme/TYPE` for Linux was asked for.
+    /// The number of requests for a provider's Linux archive.
     pub(super) fn downloads(&self, address: &str, version: &str) -> usize {
         let archive = paths::archive(address, version, LINUX);
         self.registry.requests_for(&archive).len()
@@ -119,7 +121,7 @@ impl Fixture {
         self.cx.run(mirror_arguments(arguments))
     }
 
-    /// Starts what [`Self::mirror`] runs.
+    /// Like [`Self::mirror`], but does not wait for the process.
     pub(super) fn start_mirror<const N: usize>(&self, arguments: [&str; N]) -> RunningProcess {
         self.cx.spawn(mirror_arguments(arguments))
     }
@@ -156,6 +158,7 @@ impl Fixture {
         ];
         hashes.sort();
         let hashes = hashes.map(|hash| format!("    \"{hash}\",\n")).concat();
+
         let version = if constraints.is_empty() {
             format!("  version = \"{version}\"\n")
         } else {
@@ -182,7 +185,7 @@ pub(super) fn lock_header(tool: &str) -> String {
     )
 }
 
-/// Configuration that requires `NAMESPACE/TYPE` with a constraint, each.
+/// A `required_providers` block from pairs of `NAMESPACE/TYPE` and version constraint.
 pub(super) fn module<const N: usize>(requirements: [(&str, &str); N]) -> String {
     let requirement = |(address, constraint): (&str, &str)| {
         let name = address.rsplit('/').next().unwrap_or_default();
@@ -193,11 +196,12 @@ pub(super) fn module<const N: usize>(requirements: [(&str, &str); N]) -> String 
         };
         format!("    {name} = {{\n      source  = \"{HOST}/{address}\"\n{version}    }}\n")
     };
+
     let requirements: String = requirements.into_iter().map(requirement).collect();
     format!("terraform {{\n  required_providers {{\n{requirements}  }}\n}}\n")
 }
 
-/// The outcome with each SHA-256 replaced by a word.
+/// The outcome with each SHA-256 digest replaced by `[DIGEST]`.
 pub(super) fn without_digests(outcome: &Outcome) -> Outcome {
     let is_digest =
         |word: &str| word.len() == 64 && word.bytes().all(|byte| byte.is_ascii_hexdigit());
@@ -209,6 +213,7 @@ pub(super) fn without_digests(outcome: &Outcome) -> Outcome {
         });
         replaced.collect::<String>()
     };
+
     Outcome {
         code: outcome.code,
         stdout: replaced(&outcome.stdout),
@@ -225,31 +230,33 @@ pub(super) fn without_random_names(outcome: &Outcome) -> Outcome {
         stderr.push_str(".provender-[RANDOM]");
         stderr.push_str(&piece[end..]);
     }
+
     Outcome { stderr, ..outcome.clone() }
 }
 
-/// `acme/net` 1.0.0 by the publisher and 2.0.0 by another signer, whose key the registry lists, after the publisher's if
-/// `announced`.
+/// `acme/net` 1.0.0 signed by the publisher, and 2.0.0 signed by an untrusted key that the registry lists.
+/// If `announced`, the registry already lists that key for 1.0.0, after the publisher's.
 pub(super) fn with_compromised_registry(announced: bool) -> ProviderSpec {
     let untrusted = Signer::untrusted();
     let key = json!({ "key_id": untrusted.key_id(), "ascii_armor": untrusted.armor() });
-    let all = move |document: &mut serde_json::Value, keeps_old: bool| {
+    let add_key = move |document: &mut serde_json::Value, keeps_old: bool| {
         let keys = document["signing_keys"]["gpg_public_keys"].as_array_mut().unwrap();
         if !keeps_old {
             keys.clear();
         }
         keys.push(key.clone());
     };
-    let (of_old, of_new) = (all.clone(), all);
+
+    let add_key_to_old = add_key.clone();
     let net = ProviderSpec::new("acme/net").version("1.0.0");
     let net = net.edit_download(move |document| {
         if announced {
-            of_old(document, true);
+            add_key_to_old(document, true);
         }
     });
     net.version("2.0.0")
         .signing(crate::support::Signing::UntrustedKey)
-        .edit_download(move |document| of_new(document, false))
+        .edit_download(move |document| add_key(document, false))
 }
 
 pub(super) fn copy(from: &Path, to: &Path) {
@@ -264,7 +271,7 @@ pub(super) fn copy(from: &Path, to: &Path) {
     }
 }
 
-/// The only file below `dir` whose name ends like this.
+/// The only file below `dir` whose name ends with `end`.
 pub(super) fn only_file(dir: &Path, end: &str) -> PathBuf {
     let mut names = tree::names(dir);
     names.retain(|name| name.ends_with(end));
@@ -272,12 +279,14 @@ pub(super) fn only_file(dir: &Path, end: &str) -> PathBuf {
     dir.join(&names[0])
 }
 
+/// Edits the JSON file at `path`.
 pub(super) fn change(path: &Path, change: impl Fn(&mut Value)) {
-    let mut evidence = serde_json::from_slice(&fs::read(path).unwrap()).unwrap();
-    change(&mut evidence);
-    fs::write(path, evidence.to_string()).unwrap();
+    let mut document = serde_json::from_slice(&fs::read(path).unwrap()).unwrap();
+    change(&mut document);
+    fs::write(path, document.to_string()).unwrap();
 }
 
+/// The files of the mirror, each with its digest.
 pub(super) fn digests(fixture: &Fixture) -> Vec<String> {
     let mut tree = tree::tree_with_digests(&fixture.cx.work_dir().join("mirror"));
     tree.retain(|line| !line.starts_with(".provender.lock"));

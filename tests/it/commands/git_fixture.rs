@@ -6,32 +6,34 @@ use std::path::PathBuf;
 use super::module_fixture::{ModuleFixture, Repository, git};
 use crate::support::{Outcome, Reply};
 
-/// What a repository has in place of a file in git-lfs.
+/// The pointer that a repository stores in place of a git-lfs file.
 pub(super) const LFS_POINTER: &str =
     "version https://git-lfs.github.com/spec/v1\noid sha256:1\nsize 8\n";
 
-/// The mark of a command that ran.
+/// The file that a test's command creates to show that it ran.
 pub(super) fn marker_file(fixture: &ModuleFixture) -> PathBuf {
     fixture.fixture.cx.path("ran")
 }
 
 pub(super) fn mirror(fixture: &ModuleFixture, arguments: &[&str]) -> Outcome {
-    let usual = ["mirror", "--root", "a", "--to", "mirror"];
-    fixture.fixture.cx.run(usual.iter().chain(arguments))
+    let base_arguments = ["mirror", "--root", "a", "--to", "mirror"];
+    fixture.fixture.cx.run(base_arguments.iter().chain(arguments))
 }
 
 /// Adds an entry for a submodule to the index.
 pub(super) fn add_submodule(repository: &Repository, path: &str, url: &str, commit: &str) {
     let names = format!("[submodule \"{path}\"]\n\tpath = {path}\n\turl = {url}\n");
     fs::write(repository.work.join(".gitmodules"), names).unwrap();
+
     let entry = format!("160000,{commit},{path}");
     let add = ["update-index", "--add", "--cacheinfo", &entry];
     git(&repository.work, &add);
-    // Otherwise the next commit takes it for deleted.
+
+    // Without the directory, the next commit would record the submodule as deleted.
     fs::create_dir_all(repository.work.join(path)).unwrap();
 }
 
-/// A server that wants the password `hunter2`.
+/// Makes the server require the password `hunter2`.
 pub(super) fn require_password(fixture: &ModuleFixture) {
     fixture.server.intercept(|request| {
         // `ci:hunter2`

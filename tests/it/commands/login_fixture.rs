@@ -1,4 +1,4 @@
-//! A registry that demands a token, and an authorization server that gives it.
+//! A registry that requires a token, and an authorization server that issues it.
 
 use std::fs;
 use std::path::PathBuf;
@@ -10,10 +10,10 @@ use crate::support::oauth::{TOKEN_PATH, browse};
 use crate::support::registry::paths;
 use crate::support::{OAuthServer, Outcome, ProviderSpec, Reply, TestContext, TestRegistry};
 
-/// The token that the registry demands.
+/// The token that the registry requires.
 pub(super) const TOKEN: &str = "correct-horse-battery-staple";
 
-/// Everything that a login needs.
+/// An isolated environment, the registry and its authorization server.
 pub(super) struct LoginFixture {
     pub(super) cx: TestContext,
     pub(super) registry: TestRegistry,
@@ -26,9 +26,11 @@ impl LoginFixture {
         let registry = TestRegistry::builder().provider(net).bearer_token(TOKEN).start();
         let oauth = OAuthServer::new(TOKEN);
         oauth.serve_at(&registry, &json!({ "providers.v1": paths::PROVIDERS }));
+
         let mut cx = TestContext::new(env!("CARGO_BIN_EXE_provender"));
         cx.env("TF_REGISTRY_DISCOVERY_RETRY", "1");
         oauth.confirm_origins(&registry, &cx.home());
+
         Self { cx, registry, oauth }
     }
 
@@ -37,21 +39,21 @@ impl LoginFixture {
         self.registry.host()
     }
 
-    /// Announces this `login.v1` instead.
+    /// Replaces the `login.v1` service in the discovery document.
     pub(super) fn announce(&self, login: &Value) {
         let document = json!({ "providers.v1": paths::PROVIDERS, "login.v1": login });
         self.announce_all(&document);
     }
 
-    /// Announces these services instead.
+    /// Replaces the whole discovery document.
     pub(super) fn announce_all(&self, services: &Value) {
         self.registry.route(paths::DISCOVERY, crate::support::Reply::json(services));
     }
 
-    /// `login HOST --no-browser` with further arguments, not run yet.
+    /// The arguments `login HOST --no-browser`, followed by `arguments`.
     pub(super) fn login_arguments<const N: usize>(&self, arguments: [&str; N]) -> Vec<String> {
-        let usual = ["login".to_owned(), self.host(), "--no-browser".to_owned()];
-        usual.into_iter().chain(arguments.map(str::to_owned)).collect()
+        let base_arguments = ["login".to_owned(), self.host(), "--no-browser".to_owned()];
+        base_arguments.into_iter().chain(arguments.map(str::to_owned)).collect()
     }
 
     /// Logs in by the browser, which must succeed.
@@ -78,7 +80,7 @@ impl LoginFixture {
         self.cx.home().join(".terraform.d/credentials.tfrc.json")
     }
 
-    /// What the credentials file holds when the token is kept.
+    /// The expected content of the credentials file once `token` is stored.
     pub(super) fn expected_file(&self, token: &str) -> String {
         let host = self.host();
         format!(
@@ -92,7 +94,7 @@ impl LoginFixture {
         fs::write(self.file(), text).unwrap();
     }
 
-    /// A file of this program's own data.
+    /// A file in the data directory of `provender`.
     pub(super) fn data_file(&self, name: &str) -> PathBuf {
         self.cx.home().join(".local/share/provender").join(name)
     }
@@ -104,7 +106,7 @@ pub(super) fn net() -> ProviderSpec {
     ProviderSpec::new("acme/net").version("1.0.0")
 }
 
-/// A registry that wants a token for its API and has files on the same server.
+/// A registry that requires a token for its API, and serves its files from the same server.
 pub(super) fn registry_with_token() -> Fixture {
     Fixture::from_builder(TestRegistry::builder().provider(net()).bearer_token(TOKEN))
 }
@@ -114,12 +116,14 @@ pub(super) fn assert_no_token_shown(outcome: &Outcome) {
     assert!(!outcome.to_string().contains(TOKEN), "{outcome}");
 }
 
-/// Logs in with a token endpoint that answers so; the login must fail.
+/// Logs in while the token endpoint responds with `reply`. The login must fail.
 pub(super) fn with_token_response(fixture: &LoginFixture, reply: Reply) -> Outcome {
     fixture.registry.route(&format!("POST {TOKEN_PATH}"), reply);
+
     let login = fixture.cx.spawn_interactive(fixture.login_arguments(["-vv"]));
     let page = browse(&login.wait_for_url());
     assert!(page.contains("Not logged in"), "{page}");
+
     let outcome = login.wait();
     assert!(!fixture.file().exists(), "{outcome}");
     outcome

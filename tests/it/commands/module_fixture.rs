@@ -1,4 +1,4 @@
-//! What the tests of modules arrange: repositories and archives on a server of their own, which serves plain files.
+//! The fixture of module tests: git repositories and archives on a static web server.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -8,11 +8,11 @@ use crate::support::archive::ArchiveEntry;
 use crate::support::server::Transport;
 use crate::support::{Outcome, ProviderSpec, TestServer};
 
-/// A place to run in, and a web server with repositories.
+/// A [`Fixture`], and a web server with repositories.
 pub(super) struct ModuleFixture {
     pub(super) fixture: Fixture,
     pub(super) server: TestServer,
-    /// What the server has.
+    /// The directory that the server serves.
     root: PathBuf,
 }
 
@@ -25,6 +25,7 @@ impl ModuleFixture {
         let fixture = Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0")]);
         let root = fixture.cx.path("web");
         fs::create_dir_all(&root).unwrap();
+
         let builder = TestServer::builder().transport(transport);
         let server = builder.directory(&root).start();
         Self { fixture, server, root }
@@ -35,20 +36,22 @@ impl ModuleFixture {
         let work = self.fixture.cx.path(&format!("work-{name}"));
         fs::create_dir_all(&work).unwrap();
         git(&work, &["init", "--quiet", "--initial-branch=main"]);
+
         let bare = self.root.join(format!("{name}.git"));
         let init = ["init", "--quiet", "--bare", "--initial-branch=main"];
         git(&work, &[&init[..], &[text(&bare)]].concat());
+
         let url = format!("git::{}/{name}.git", self.server.base_url());
         Repository { work, bare, url }
     }
 
     /// Installs the modules of the root module in `dir`, with further arguments.
     pub(super) fn install<const N: usize>(&self, dir: &str, arguments: [&str; N]) -> Outcome {
-        let usual = ["install", "--modules-only", "-C", dir];
-        self.fixture.cx.run(usual.into_iter().chain(arguments))
+        let base_arguments = ["install", "--modules-only", "-C", dir];
+        self.fixture.cx.run(base_arguments.into_iter().chain(arguments))
     }
 
-    /// Writes a root module with calls: name and source.
+    /// Writes a root module from pairs of call name and source.
     pub(super) fn root<const N: usize>(&self, dir: &str, calls: [(&str, &str); N]) {
         let calls = calls.map(|(name, source)| call(name, source));
         self.fixture.cx.write(&format!("{dir}/main.tf"), calls.concat());
@@ -65,7 +68,7 @@ impl ModuleFixture {
         fs::read_to_string(self.installed(dir, path)).unwrap_or_else(|error| format!("{error}"))
     }
 
-    /// What was asked of the web server since the last time.
+    /// Returns the web server's request log, and clears it.
     pub(super) fn requests(&self) -> Vec<String> {
         let lines = self.server.request_lines();
         self.server.clear_requests();
@@ -82,26 +85,28 @@ impl ModuleFixture {
 pub(super) struct Repository {
     pub(super) work: PathBuf,
     pub(super) bare: PathBuf,
-    /// The source of modules in it, without query.
+    /// The module source address of the repository, without a query.
     pub(super) url: String,
 }
 
 impl Repository {
-    /// Commits files and publishes the commit, with a tag; its name.
+    /// Commits the files, then tags and publishes the commit. Returns the commit id.
     pub(super) fn commit<const N: usize>(&self, files: [(&str, &str); N], tag: &str) -> String {
         for (name, content) in files {
             let path = self.work.join(name);
             fs::create_dir_all(path.parent().unwrap()).unwrap();
             fs::write(path, content).unwrap();
         }
+
         git(&self.work, &["add", "."]);
         git(&self.work, &["commit", "--quiet", "-m", tag]);
         git(&self.work, &["tag", "--force", tag]);
         self.publish();
+
         git(&self.work, &["rev-parse", "HEAD"])
     }
 
-    /// Makes the web server's copy the same, readable without a program behind it.
+    /// Pushes to the web server's copy, and updates the index files of git's dumb HTTP protocol.
     pub(super) fn publish(&self) {
         let bare = text(&self.bare);
         git(&self.work, &["push", "--quiet", "--force", "--all", bare]);
@@ -115,10 +120,10 @@ impl Repository {
     }
 }
 
-/// Runs git; what it writes.
+/// Runs git, and returns its trimmed standard output.
 #[track_caller]
 pub(super) fn git(dir: &Path, arguments: &[&str]) -> String {
-    let usual = [
+    let base_arguments = [
         "-c",
         "user.name=t",
         "-c",
@@ -128,13 +133,14 @@ pub(super) fn git(dir: &Path, arguments: &[&str]) -> String {
     ];
     let command = crate::support::programs::git()
         .env("GIT_CONFIG_NOSYSTEM", "1")
-        .args(usual)
+        .args(base_arguments)
         .args(arguments)
         .current_dir(dir)
         .output();
+
     let output = command.unwrap();
-    let words = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{arguments:?}: {words}");
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success(), "{arguments:?}: {stderr}");
     String::from_utf8_lossy(&output.stdout).trim().to_owned()
 }
 
@@ -146,6 +152,7 @@ fn contains(dir: &Path, text: &str) -> bool {
     let Ok(entries) = fs::read_dir(dir) else {
         return false;
     };
+
     let mut entries = entries.map(|entry| entry.unwrap().path());
     entries.any(|path| {
         if path.is_dir() {

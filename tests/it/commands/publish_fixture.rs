@@ -14,7 +14,7 @@ pub(super) const NET: &str = "tf.example.test/acme/net";
 /// A token that may not publish.
 pub(super) const READER: &str = "reader-token-0123456789";
 
-/// Has a module in `vpc`.
+/// An isolated environment with a module in `vpc`.
 pub(super) fn context() -> TestContext {
     let mut cx = TestContext::new(env!("CARGO_BIN_EXE_provender"));
     cx.env("PROVENDER_TOOL", "terraform");

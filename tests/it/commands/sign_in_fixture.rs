@@ -11,7 +11,7 @@ use crate::support::oidc::TestIssuer;
 use crate::support::serve::{MirrorServer, RawResponse};
 
 pub(super) const VERIFIER: &str = "verifier-0123456789-0123456789-0123456789-0123456789";
-/// Nothing connects to it.
+/// The tool's redirect URL. No test connects to it.
 pub(super) const TOOL_URL: &str = "http://localhost:10000/login";
 
 /// A mirror with version 1.0.0 of [`NET`], whose servers use the issuer.

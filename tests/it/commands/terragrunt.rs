@@ -5,7 +5,7 @@ use std::fs;
 use insta::assert_snapshot;
 
 use crate::commands::fixture::{Fixture, HOST, LINUX, copy, module};
-use crate::commands::install::modules::{call, far, scene};
+use crate::commands::install::modules::{call, far, registry_with_modules};
 use crate::commands::module_fixture::ModuleFixture;
 use crate::support::{Outcome, Reply};
 
@@ -33,7 +33,8 @@ fn run(fixture: &Fixture, arguments: &[&str]) -> Outcome {
 /// The `version` and `constraints` in the unit's lock file.
 fn locked(fixture: &Fixture) -> Vec<String> {
     let text = fixture.cx.read(LOCK);
-    let lines = text.lines().filter(|it| it.contains("version ") || it.contains("constraints"));
+    let lines =
+        text.lines().filter(|line| line.contains("version ") || line.contains("constraints"));
     lines.filter_map(|line| line.split('"').nth(1)).map(str::to_owned).collect()
 }
 
@@ -46,7 +47,7 @@ fn names(fixture: &Fixture, dir: &str) -> Vec<String> {
 }
 
 #[test]
-fn own_and_generated_files_replace_those_of_the_source() {
+fn own_and_generated_files_replace_source_files() {
     let net = |constraint| module([("acme/net", constraint)]);
     for (own, if_exists, expected) in [
         (None, "skip", ["2.0.0", ">= 1.0.0"]),
@@ -59,6 +60,7 @@ fn own_and_generated_files_replace_those_of_the_source() {
         if let Some(constraint) = own {
             fixture.cx.write("unit/versions.tf", net(constraint));
         }
+
         run(&fixture, &["lock"]).expect_code(0);
         assert_eq!(locked(&fixture), expected);
         assert_eq!(names(&fixture, "modules/app"), ["versions.tf"]);
@@ -66,19 +68,20 @@ fn own_and_generated_files_replace_those_of_the_source() {
 }
 
 #[test]
-fn unit_without_a_lock_file_starts_from_that_of_its_source() {
+fn unit_without_a_lock_file_starts_from_the_source_lock_file() {
     let fixture = Fixture::standard();
     fixture.root_in("app", [("acme/net", "1.0.0")]);
     fixture.install_in("app", []).expect_code(0);
     fixture.root_in("app", [("acme/net", "")]);
     write_unit(&fixture, "../app", "");
+
     run(&fixture, &["lock"]).expect_code(0);
     assert_eq!(locked(&fixture), ["1.0.0"]);
 }
 
 #[test]
 fn registry_source_is_locked_mirrored_and_cached() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     write_unit(&fixture, &format!("tfr://{HOST}/acme/far/any?version=1.0.0"), "");
     fixture.cx.write("unit/own.tf", call("local", "./local") + &far());
     fixture.root_in("unit/local", [("acme/dns", "")]);
@@ -92,7 +95,7 @@ fn registry_source_is_locked_mirrored_and_cached() {
     assert_eq!(locked(&fixture), ["1.0.0", "1.0.0"]);
     assert_eq!(fixture.downloads("acme/net", "1.0.0"), 1);
     let module_lock = fixture.cx.read(MODULE_LOCK);
-    let keys: Vec<_> = module_lock.lines().filter(|it| it.starts_with("module ")).collect();
+    let keys: Vec<_> = module_lock.lines().filter(|line| line.starts_with("module ")).collect();
     assert_eq!(keys, ["module \"far\" {", "module \"terragrunt-source\" {"]);
 
     for arguments in [
@@ -104,10 +107,12 @@ fn registry_source_is_locked_mirrored_and_cached() {
     ] {
         run(&fixture, arguments).expect_code(0);
     }
+
     let mirrored = fixture.run(["mirror", "list", "--mirror", "mirror"]).expect_code(0).stdout;
     for address in ["acme/far/any", "acme/net", "acme/dns"] {
         assert!(mirrored.contains(address), "{mirrored}");
     }
+
     let outdated = fixture.run(["outdated", "--all", "-C", "unit"]).expect_code(0);
     assert!(outdated.stdout.contains("acme/net") && outdated.stdout.contains("acme/far/any"));
     assert_eq!(outdated.stderr, "");
@@ -116,10 +121,12 @@ fn registry_source_is_locked_mirrored_and_cached() {
 #[test]
 fn git_source_is_locked_unless_it_is_on_this_disk() {
     let modules = ModuleFixture::new();
-    let (fixture, repository) = (&modules.fixture, modules.repository("infra"));
+    let fixture = &modules.fixture;
+    let repository = modules.repository("infra");
     let files =
         [("app/main.tf", &*call("n", "../net")), ("net/main.tf", &module([("acme/net", "")]))];
     let commit = repository.commit(files, "v1");
+
     write_unit(fixture, &format!("git::{}//app?ref=v1", repository.work.display()), "");
     run(fixture, &["lock"]).expect_code(0);
     run(fixture, &["install", "--locked"]).expect_code(0);
@@ -131,7 +138,7 @@ fn git_source_is_locked_unless_it_is_on_this_disk() {
 }
 
 #[test]
-fn lock_file_stands_in_for_what_cannot_be_computed() {
+fn partly_unreadable_unit_falls_back_to_its_lock_file() {
     let mut fixture = Fixture::standard();
     fixture.cx.write("app/main.tf", "");
     fixture.cx.env("PINS", module([("acme/net", "< 2")]));
@@ -149,6 +156,7 @@ fn lock_file_stands_in_for_what_cannot_be_computed() {
     note: `registry.example.test/acme/net` stays locked, as an unread part may need it
     "#);
     assert_eq!(fixture.cx.read(LOCK), before);
+
     run(&fixture, &["mirror", "--root", ".", "--to", "../mirror"]).expect_code(0);
     assert!(fixture.run(["mirror", "list", "--mirror", "mirror"]).stdout.contains("1.1.0"));
 }
@@ -167,10 +175,11 @@ fn no_version_is_guessed_for_a_unit_that_cannot_be_read_completely() {
 }
 
 #[test]
-fn source_that_needs_a_variable_is_neither_passed_over_nor_believed() {
-    let mut fixture = scene();
+fn source_with_an_environment_variable_requires_allow_env() {
+    let mut fixture = registry_with_modules();
     fixture.cx.env("FAR", "1.0.0");
     write_unit(&fixture, &format!("tfr://{HOST}/acme/far/any?version=${{get_env(\"FAR\")}}"), "");
+
     assert_snapshot!(run(&fixture, &["lock", "--check"]), @r"
     code: 11
     --- stdout
@@ -180,25 +189,29 @@ fn source_that_needs_a_variable_is_neither_passed_over_nor_believed() {
 
     hint: add `--allow-env FAR`
     ");
-    let mirror = || run(&fixture, &["mirror", "--root", ".", "--to", "../mirror"]).expect_code(0);
 
     run(&fixture, &["lock", "--allow-env", "FAR"]).expect_code(0);
     run(&fixture, &["lock", "--check"]).expect_code(0);
     run(&fixture, &["verify", "--registry", "--allow-env", "FAR"]).expect_code(0);
+
     let stderr = run(&fixture, &["verify", "--registry"]).expect_code(11).stderr;
     assert!(stderr.contains("cannot compute the source"), "{stderr}");
     assert!(stderr.contains("hint: add `--allow-env FAR`"), "{stderr}");
-    assert!(!mirror().stderr.contains("not mirrored"));
+
+    let outcome = run(&fixture, &["mirror", "--root", ".", "--to", "../mirror"]).expect_code(0);
+    assert!(!outcome.stderr.contains("not mirrored"));
     assert!(fixture.run(["mirror", "list", "--mirror", "mirror"]).stdout.contains("acme/far/any"));
 }
 
 #[test]
 fn outdated_lists_a_newer_minor_version_of_a_registry_source() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     write_unit(&fixture, &format!("tfr://{HOST}/acme/far/any?version=1.0.0"), "");
     run(&fixture, &["lock"]).expect_code(0);
+
     let versions = r#"{"modules":[{"versions":[{"version":"1.0.0"},{"version":"1.1.0"}]}]}"#;
     fixture.registry.route("/v1/modules/acme/far/any/versions", Reply::body(versions));
+
     let stdout = fixture.run(["outdated", "--recursive"]).expect_code(0).stdout;
     assert!(stdout.contains("acme/far/any") && stdout.contains("1.1.0"), "{stdout}");
 }
@@ -209,6 +222,7 @@ fn unit_without_configuration_is_skipped() {
     fixture.root_in("app", [("acme/net", "")]);
     write_unit(&fixture, "../app", "");
     fixture.cx.write("hooks/terragrunt.hcl", "terraform {\n  before_hook \"a\" {}\n}\n");
+
     for command in [&["lock"][..], &["lock", "--check"], &["install"], &["verify", "--registry"]] {
         fixture.cx.run(command.iter().chain(&["--recursive", "--platform", LINUX])).expect_code(0);
     }
@@ -223,6 +237,7 @@ fn install_refuses_a_package_that_the_lock_file_of_a_unit_rejects() {
     fixture
         .cx
         .write(LOCK, fixture.lock_block("acme/net", "1.0.0", "").replace("\"1.0.0\"", "\"1.1.0\""));
+
     run(&fixture, &["install"]).expect_code(10);
 }
 
@@ -232,7 +247,9 @@ fn verify_reads_the_packages_in_the_working_copy() {
     fixture.root_in("modules/app", [("acme/net", "1.0.0")]);
     write_unit(&fixture, "../modules//app", "");
     run(&fixture, &["lock"]).expect_code(0);
-    let (work, dir) = (fixture.cx.work_dir(), "unit/.terragrunt-cache/a/b/app");
+
+    let work = fixture.cx.work_dir();
+    let dir = "unit/.terragrunt-cache/a/b/app";
     fs::create_dir_all(work.join(dir)).unwrap();
     copy(&work.join("modules/app"), &work.join(dir));
     fixture.cx.write(&format!("{dir}/terragrunt.hcl"), fixture.cx.read("unit/terragrunt.hcl"));
@@ -274,7 +291,7 @@ fn unreadable_unit_without_a_lock_file_fails_every_command() {
 
 #[test]
 fn registry_check_fails_for_a_remote_source_without_lock_files() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     write_unit(&fixture, &format!("tfr://{HOST}/acme/far/any?version=1.0.0"), "");
 
     let outcome = run(&fixture, &["verify", "--registry"]);

@@ -1,6 +1,7 @@
-//! `archive-url.json`: archives and servers that send on, each installed as the module `m`.
+//! `archive-url.json`: archives and redirecting servers, each installed as the module `m`.
 //!
-//! Of modes only the right to execute is taken from archives here, and no HEAD is sent (facts/modules 6.4, 2.5).
+//! Unlike the tools, we keep only the executable bit of a file's mode, and send no HEAD request
+//! (facts/modules 6.4, 2.5).
 
 use std::io::Write as _;
 use std::sync::Arc;
@@ -30,19 +31,23 @@ fn archives_are_unpacked_as_by_the_tools() {
             report.skip(id, "the archive of that digest is not in the cases; kinds of checksums are tested in `package`");
             continue;
         }
+
         report.case(id, archive(&case));
     }
+
     report.finish();
 }
 
 fn archive(case: &Value) -> Result<(), String> {
     let server = TestServer::builder().transport(Transport::Plain).start();
     let port = server.port().to_string();
-    let filled = |text: &str| text.replace("PORT", &port);
-    serve(case, &server, &filled);
+    let with_port = |text: &str| text.replace("PORT", &port);
+    serve(case, &server, &with_port);
+
     let root = tempfile::tempdir().unwrap();
-    let call = format!("module \"m\" {{\n  source = \"{}\"\n}}\n", filled(text(case, "url")));
+    let call = format!("module \"m\" {{\n  source = \"{}\"\n}}\n", with_port(text(case, "url")));
     std::fs::write(root.path().join("main.tf"), call).unwrap();
+
     let http = Client::new(ClientOptions::default()).unwrap();
     let origins = ModuleResolver {
         registry: None,
@@ -52,8 +57,10 @@ fn archive(case: &Value) -> Result<(), String> {
         is_behind_mirror: false,
         version_cache: ModuleVersionCache::default(),
     };
+
     let summary = block_on(install(root.path(), &origins, &http, Tool::Terraform))?;
     let module = summary.modules.first().ok_or("no module")?;
+
     if !flag(case, "ok") {
         return check_eq(&module.action, &Action::Failed);
     }
@@ -61,41 +68,47 @@ fn archive(case: &Value) -> Result<(), String> {
         let why = std::error::Error::source(error).map(ToString::to_string);
         return Err(format!("refused: {error}: {why:?}"));
     }
+
     requests(case, &server)?;
+
     let manifest =
         std::fs::read_to_string(root.path().join(".terraform/modules/modules.json")).unwrap();
     let dir = format!("\"Dir\":\"{}\"", text(case, "dir"));
-    check_eq(&manifest.contains(&dir), &true).map_err(|it| format!("{it}: {manifest}"))?;
+    check_eq(&manifest.contains(&dir), &true)
+        .map_err(|mismatch| format!("{mismatch}: {manifest}"))?;
     tree(&root.path().join(".terraform/modules/m"), case)
 }
 
 fn requests(case: &Value, server: &TestServer) -> Result<(), String> {
     let recorded = case["requests"].as_array().into_iter().flatten();
     let recorded: Vec<&str> =
-        recorded.filter_map(Value::as_str).filter(|it| !it.starts_with("HEAD")).collect();
+        recorded.filter_map(Value::as_str).filter(|line| !line.starts_with("HEAD")).collect();
     check_eq(&server.request_lines(), &recorded.into_iter().map(str::to_owned).collect())
 }
 
 #[cfg(unix)]
 fn tree(dir: &std::path::Path, case: &Value) -> Result<(), String> {
     use std::os::unix::fs::MetadataExt as _;
+
     // The kind of file, and whether anybody may execute it.
     let kind = |mode: u32| (mode & 0o170_000, mode & 0o111 != 0);
+
     let mut got = Vec::new();
-    let mut open = vec![dir.to_owned()];
-    while let Some(next) = open.pop() {
+    let mut pending = vec![dir.to_owned()];
+    while let Some(next) = pending.pop() {
         for entry in std::fs::read_dir(next).unwrap() {
             let path = entry.unwrap().path();
             let metadata = path.symlink_metadata().unwrap();
             let name = path.strip_prefix(dir).unwrap().to_string_lossy().into_owned();
             if metadata.is_dir() {
-                open.push(path);
+                pending.push(path);
             }
             let size = metadata.is_file().then_some(metadata.len());
             got.push((name, kind(metadata.mode()), size));
         }
     }
     got.sort();
+
     let expected = case["tree"].as_array().unwrap().iter().map(|entry| {
         let mode = u32::from_str_radix(text(entry, "mode"), 8).unwrap();
         (text(entry, "path").to_owned(), kind(mode), entry["size"].as_u64())
@@ -109,15 +122,17 @@ fn tree(_: &std::path::Path, _: &Value) -> Result<(), String> {
     Ok(())
 }
 
-fn serve(case: &Value, server: &TestServer, filled: &dyn Fn(&str) -> String) {
+fn serve(case: &Value, server: &TestServer, with_port: &dyn Fn(&str) -> String) {
     let archive = &case["served"];
-    let url = filled(text(case, "url"));
+    let url = with_port(text(case, "url"));
     let path = url.split_once("://").unwrap().1.split_once('/').unwrap().1;
     let path = format!("/{}", path.split(['?']).next().unwrap().split("//").next().unwrap());
+
     let usual = [serde_json::json!({"name": "main.tf", "content": MAIN, "mode": "644"})];
     server.route("/a.zip", Reply::body(packed("zip", &usual)));
     let members = [("top/main.tf", MAIN), ("top/sub/main.tf", MAIN)];
     server.route("/t.tar.gz", Reply::body(tar_gz(&members)));
+
     let entries = archive["entries"].as_array().cloned().unwrap_or_default();
     match text(archive, "format") {
         "raw" => server.route(&path, Reply::body("raw")),
@@ -127,15 +142,17 @@ fn serve(case: &Value, server: &TestServer, filled: &dyn Fn(&str) -> String) {
             server.route(&path, Reply::body(packed(format, &entries)));
         }
     }
+
     for (path, described) in case["other_answers"].as_object().into_iter().flatten() {
         if described["body"] == "(archive)" {
             continue;
         }
+
         let status = u16::try_from(described["status"].as_u64().unwrap()).unwrap();
-        let body = filled(described["body"].as_str().unwrap_or_default());
+        let body = with_port(described["body"].as_str().unwrap_or_default());
         let mut reply = Reply { body: body.into(), ..Reply::status(status) };
         for (name, value) in described["headers"].as_object().into_iter().flatten() {
-            reply = reply.header(name, &filled(value.as_str().unwrap()));
+            reply = reply.header(name, &with_port(value.as_str().unwrap()));
         }
         server.route(path, reply);
     }
@@ -151,6 +168,7 @@ fn packed(format: &str, entries: &[Value]) -> Vec<u8> {
         let members: Vec<ArchiveEntry> = entries.iter().map(member).collect();
         return zip(&members).to_vec();
     }
+
     let tar = tar(entries);
     match format {
         "tar.gz" => gz(&tar),
@@ -189,12 +207,13 @@ fn gz(bytes: &[u8]) -> Vec<u8> {
     encoder.finish().unwrap()
 }
 
-/// Written by hand, since libraries refuse the names that matter.
+/// Builds a tar archive by hand, because libraries refuse the hostile names of the cases.
 fn tar(entries: &[Value]) -> Vec<u8> {
     let mut bytes = Vec::new();
     for entry in entries {
         let name = text(entry, "name");
         let content = entry["content"].as_str().unwrap_or_default();
+
         let mut header = tar::Header::new_ustar();
         header.as_old_mut().name[..name.len()].copy_from_slice(name.as_bytes());
         let (kind, default_mode) = match entry["type"].as_str() {
@@ -211,10 +230,12 @@ fn tar(entries: &[Value]) -> Vec<u8> {
         header.set_mode(if entry["mode"].is_null() { default_mode } else { mode(entry) });
         header.set_size(content.len() as u64);
         header.set_cksum();
+
         bytes.extend_from_slice(header.as_bytes());
         bytes.extend_from_slice(content.as_bytes());
         bytes.resize(bytes.len().next_multiple_of(512), 0);
     }
+
     bytes.resize(bytes.len() + 1024, 0);
     bytes
 }

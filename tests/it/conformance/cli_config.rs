@@ -50,11 +50,13 @@ fn single_files_are_read_as_the_tools_do() {
     let mut report = Report::new("cli-config.json");
     for case in cases("cli-config.json") {
         let name = text(&case, "name");
-        let kinds = kinds(&case["error_kinds"]);
+        let kinds = strings(&case["error_kinds"]);
         let home = Home::new();
         home.write(".terraformrc", &content(&case["text"]));
+
         report.case(name, compare(&case, &kinds, &home.load()));
     }
+
     report.finish();
 }
 
@@ -68,12 +70,12 @@ fn content(value: &Value) -> Vec<u8> {
     }
 }
 
-fn kinds(value: &Value) -> Vec<String> {
-    let kinds = value.as_array();
-    kinds.into_iter().flatten().map(|kind| kind.as_str().unwrap().to_owned()).collect()
+fn strings(value: &Value) -> Vec<String> {
+    let items = value.as_array().into_iter().flatten();
+    items.map(|item| item.as_str().unwrap().to_owned()).collect()
 }
 
-/// What the tools ignore in silence, and this program warns of.
+/// The kind of a problem that the tools silently ignore, and that we warn about.
 const IGNORED: &str = "ignored";
 
 fn error_kind(warning: &CliConfigWarning) -> &'static str {
@@ -114,7 +116,7 @@ pub(super) fn installation_kind_of(problem: &InstallationProblem) -> &'static st
     }
 }
 
-fn kinds_of(config: &CliConfig) -> Vec<&'static str> {
+fn error_kinds(config: &CliConfig) -> Vec<&'static str> {
     let kinds = config.warnings.iter().map(error_kind);
     kinds.filter(|kind| *kind != IGNORED).collect()
 }
@@ -125,28 +127,31 @@ fn compare(case: &Value, kinds: &[String], config: &CliConfig) -> Result<(), Str
         .iter()
         .map(|kind| if kind == "peer_crash" { "type" } else { kind.as_str() })
         .collect();
-    check_eq(&kinds_of(config), &expected)?;
+    check_eq(&error_kinds(config), &expected)?;
+
     let parsed = &case["parsed"];
     let cache =
         parsed["plugin_cache_dir"].as_str().map(|path| path.replace("<value of X_EXIST>", "/"));
     let got = config.plugin_cache_dir.as_ref().map(|path| path.to_str().unwrap().to_owned());
     check_eq(&got, &cache)?;
+
     check_eq(&format_hosts(config), &expected_hosts(parsed))?;
     check_eq(&format_credentials(config), &expected_credentials(parsed))?;
     if let Some(expected) = parsed["provider_installation"].as_array() {
         let got = config.provider_installations.iter().map(format_installation);
         check_eq(&got.collect::<Vec<_>>(), expected)?;
     }
+
     let helpers = parsed["credentials_helpers"].as_object();
     let helpers = helpers
         .into_iter()
         .flatten()
-        .map(|(name, helper)| (name.clone(), kinds_or_empty(&helper["args"])));
+        .map(|(name, helper)| (name.clone(), strings(&helper["args"])));
     let got = config.helpers.values().map(|helper| (helper.name.clone(), helper.args.clone()));
     check_eq(&got.collect::<BTreeMap<_, _>>(), &helpers.collect())
 }
 
-/// A block as the cases show it. The URL library writes host names in lower case, and the cases as given.
+/// Formats a block as the cases do. They keep the case of a hostname, which `Url` lowercases.
 fn format_installation(block: &ProviderInstallation) -> Value {
     let patterns = |patterns: &[ProviderPattern]| {
         let short = |pattern: &ProviderPattern| {
@@ -156,8 +161,9 @@ fn format_installation(block: &ProviderInstallation) -> Value {
         };
         json!(patterns.iter().map(short).collect::<Vec<_>>())
     };
-    let shown_method = |method: &InstallationMethod| {
-        let mut shown = match &method.kind {
+
+    let format_method = |method: &InstallationMethod| {
+        let mut formatted = match &method.kind {
             InstallationMethodKind::Direct => json!({ "direct": true }),
             InstallationMethodKind::FilesystemMirror { path } => {
                 json!({ "filesystem_mirror": path })
@@ -170,36 +176,35 @@ fn format_installation(block: &ProviderInstallation) -> Value {
                 json!({ "oci_mirror": template.to_string() })
             }
         };
+
         if !method.include.is_empty() {
-            shown["include"] = patterns(&method.include);
+            formatted["include"] = patterns(&method.include);
         }
         if !method.exclude.is_empty() {
-            shown["exclude"] = patterns(&method.exclude);
+            formatted["exclude"] = patterns(&method.exclude);
         }
-        shown
+        formatted
     };
-    let methods: Vec<Value> = block.methods.iter().map(shown_method).collect();
-    let mut shown = json!({ "methods": methods });
-    for (addr, path) in &block.dev_overrides {
-        shown["dev_overrides"][addr.to_string()] = json!(path);
-    }
-    shown
-}
 
-fn kinds_or_empty(value: &Value) -> Vec<String> {
-    kinds(value)
+    let methods: Vec<Value> = block.methods.iter().map(format_method).collect();
+    let mut formatted = json!({ "methods": methods });
+    for (addr, path) in &block.dev_overrides {
+        formatted["dev_overrides"][addr.to_string()] = json!(path);
+    }
+    formatted
 }
 
 type Services = BTreeMap<String, BTreeMap<String, String>>;
 
 fn format_hosts(config: &CliConfig) -> Services {
-    let shown = |service: &ServiceValue| match service {
+    let format_service = |service: &ServiceValue| match service {
         ServiceValue::Url(text) => text.clone(),
         ServiceValue::Other(_) => "not a string".to_owned(),
     };
     let services = |services: &BTreeMap<String, ServiceValue>| {
-        services.iter().map(|(id, value)| (id.clone(), shown(value))).collect()
+        services.iter().map(|(id, value)| (id.clone(), format_service(value))).collect()
     };
+
     let hosts = config.hosts.iter();
     hosts.map(|(host, entry)| (host.to_string(), services(&entry.services))).collect()
 }
@@ -209,6 +214,7 @@ fn expected_hosts(parsed: &Value) -> Services {
         let services = entry["services"].as_object().into_iter().flatten();
         services.map(|(id, value)| (id.clone(), value.as_str().unwrap().to_owned())).collect()
     };
+
     let hosts = parsed["hosts"].as_object().into_iter().flatten();
     hosts.map(|(host, entry)| (host.clone(), services(entry))).collect()
 }
@@ -235,6 +241,7 @@ fn several_files_are_merged_as_the_tools_do() {
             report.skip(name, "the tools' outcome is random; here the last spelling wins");
             continue;
         }
+
         let mut home = Home::new();
         if let Some(main) = case["main"].as_str() {
             home.write(".terraformrc", main.as_bytes());
@@ -251,22 +258,26 @@ fn several_files_are_merged_as_the_tools_do() {
             home.variables
                 .insert("TF_CLI_CONFIG_FILE".to_owned(), path.to_str().unwrap().to_owned());
         }
+
         report.case(name, compare_merged(&case["expect"], &home));
     }
+
     report.finish();
 }
 
 fn compare_merged(expect: &Value, home: &Home) -> Result<(), String> {
     let config = home.load();
     let host: Hostname = "example.com".parse().unwrap();
+
     if let Some(expected) = expect["plugin_cache_dir"].as_str() {
         check_eq(&config.plugin_cache_dir.as_deref(), &Some(Path::new(expected)))?;
     } else {
         check_eq(
-            &kinds_of(&config),
-            &kinds(&expect["error_kinds"]).iter().map(String::as_str).collect(),
+            &error_kinds(&config),
+            &strings(&expect["error_kinds"]).iter().map(String::as_str).collect(),
         )?;
     }
+
     let services = config.hosts.get(&host).map(|host| &host.services);
     if let Some(expected) = expect["service"].as_str() {
         let expected = ServiceValue::Url(format!("SRV/{expected}/"));
@@ -274,17 +285,20 @@ fn compare_merged(expect: &Value, home: &Home) -> Result<(), String> {
     }
     if expect["services"].is_array() {
         let got: Vec<String> = services.into_iter().flatten().map(|(id, _)| id.clone()).collect();
-        check_eq(&got, &kinds(&expect["services"]))?;
+        check_eq(&got, &strings(&expect["services"]))?;
     }
+
     if let Some(expected) = expect.get("token") {
         let found = Credentials::new(&home.environment(), &config).configured_token(&host);
         let got = found.map(|found| found.token.expose().to_owned());
         check_eq(&got.as_deref(), &expected.as_str())?;
     }
+
     for (name, helper) in expect["credentials_helpers"].as_object().into_iter().flatten() {
         let got = config.helpers.get(name).map(|helper| helper.args.clone());
-        check_eq(&got, &Some(kinds(&helper["args"])))?;
+        check_eq(&got, &Some(strings(&helper["args"])))?;
     }
+
     Ok(())
 }
 
@@ -310,20 +324,23 @@ fn unusual_files_are_reported_as_the_tools_do() {
                 continue;
             }
         }
-        let mut got = kinds_of(&home.load());
+
+        let mut got = error_kinds(&home.load());
         if got.is_empty() {
             got.push("ok");
         }
         report.case(
             situation,
-            check_eq(&got, &kinds(&case["result"]).iter().map(String::as_str).collect()),
+            check_eq(&got, &strings(&case["result"]).iter().map(String::as_str).collect()),
         );
     }
+
     for case in document("cli-config.json")["environment"].as_array().unwrap() {
         let mut home = Home::new();
         for (variable, value) in case["env"].as_object().unwrap() {
             home.variables.insert(variable.clone(), value.as_str().unwrap().to_owned());
         }
+
         let config = home.load();
         let got = (
             config.plugin_cache_dir.map(|path| path.to_str().unwrap().to_owned()),
@@ -334,8 +351,10 @@ fn unusual_files_are_reported_as_the_tools_do() {
             parsed["plugin_cache_dir"].as_str().map(str::to_owned),
             parsed["plugin_cache_may_break_dependency_lock_file"] == true,
         );
+
         report.case(&case["env"].to_string(), check_eq(&got, &expected));
     }
+
     report.finish();
 }
 
@@ -345,21 +364,25 @@ fn the_credentials_file_is_read_as_the_tools_do() {
     for case in document("credentials-file.json")["reads"].as_array().unwrap() {
         let home = Home::new();
         home.write(".terraform.d/credentials.tfrc.json", text(case, "text").as_bytes());
+
         let config = home.load();
         let host: Hostname = text(case, "host").parse().unwrap();
         let found = Credentials::new(&home.environment(), &config).configured_token(&host);
         let token = found.as_ref().map(|found| found.token.expose());
         let dropped =
             config.warnings.iter().any(|warning| matches!(error_kind(warning), "syntax" | "type"));
-        // An empty token is none: no empty header is sent for it.
+
+        // An empty token counts as no token, so that no empty header is sent.
         let expected = case["token"].as_str().filter(|token| !token.is_empty());
         let outcome = check_eq(&token, &expected)
             .and_then(|()| check_eq(&dropped, &(text(case, "result") != "ok")))
             .and_then(|()| {
-                let warned = config.warnings.iter().any(|w| error_kind(w) == "invalid_hostname");
+                let warned =
+                    config.warnings.iter().any(|warning| error_kind(warning) == "invalid_hostname");
                 check_eq(&warned, &case["warning"].is_string())
             });
         report.case(text(case, "name"), outcome);
     }
+
     report.finish();
 }

@@ -1,6 +1,6 @@
 //! `config-scan.json`: configuration files to required providers and module calls.
 //!
-//! Modules from elsewhere are not fetched here; a case that needs one is one of an open call.
+//! Remote modules are not downloaded here. A call to one counts as the error `registry_needed`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -17,7 +17,7 @@ use serde_json::Value;
 
 use super::support::{Report, cases, check_eq, text};
 
-/// What a source that needs evaluation leads to in the tools.
+/// The errors that the tools report for a source that they cannot evaluate.
 const NOT_CONSTANT: [&str; 4] = [
     "source_not_constant",
     "source_not_static",
@@ -25,14 +25,14 @@ const NOT_CONSTANT: [&str; 4] = [
     "variable_declared_not_const",
 ];
 
-/// The sum of all modules of a tree that are local.
+/// The combined scan results of a root module and all its local modules.
 #[derive(Debug, Default)]
 struct Tree {
     requirements: BTreeMap<String, VersionConstraints>,
     built_in: BTreeSet<String>,
     calls: BTreeMap<String, String>,
     dynamic: BTreeSet<String>,
-    /// The vectors' names of what is wrong.
+    /// The errors, by the names that the vectors use.
     errors: BTreeSet<&'static str>,
 }
 
@@ -45,21 +45,24 @@ fn configurations_are_scanned_as_the_tools_do() {
             report.skip(id, reason);
             continue;
         }
+
         let directory = tempfile::tempdir().unwrap();
         write_files(directory.path(), &case);
         let got = walk(directory.path(), tool(&case));
         report.case(id, compare(&case, &got));
     }
+
     report.finish();
 }
 
-/// Sources and versions that Terraform computes from 1.15 on; the cases are of 1.11.
+/// Cases with sources or versions that Terraform evaluates since 1.15. They were recorded with 1.11.
 const COMPUTED: [&str; 3] = ["json-interpolated-source", "function-in-source", "version-null"];
 
 fn skip_reason(case: &Value) -> Option<&'static str> {
     if COMPUTED.contains(&text(case, "id")) {
         return Some("Terraform computes this from 1.15 on");
     }
+
     match expected_errors(case).first().map(String::as_str) {
         Some("check_needs_assert") => Some("conditions of checks are not looked at"),
         Some("core_version_mismatch") => {
@@ -95,9 +98,11 @@ fn walk(root: &Path, tool: Tool) -> Result<Tree, ScanError> {
         tree.errors.insert("registry_needed");
         None
     });
+
     for (addr, constraints) in walk.requirements() {
         tree.requirements.insert(addr.to_string(), constraints);
     }
+
     for (key, module) in &walk.modules {
         tree.built_in.extend(module.scan.declarations.built_in.clone());
         for call in &module.scan.module_calls {
@@ -107,6 +112,7 @@ fn walk(root: &Path, tool: Tool) -> Result<Tree, ScanError> {
             }
         }
     }
+
     for failure in walk.failures {
         match failure.problem {
             ModuleCallErrorKind::Evaluation { .. } => {
@@ -126,11 +132,12 @@ fn walk(root: &Path, tool: Tool) -> Result<Tree, ScanError> {
             ModuleCallErrorKind::Other(_) => panic!("{}", failure.problem),
         }
     }
-    for addr in
-        read_state_providers(&root.join(STATE_FILE), &ReadRoot::new(root), tool).unwrap().providers
-    {
+
+    let state = read_state_providers(&root.join(STATE_FILE), &ReadRoot::new(root), tool).unwrap();
+    for addr in state.providers {
         tree.requirements.entry(addr.to_string()).or_default();
     }
+
     Ok(tree)
 }
 
@@ -146,6 +153,7 @@ fn compare(case: &Value, got: &Result<Tree, ScanError>) -> Result<(), String> {
     if errors.iter().any(|error| NOT_CONSTANT.contains(&error.as_str())) {
         return is_dynamic(got);
     }
+
     match got {
         Err(error) => {
             let names = error_names(error);
@@ -170,22 +178,24 @@ fn compare_tree(case: &Value, tree: &Tree) -> Result<(), String> {
     if let Some(expected) = case["required_providers"].as_object() {
         let (built_in, installable): (Vec<_>, Vec<_>) =
             expected.iter().partition(|(_, constraints)| constraints.is_null());
-        let shown = |(addr, constraints): &(&String, &Value)| {
+        let to_strings = |(addr, constraints): &(&String, &Value)| {
             ((*addr).clone(), constraints.as_str().unwrap().to_owned())
         };
         let got = tree.requirements.iter().map(|(addr, all)| (addr.clone(), all.to_string()));
-        check_eq(&got.collect::<BTreeMap<_, _>>(), &installable.iter().map(shown).collect())?;
+        check_eq(&got.collect::<BTreeMap<_, _>>(), &installable.iter().map(to_strings).collect())?;
         check_eq(&tree.built_in, &built_in.into_iter().map(|(addr, _)| addr.clone()).collect())?;
     }
+
     if let Some(expected) = case["module_calls"].as_object() {
-        let shown =
+        let to_strings =
             |(key, source): (&String, &Value)| (key.clone(), source.as_str().unwrap().to_owned());
-        check_eq(&tree.calls, &expected.iter().map(shown).collect())?;
+        check_eq(&tree.calls, &expected.iter().map(to_strings).collect())?;
     }
+
     Ok(())
 }
 
-/// The vectors' names of what is wrong.
+/// The names that the vectors use for the problems in `error`.
 fn error_names(error: &ScanError) -> Vec<&'static str> {
     match error {
         ScanError::Directory { .. } => vec!["module_dir_missing"],
@@ -216,5 +226,6 @@ fn problem_names(message: &str) -> &'static [&'static str] {
         ("must have a local or registry source", &["test_module_source_kind"]),
         ("does not override anything", &["override_without_base"]),
     ];
+
     NAMES.iter().find(|(text, _)| message.contains(text)).map_or(&[], |(_, names)| names)
 }

@@ -11,6 +11,7 @@ fn constraints_select_what_the_tools_select() {
     for case in cases("constraints-match.json") {
         report.case(&format!("{:?}", text(&case, "constraint")), select(&case));
     }
+
     report.finish();
 }
 
@@ -19,12 +20,14 @@ fn select(case: &Value) -> Result<(), String> {
         text(case, "constraint").parse().map_err(|error| format!("refused: {error}"))?;
     let available: Vec<Version> =
         texts(case, "available").iter().map(|version| version.parse().unwrap()).collect();
+
     let allowed: Vec<String> = constraints
         .allowed(&available, Prereleases::ExactOnly)
         .into_iter()
         .map(ToString::to_string)
         .collect();
     check_eq(&allowed, &texts(case, "allowed"))?;
+
     let selected = constraints.select(&available).map(ToString::to_string);
     check_eq(&selected.as_deref(), &case["selected"].as_str())
 }

@@ -11,6 +11,7 @@ fn constraints_are_read_as_the_tools_read_them() {
     for case in cases("constraints-parse.json") {
         report.case(&format!("{:?}", text(&case, "input")), parse(&case));
     }
+
     report.finish();
 }
 
@@ -38,6 +39,7 @@ fn as_json(term: &Constraint) -> Value {
         ConstraintOp::PessimisticMinor => "~>minor",
         ConstraintOp::PessimisticPatch => "~>patch",
     };
+
     json!({
         "op": op, "major": term.major, "minor": term.minor, "patch": term.patch,
         "pre": term.pre.as_str(), "meta": term.meta.as_str(),

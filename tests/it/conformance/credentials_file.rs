@@ -13,6 +13,7 @@ fn edits_give_the_bytes_that_terraform_writes() {
     for case in document["operations"].as_array().unwrap() {
         report.case(text(case, "name"), operation(case));
     }
+
     report.finish();
 }
 
@@ -20,6 +21,7 @@ fn operation(case: &Value) -> Result<(), String> {
     let before = case["before"].as_str();
     let operation = &case["operation"];
     let host = text(operation, "host").parse().unwrap();
+
     let mut file = match CredentialsFile::parse(before.unwrap_or_default().as_bytes()) {
         Ok(file) => file,
         Err(error) => return refused(case, &error),
@@ -27,18 +29,20 @@ fn operation(case: &Value) -> Result<(), String> {
     if let Some(kind) = case["error_kind"].as_str() {
         return Err(format!("no error, expected {kind}"));
     }
+
     if text(operation, "op") == "store" {
         file.insert(&host, &Secret::new(text(operation, "token")));
     } else if !file.remove(&host) {
         return check_eq(&Some(true), &case["nothing_stored"].as_bool());
     }
+
     check_eq(&Some(file.render().as_str()), &case["after"].as_str())
 }
 
-/// The tools take a file that they cannot parse for one that holds nothing when they forget.
+/// Checks a parse error. When they remove a token, the tools treat an unparsable file as empty.
 fn refused(case: &Value, error: &CredentialsFileError) -> Result<(), String> {
     let expected = case["error_kind"].as_str();
-    let fits = match error {
+    let is_expected = match error {
         CredentialsFileError::CredentialsNotObject => expected == Some("credentials_not_object"),
         CredentialsFileError::NotAnObject => {
             matches!(expected, Some("unparsable" | "peer_crash"))
@@ -48,5 +52,6 @@ fn refused(case: &Value, error: &CredentialsFileError) -> Result<(), String> {
         }
         CredentialsFileError::TooDeep | CredentialsFileError::SeveralCredentials => false,
     };
-    if fits { Ok(()) } else { Err(format!("got {error}, expected {expected:?}")) }
+
+    if is_expected { Ok(()) } else { Err(format!("got {error}, expected {expected:?}")) }
 }

@@ -29,6 +29,7 @@ fn variables(case: &Value, home: &Path) -> Environment {
 fn credentials_are_found_and_read_as_the_tools_do() {
     let document = document("credentials-file.json");
     let mut report = Report::new("credentials-file.json reading");
+
     for case in list(&document, "locations") {
         let name = case.to_string();
         if text(&case, "os") == "windows" {
@@ -37,33 +38,39 @@ fn credentials_are_found_and_read_as_the_tools_do() {
             report.case(&name, location(&case));
         }
     }
+
     for case in list(&document, "reads") {
         report.case(text(&case, "name"), read(&case));
     }
+
     for case in list(&document, "precedence") {
         report.case(text(&case, "name"), precedence(&case));
     }
+
     for case in list(&document, "helper") {
         report.skip(
             &case["name"].to_string(),
             "is run beside the code, in `auth::helper` and its search",
         );
     }
+
     report.finish();
 }
 
-/// Paths of a case lie below a temporary root, so that its directories can be there or not.
+/// Maps the paths of a case into a temporary directory, so that the test controls which exist.
 fn location(case: &Value) -> Result<(), String> {
     let root = TempDir::new().unwrap();
     let below = |path: &Value| root.path().join(path.as_str().unwrap().trim_start_matches('/'));
     for dir in case["exists"].as_array().into_iter().flatten() {
         fs::create_dir_all(below(dir)).unwrap();
     }
+
     let variables = case["env"].as_object().unwrap().iter();
     let environment: Environment = variables
         .map(|(name, value)| (name.clone(), below(value).to_str().unwrap().to_owned()))
         .collect();
     let tool: Tool = text(case, "program").parse().map_err(|error| format!("{error}"))?;
+
     let found = credentials_file(tool, &environment, None);
     check_eq(&found, &Some(below(&case["path"])))
 }
@@ -73,24 +80,27 @@ fn write(path: &Path, text: &str) {
     fs::write(path, text).unwrap();
 }
 
-/// A file that makes the tools crash is refused here; an empty token is none.
+/// We refuse a file that makes the tools crash, and treat an empty token as no token.
 fn read(case: &Value) -> Result<(), String> {
     let home = TempDir::new().unwrap();
     let file = home.path().join(".terraform.d/credentials.tfrc.json");
     write(&file, text(case, "text"));
+
     let environment = variables(&Value::Null, home.path());
     let config = CliConfig::load(Tool::Terraform, &environment, None, home.path());
     let host: Hostname = text(case, "host").parse().unwrap();
     let found = Credentials::new(&environment, &config).configured_token(&host);
     let token = found.as_ref().map(|found| found.token.expose());
+
     let is_refused = matches!(text(case, "result"), "file_rejected" | "peer_crash");
     let expected = case["token"].as_str().filter(|token| !token.is_empty() && !is_refused);
     check_eq(&token, &expected)?;
-    // Of unknown names we warn where the tools are silent.
-    let is_unknown =
-        |problem: &CliConfigProblem| matches!(problem, CliConfigProblem::UnknownSetting { .. });
-    let warnings = config.warnings.iter();
-    let is_warned = warnings.map(|it| &it.problem).any(|problem| !is_unknown(problem));
+
+    // We warn about unknown settings, which the tools silently ignore.
+    let is_warned = config
+        .warnings
+        .iter()
+        .any(|warning| !matches!(warning.problem, CliConfigProblem::UnknownSetting { .. }));
     check_eq(&is_warned, &(is_refused || case.get("warning").is_some()))
 }
 
@@ -104,11 +114,13 @@ fn precedence(case: &Value) -> Result<(), String> {
     for (name, content) in sources["dir_files"].as_object().into_iter().flatten() {
         write(&dir.join(name), content.as_str().unwrap());
     }
+
     let mut environment = variables(&sources["env"], home.path());
     if let Some(main) = sources["main_config"].as_str() {
-        let (place, content) = main.split_once(": ").unwrap();
-        write(&home.path().join(place.trim_start_matches("~/")), content);
+        let (path, content) = main.split_once(": ").unwrap();
+        write(&home.path().join(path.trim_start_matches("~/")), content);
     }
+
     if text(case, "name").contains("TF_CLI_CONFIG_FILE") {
         let named = home.path().join("TF_CLI_CONFIG_FILE");
         if !named.exists() {
@@ -118,10 +130,12 @@ fn precedence(case: &Value) -> Result<(), String> {
         let named = ("TF_CLI_CONFIG_FILE".to_owned(), named.to_str().unwrap().to_owned());
         environment = pairs.chain([named]).collect();
     }
+
     let calls = dir.join("plugins/calls");
     if sources["helper_installed"] == true {
         install(&dir.join("plugins/terraform-credentials-foo"));
     }
+
     let config = CliConfig::load(Tool::Terraform, &environment, None, home.path());
     let mut credentials = Credentials::new(&environment, &config);
     if let Some(setting) = config.helpers.get("foo") {
@@ -129,8 +143,10 @@ fn precedence(case: &Value) -> Result<(), String> {
         let helper = CredentialsHelper::find(setting, &dirs).map_err(|error| error.to_string())?;
         credentials = credentials.with_helper(helper);
     }
+
     let found = block_on(credentials.for_host(&"example.com".parse().unwrap()));
     let header = found.map(|found| format!("Bearer {}", found.token.expose()));
+
     // The tools send a header without a token for an empty variable.
     let expected = case["authorization"].as_str().filter(|header| *header != "Bearer");
     check_eq(&header.as_deref(), &expected)?;

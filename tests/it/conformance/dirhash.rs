@@ -23,6 +23,7 @@ fn package_hashes_are_as_the_tools_compute_them() {
             _ => report.case(text(&case, "input"), parse(&case)),
         }
     }
+
     report.finish();
 }
 
@@ -30,6 +31,7 @@ fn zip(case: &Value) -> Result<(), String> {
     let path = vectors::path(text(case, "file"));
     let digest = Sha256Digest(Sha256::digest(fs::read(&path).unwrap()).into());
     check_eq(&PackageHash::zh(digest).as_str(), &text(case, "zh"))?;
+
     // The tools hash an archive with `..` in a name, but never install it.
     let h1 = if text(case, "name") == "dotdot-name" { &Value::Null } else { &case["h1_of_zip"] };
     hash_is(hash_zip(&path), h1)?;
@@ -45,6 +47,7 @@ fn zip(case: &Value) -> Result<(), String> {
         check_eq(&fs::read_dir(directory.path()).unwrap().count(), &0)
             .map_err(|_| "left files behind".to_owned())?;
     }
+
     match unpacked {
         Ok(contents) => {
             check_eq(&contents.h1_zip.as_str(), &text(case, "h1_of_zip"))?;
@@ -73,6 +76,7 @@ fn tree(case: &Value) -> Result<(), String> {
     let directory = tempfile::tempdir().unwrap();
     let mut package = directory.path().join("package");
     fs::create_dir(&package).unwrap();
+
     for item in case["tree"].as_array().unwrap() {
         let part = |at: usize| item[at].as_str().unwrap_or_default();
         match part(0) {
@@ -88,6 +92,7 @@ fn tree(case: &Value) -> Result<(), String> {
             other => panic!("unknown item {other}"),
         }
     }
+
     hash_is(hash_directory(&package), &case["h1"])
 }
 
@@ -114,6 +119,7 @@ fn files(case: &Value) -> Result<(), String> {
     for (name, content) in case["files"].as_object().unwrap() {
         write(&directory.path().join(name), content.as_str().unwrap());
     }
+
     hash_is(hash_directory(directory.path()), &case["h1"])
 }
 
@@ -121,6 +127,7 @@ fn parse(case: &Value) -> Result<(), String> {
     let parsed = text(case, "input").parse::<PackageHash>();
     check_eq(&parsed.is_err(), &case["error"].as_bool().unwrap())?;
     let Ok(hash) = parsed else { return Ok(()) };
+
     let scheme = case["scheme_value"][0].as_str().unwrap();
     let expected = match scheme {
         "h1:" => HashScheme::H1,

@@ -1,4 +1,4 @@
-//! `discovery.json`, the cases that are no whole registries: URLs of services, and answers to one discovery request.
+//! `discovery.json`, the cases without a whole registry: service URLs and discovery responses.
 
 use std::collections::BTreeMap;
 
@@ -28,6 +28,7 @@ fn services_and_their_urls_are_found_as_by_the_tools() {
             report.skip(name, "is run in `registries`");
         }
     }
+
     report.finish();
 }
 
@@ -36,9 +37,10 @@ fn service_url(case: &Value) -> Result<(), String> {
     let values = BTreeMap::from([(id.to_owned(), Some(text(case, "value").to_owned()))]);
     let base = text(case, "discovery_url").parse().expect("a URL");
     let host = "example.com".parse().expect("a host name");
+
     let outcome = Services::new(host, base, values).url(service_id(id));
     match case["expect"]["url"].as_str() {
-        Some(url) => check_eq(&outcome.map_err(|e| e.to_string())?.as_str(), &url),
+        Some(url) => check_eq(&outcome.map_err(|error| error.to_string())?.as_str(), &url),
         None => check_eq(&fails_with(outcome, "has the invalid URL"), &true),
     }
 }
@@ -47,7 +49,7 @@ fn fails_with<T>(outcome: Result<T, Diagnostic>, message: &str) -> bool {
     outcome.is_err_and(|error| error.to_string().contains(message))
 }
 
-/// A service id for the rest of the process: those of the program are constants.
+/// Leaks `text`, because a [`ServiceId`] holds a static string.
 fn service_id(text: &str) -> ServiceId {
     ServiceId::new(text.to_owned().leak())
 }
@@ -55,38 +57,46 @@ fn service_id(text: &str) -> ServiceId {
 fn discover(case: &Value) -> Result<(), String> {
     let server = vectors::serve_response(paths::DISCOVERY, &case["response"]);
     let found = block_on(Clients::new(&server).discovery().services(&hostname(&server)));
+
     let expect = &case["expect"];
     if expect == "error" {
         return check_eq(&fails_with(found, "is malformed"), &true);
     }
+
     let services = found.map_err(|error| error.to_string())?;
     if expect == "no services, no error" {
         let absent = services.url(ServiceId::PROVIDERS_V1);
         return check_eq(&fails_with(absent, "does not offer"), &true);
     }
+
     for (id, url) in expect["services"].as_object().expect("expected services") {
         let got = services.url(service_id(id));
         if url.as_str().is_some_and(|url| url.starts_with("http:")) {
-            // The tools go from https to http here.
+            // The tools accept this downgrade from https to http, but we refuse it.
             check_eq(&fails_with(got, "has the invalid URL"), &true)?;
             continue;
         }
+
         let got = got.map_err(|error| error.to_string())?;
         check_eq(&Some(got.as_str()), &url.as_str())?;
     }
+
     Ok(())
 }
 
-/// Relative values start from the final URL.
+/// After a redirect, relative service URLs are resolved against the final URL.
 fn redirect() -> Result<(), String> {
-    let (first, second) = (TestServer::empty(), TestServer::empty());
+    let first = TestServer::empty();
+    let second = TestServer::empty();
     let target = format!("{}/moved/services.json", second.numeric_url());
     first.route(paths::DISCOVERY, Reply::redirect(&target));
     let document = serde_json::json!({ "providers.v1": "./p/" });
     second.route("/moved/services.json", Reply::json(&document));
+
     let found = block_on(Clients::new(&first).discovery().services(&hostname(&first)));
     let services = found.map_err(|error| error.to_string())?;
     let url = services.url(ServiceId::PROVIDERS_V1);
+
     let expected = format!("{}/moved/p/", second.numeric_url());
-    check_eq(&url.map_err(|e| e.to_string())?.as_str(), &expected.as_str())
+    check_eq(&url.map_err(|error| error.to_string())?.as_str(), &expected.as_str())
 }

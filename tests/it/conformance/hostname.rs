@@ -1,4 +1,4 @@
-//! `hostname.json`: host names in both forms.
+//! `hostname.json`: the display form and the comparison form of hostnames.
 
 use provender::address::Hostname;
 use serde_json::Value;
@@ -6,7 +6,7 @@ use serde_json::Value;
 use super::support::{Report, cases, check_eq, flag, text};
 
 #[test]
-fn host_names_are_as_the_tools_have_them() {
+fn hostnames_parse_as_in_the_tools() {
     let mut report = Report::new("hostname.json");
     for case in cases("hostname.json") {
         match case["normalized_input"].as_str() {
@@ -14,6 +14,7 @@ fn host_names_are_as_the_tools_have_them() {
             None => report.case(text(&case, "input"), parse(&case)),
         }
     }
+
     report.finish();
 }
 
@@ -25,6 +26,7 @@ fn parse(case: &Value) -> Result<(), String> {
     let input = text(case, "input");
     let lenient = Hostname::lenient_display(input);
     check_eq(&lenient.as_str(), &text(case, "lenient_display"))?;
+
     match input.parse::<Hostname>() {
         Ok(host) if flag(case, "ok") => {
             check_eq(&host.for_comparison(), &text(case, "comparison"))?;

@@ -1,4 +1,4 @@
-//! A root module that requires one provider, installed from a source without a command around it.
+//! Installs one provider from a given source into a root module, by calling the library directly.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -25,15 +25,15 @@ use super::registry_client::block_on;
 use super::support::check_eq;
 use crate::support::TestServer;
 
-/// What is to be installed.
+/// The provider requirement to install.
 pub(super) struct InstallSpec<'w> {
     pub(super) provider: &'w ProviderAddr,
     pub(super) constraint: Option<&'w str>,
-    /// The lock file before.
+    /// The text of the lock file before the installation.
     pub(super) prior_lock: Option<&'w str>,
 }
 
-/// What came of it.
+/// The root module after an installation, and the result.
 pub(super) struct Installed {
     root: tempfile::TempDir,
     provider: ProviderAddr,
@@ -50,7 +50,7 @@ pub(super) fn client(server: Option<&TestServer>) -> Client {
     client.expect("the test authority can be trusted")
 }
 
-/// One further try, with a wait that nobody notices.
+/// One retry after a negligible delay.
 pub(super) fn fast_retry() -> RetryPolicy {
     RetryPolicy {
         retries: 1,
@@ -64,22 +64,24 @@ pub(super) fn fast_retry() -> RetryPolicy {
 pub(super) fn install(
     source: &dyn PackageSource,
     http: &Client,
-    wanted: &InstallSpec<'_>,
+    spec: &InstallSpec<'_>,
 ) -> Installed {
     let root = tempfile::tempdir().expect("a temporary directory can be made");
-    let version = wanted.constraint.map(|constraint| format!("\n      version = \"{constraint}\""));
+    let version = spec.constraint.map(|constraint| format!("\n      version = \"{constraint}\""));
     let module = format!(
         "terraform {{\n  required_providers {{\n    demo = {{\n      source = \"{}\"{}\n    }}\n  }}\n}}\n",
-        wanted.provider,
+        spec.provider,
         version.unwrap_or_default()
     );
+
     let write = |name: &str, text: &str| {
         fs::write(root.path().join(name), text).expect("the temporary directory can be filled");
     };
     write("main.tf", &module);
-    if let Some(lock) = wanted.prior_lock {
+    if let Some(lock) = spec.prior_lock {
         write(".terraform.lock.hcl", lock);
     }
+
     let fetcher = ProviderFetcher {
         http,
         retry: fast_retry(),
@@ -96,11 +98,18 @@ pub(super) fn install(
         &Environment::default(),
         ToolChoice::explicit(Tool::Terraform),
     );
-    let origins = ModuleResolver::offline(Tool::Terraform);
-    let installing =
-        install_root(module, source, &origins, &fetcher, "linux_amd64", DependencyScope::Providers);
+    let resolver = ModuleResolver::offline(Tool::Terraform);
+
+    let installing = install_root(
+        module,
+        source,
+        &resolver,
+        &fetcher,
+        "linux_amd64",
+        DependencyScope::Providers,
+    );
     let result = block_on(installing);
-    Installed { root, provider: wanted.provider.clone(), result }
+    Installed { root, provider: spec.provider.clone(), result }
 }
 
 /// Installs what one root module requires.
@@ -110,7 +119,7 @@ pub(super) async fn install_root(
     modules: &ModuleResolver,
     fetcher: &ProviderFetcher<'_>,
     platform: &str,
-    kinds: DependencyScope,
+    scope: DependencyScope,
 ) -> Result<Summary, Diagnostic> {
     let overridden = BTreeMap::new();
     let plugin_cache = None;
@@ -126,6 +135,7 @@ pub(super) async fn install_root(
         http: fetcher.http,
         expired_keys: fetcher.expired_keys,
     };
+
     let request = InstallRequest {
         roots: vec![root],
         platform: platform.parse().expect("a platform"),
@@ -133,21 +143,22 @@ pub(super) async fn install_root(
         unused_locks: UnusedLocks::Remove,
         link_mode: provender::cache::LinkMode::Auto,
         jobs: 1,
-        scope: kinds,
+        scope,
         temp_dir: std::env::temp_dir(),
     };
+
     install_roots(fetcher, &request).await.remove(0)
 }
 
 impl Installed {
-    /// Whether everything went well.
+    /// Whether the installation succeeded.
     pub(super) fn is_ok(&self) -> bool {
         self.result.as_ref().is_ok_and(|summary| summary.exit_code().is_none())
     }
 
-    /// Fails unless it went as expected; with the error, if it did not go well.
-    pub(super) fn check_outcome(&self, well: bool) -> Result<(), String> {
-        check_eq(&self.is_ok(), &well).map_err(|difference| {
+    /// Checks success or failure. A mismatch includes the installation's error, if any.
+    pub(super) fn check_outcome(&self, should_succeed: bool) -> Result<(), String> {
+        check_eq(&self.is_ok(), &should_succeed).map_err(|difference| {
             let error = match &self.result {
                 Err(error) => format!("{error:?}"),
                 Ok(summary) => format!("{:?}", summary.errors().next().map(ToString::to_string)),
@@ -166,14 +177,14 @@ impl Installed {
         (lock.version.to_string(), hashes)
     }
 
-    /// Where the installed version lies.
+    /// The directory of the installed package.
     pub(super) fn install_dir(&self) -> PathBuf {
         let (version, _) = self.lock();
         let providers = self.root.path().join(".terraform/providers");
         providers.join(self.provider.to_string()).join(version).join("linux_amd64")
     }
 
-    /// Where the installed version links to; `None` if it is no link.
+    /// The symlink target of the installed package, or `None` if it is not a symlink.
     pub(super) fn link(&self) -> Option<PathBuf> {
         let install_dir = self.install_dir();
         assert!(Path::new(&install_dir).is_dir(), "it is installed");

@@ -28,20 +28,22 @@ fn lock_files_are_read_as_the_tools_read_them() {
             None => report.skip(name, ABOUT_FILES),
         }
     }
+
     report.finish();
 }
 
-/// The text; bytes that are not UTF-8 are replaced, as a reader of files does.
+/// The lock file of a case. Invalid UTF-8 is replaced, as it is when we read a file.
 fn input(case: &Value) -> Option<String> {
     if let Some(text) = case["input"].as_str() {
         return Some(text.to_owned());
     }
+
     let latin1 = case["input_latin1"].as_str()?;
     let bytes: Vec<u8> = latin1.chars().map(|c| u8::try_from(c).unwrap()).collect();
     Some(String::from_utf8_lossy(&bytes).into_owned())
 }
 
-/// Whether the case is about blocks beside those of providers.
+/// Whether the case is about blocks other than `provider`.
 fn has_other_blocks(case: &Value) -> bool {
     let is_refused = |error: &Value| error["summary"] == "Unsupported block type";
     let errors = case["errors_by_line"].as_array();
@@ -58,12 +60,14 @@ fn tool(case: &Value) -> Tool {
 fn migrate(input: &str, case: &Value) -> Result<(), String> {
     let mut locks = Locks::parse(input, tool(case)).map_err(|error| error.to_string())?;
     let before = locks.clone();
+
     let adopted = locks.migrate_terraform_locks();
     let changes: Value = adopted
         .iter()
         .map(|lock| (lock.from.to_string(), Value::from(lock.to.to_string())))
         .collect();
     check_eq(&changes, &case["after_migration"]["changes"])?;
+
     locks.providers.retain(|addr, _| !before.providers.contains_key(addr));
     check_eq(&as_json(&locks), &case["after_migration"]["added"])
 }
@@ -75,6 +79,7 @@ fn load(input: &str, case: &Value) -> Result<(), String> {
         Err(error) if flag(case, "ok") => return Err(format!("refused: {error}")),
         Err(error) => return compare_problems(&error, case),
     };
+
     if !case["locks"].is_null() {
         check_eq(&as_json(&locks), &case["locks"])?;
     }
@@ -108,15 +113,16 @@ fn compare_problems(error: &HclFileError, case: &Value) -> Result<(), String> {
             .collect();
         return check_eq(&got, &expected);
     }
-    // The tools say of a function also that it is none of the constants; of wrong syntax they say more
-    // than one thing where this parser says one.
+
+    // The tools report a second error for a function call, and may repeat a syntax error. Our
+    // parser reports each once.
     let mut expected: BTreeSet<String> = texts(case, "errors").into_iter().collect();
     expected.remove("Function calls not allowed");
     let got = error.problems.iter().map(|problem| summary_of(&problem.message.text).to_owned());
     check_eq(&got.collect(), &expected)
 }
 
-/// The tools' summary line for the same problem. The first entry counts whose text is in `message`.
+/// The tools' summary line for the same problem. The first entry that matches `message` wins.
 fn summary_of(message: &str) -> &'static str {
     const SUMMARIES: [(&str, &str); 17] = [
         ("set twice", "Attribute redefined"),
@@ -137,6 +143,7 @@ fn summary_of(message: &str) -> &'static str {
         ("version", "Invalid provider version number"),
         ("provider", "Invalid provider source address"),
     ];
+
     let found = SUMMARIES.iter().find(|(text, _)| message.contains(text));
     found.map_or("a problem that the tools have no word for", |(_, summary)| summary)
 }

@@ -12,6 +12,7 @@ fn lock_files_are_written_byte_for_byte() {
     for case in cases("lockfile-save.json") {
         report.case(text(&case, "name"), save(&case));
     }
+
     report.finish();
 }
 
@@ -20,6 +21,7 @@ fn save(case: &Value) -> Result<(), String> {
         "opentofu" => Tool::Tofu,
         _ => Tool::Terraform,
     };
+
     let mut locks = Locks::default();
     for lock in case["locks"].as_array().unwrap() {
         let hashes = texts(lock, "hashes");
@@ -30,8 +32,10 @@ fn save(case: &Value) -> Result<(), String> {
         };
         locks.providers.insert(text(lock, "address").parse().unwrap(), provider.into());
     }
+
     let written = locks.render(tool);
     check_eq(&written.as_str(), &text(case, "text"))?;
+
     let read = Locks::parse(&written, tool).map_err(|error| error.to_string())?;
     check_eq(&read.render(tool), &written)
 }

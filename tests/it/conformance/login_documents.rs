@@ -1,4 +1,4 @@
-//! `login-discovery.json`, documents: what becomes of a whole discovery document that has a `login.v1`.
+//! `login-discovery.json`, documents: finding `login.v1` in a whole discovery document.
 
 use provender::registry::LoginService;
 use serde_json::Value;
@@ -17,16 +17,19 @@ fn login_is_found_in_documents_as_by_the_tools() {
     for case in document["documents"].as_array().unwrap() {
         report.case(text(case, "name"), discover(case));
     }
+
     for case in document["service_selection"].as_array().unwrap() {
         report.skip(
             &case["services"].to_string(),
             "is run by the binary, in `commands::login_token`",
         );
     }
+
     for case in document["port_selection"].as_array().unwrap() {
         let name = format!("ports {} busy {}", case["ports"], case["busy"]);
         report.skip(&name, "is run beside the code with ports that are free, in `auth::login`");
     }
+
     report.finish();
 }
 
@@ -38,6 +41,7 @@ fn reply(case: &Value) -> Reply {
         None => Reply::body(body),
     };
     let reply = reply.with_status(status);
+
     match case.get("content_type") {
         None => reply.header("Content-Type", "application/json"),
         Some(Value::String(declared)) => reply.header("Content-Type", declared),
@@ -45,12 +49,13 @@ fn reply(case: &Value) -> Reply {
     }
 }
 
-/// The documents, after as many redirects as the case says.
+/// Serves the discovery document behind as many redirects as the case specifies.
 fn serve(server: &TestServer, case: &Value) {
     let redirects = &case["redirects"];
     if redirects == "loop" {
         return server.route(paths::DISCOVERY, Reply::redirect(paths::DISCOVERY));
     }
+
     let count = redirects.as_u64().unwrap_or(0);
     let path = |number: u64| match number {
         0 => paths::DISCOVERY.to_owned(),
@@ -65,6 +70,7 @@ fn serve(server: &TestServer, case: &Value) {
 fn discover(case: &Value) -> Result<(), String> {
     let server = TestServer::empty();
     serve(&server, case);
+
     let found = block_on(Clients::new(&server).discovery().services(&hostname(&server)));
     let expected = text(case, "expect");
     if expected.starts_with("discovery_failed") {
@@ -73,16 +79,19 @@ fn discover(case: &Value) -> Result<(), String> {
         }
         return check_eq(&found.map(drop).map_err(drop), &Err(()));
     }
+
     let services = found.map_err(|error| error.to_string())?;
     let login = services.login().map_err(|error| error.to_string())?;
     if expected == "no_services" {
         return check_eq(&login, &None);
     }
+
     let client = login.as_ref().map(|login: &LoginService| login.client.as_str());
     check_eq(&client, &Some("d"))?;
     if case.get("body").is_some() {
         return Ok(());
     }
+
     let base = match case["redirects"].as_u64() {
         Some(_) => server.url("/moved/token"),
         None => server.url("/.well-known/token"),

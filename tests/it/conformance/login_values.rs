@@ -1,4 +1,4 @@
-//! `login-discovery.json`, values: what a `login.v1` says, and which way of logging in follows from it.
+//! `login-discovery.json`, values: parsing `login.v1`, and choosing the grant type.
 
 use provender::registry::{LoginService, LoginServiceError, ServiceUrlError};
 use serde_json::{Value, json};
@@ -12,6 +12,7 @@ fn parse(value: &Value) -> Result<LoginService, LoginServiceError> {
     let text = value.to_string().replace("HOST", HOST);
     let value = serde_json::from_str(&text).unwrap();
     let base = format!("https://{HOST}/.well-known/terraform.json");
+
     let service = LoginService::parse(&value, &base.parse().unwrap())?;
     service.grant(&HOST.parse().unwrap())?;
     Ok(service)
@@ -57,6 +58,7 @@ fn login_values_are_read_as_the_tools_do() {
             report.skip(text(case, "name"), "ports must be written as integers");
             continue;
         }
+
         let outcome = match parse(&case["login_v1"]) {
             Ok(service) => check_eq(&as_json(&service), &case["expect"]["ok"]),
             Err(error) => {
@@ -65,15 +67,18 @@ fn login_values_are_read_as_the_tools_do() {
         };
         report.case(text(case, "name"), outcome);
     }
+
     for case in document["real_world"].as_array().unwrap() {
         let host = text(case, "host");
         if case["login_v1"] == "absent" {
             report.skip(host, "no `login.v1`; see `login_services`");
             continue;
         }
+
         let expected = text(case, "expect").split([';', ' ']).next().unwrap();
         let got = parse(&case["login_v1"]).map_or_else(|error| kind(&error), |_| "ok".to_owned());
         report.case(host, check_eq(&got.as_str(), &expected));
     }
+
     report.finish();
 }

@@ -18,6 +18,7 @@ fn versions_are_the_union_and_the_first_method_serves() {
         if case["kind"] != "multi-source" {
             continue;
         }
+
         let name = text(&case, "name");
         if case["methods"].is_array() {
             report.case(name, chosen(&case));
@@ -25,6 +26,7 @@ fn versions_are_the_union_and_the_first_method_serves() {
             report.skip(name, "is run with the whole program: `commands::methods`");
         }
     }
+
     report.finish();
 }
 
@@ -35,6 +37,7 @@ fn mirror(root: &Path, versions: &Value) {
             Some((version, _)) => (version, "darwin_arm64"),
             None => (version, "linux_amd64"),
         };
+
         let dir = root.join(format!("example.com/acme/demo/{version}/{platform}"));
         fs::create_dir_all(&dir).expect("it can be made");
         write_plugin(&dir.join("terraform-provider-demo"));
@@ -42,11 +45,12 @@ fn mirror(root: &Path, versions: &Value) {
 }
 
 fn chosen(case: &Value) -> Result<(), String> {
-    let place = tempfile::tempdir().expect("a temporary directory can be made");
-    let base = fs::canonicalize(place.path()).expect("it is there");
+    let temp_dir = tempfile::tempdir().expect("a temporary directory can be made");
+    let base = fs::canonicalize(temp_dir.path()).expect("it is there");
     let methods = case["methods"].as_array().expect("a list");
     let dirs: Vec<PathBuf> =
         (0..methods.len()).map(|number| base.join(number.to_string())).collect();
+
     let links = dirs.iter().zip(methods).map(|(dir, method)| {
         mirror(dir, &method["versions"]);
         ChainedSource {
@@ -57,16 +61,20 @@ fn chosen(case: &Value) -> Result<(), String> {
         }
     });
     let chain = SourceChain::new(links.collect(), "x".to_owned());
+
     let provider = "example.com/acme/demo".parse().expect("an address");
-    let wanted = InstallSpec {
+    let spec = InstallSpec {
         provider: &provider,
         constraint: case["constraint"].as_str(),
         prior_lock: None,
     };
-    let installed = install(&chain, &client(None), &wanted);
+    let installed = install(&chain, &client(None), &spec);
     installed.check_outcome(true)?;
+
     let expect = &case["expect"];
-    check_eq(&installed.lock().0.as_str(), &text(expect, "version"))?;
+    let (version, _) = installed.lock();
+    check_eq(&version.as_str(), &text(expect, "version"))?;
+
     let from = usize::try_from(expect["from_method"].as_u64().expect("a number")).expect("small");
     let link = installed.link().expect("an unpacked package is linked to");
     check_eq(&link.starts_with(&dirs[from]), &true)

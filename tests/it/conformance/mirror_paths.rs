@@ -1,5 +1,4 @@
-//! `mirror-paths.json`: what is found in the directory of a filesystem mirror and in the implied ones, and what comes of
-//! its installation.
+//! `mirror-paths.json`: finding and installing packages of explicit and implied filesystem mirrors.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -37,6 +36,7 @@ fn mirrors_are_searched_as_the_tools_do() {
             other => panic!("unknown kind `{other}`"),
         }
     }
+
     report.finish();
 }
 
@@ -50,7 +50,7 @@ fn fill(root: &Path, files: &Value) {
             crate::support::symlink(target, path).expect("a link can be made");
         } else if file[1] == "dir" {
             fs::create_dir_all(path).expect("it can be made");
-        } else if path.extension().is_some_and(|it| it.eq_ignore_ascii_case("zip")) {
+        } else if path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("zip")) {
             let plugin = archive::ArchiveEntry {
                 name: "terraform-provider-demo_v1.0.0".to_owned(),
                 mode: 0o755,
@@ -73,62 +73,76 @@ fn address(case: &Value) -> ProviderAddr {
 fn installed_from(case: &Value, root: &Path) -> Installed {
     let source = FilesystemMirrorSource::new(root, AcceptedLayouts::Any);
     let provider = address(case);
-    let wanted = InstallSpec {
+    let spec = InstallSpec {
         provider: &provider,
         constraint: case["constraint"].as_str(),
         prior_lock: case["prior_lock"].as_str(),
     };
-    install(&source, &client(None), &wanted)
+    install(&source, &client(None), &spec)
 }
 
 fn searched(case: &Value) -> Result<(), String> {
     let fs_root = tempfile::tempdir().expect("a temporary directory can be made");
     let real = fs::canonicalize(fs_root.path()).expect("it is there");
     fill(&real, &case["files"]);
+
     let note = case["note"].as_str().unwrap_or_default();
     let configured = note.strip_prefix("the configured path is FS/");
     let configured = configured.map_or_else(|| real.clone(), |below| real.join(below));
+
     let installed = installed_from(case, &configured);
     check(case, &installed, "FS", &real)
 }
 
-fn check(case: &Value, installed: &Installed, word: &str, base: &Path) -> Result<(), String> {
+fn check(
+    case: &Value,
+    installed: &Installed,
+    placeholder: &str,
+    base: &Path,
+) -> Result<(), String> {
     installed.check_outcome(flag(case, "ok"))?;
     if !installed.is_ok() {
         return Ok(());
     }
+
     let (version, hashes) = installed.lock();
     check_eq(&version.as_str(), &text(case, "installed"))?;
-    // What the plugin of this case holds is not told.
+    // This case does not record its plugin's content, so its hash cannot be reproduced.
     if case["name"] != "both same version" {
         check_eq(&hashes, &texts(case, "lock_hashes"))?;
     }
+
     let link = text(case, "link");
-    let expected =
-        link.strip_prefix(word).map(|below| PathBuf::from(format!("{}{below}", base.display())));
+    let expected = link
+        .strip_prefix(placeholder)
+        .map(|below| PathBuf::from(format!("{}{below}", base.display())));
     check_eq(&installed.link(), &expected)
 }
 
 fn implied(case: &Value) -> Result<(), String> {
-    let place = tempfile::tempdir().expect("a temporary directory can be made");
-    let base = fs::canonicalize(place.path()).expect("it is there");
-    let (home, cwd) = (base.join("HOME"), base.join("CWD"));
+    let temp_dir = tempfile::tempdir().expect("a temporary directory can be made");
+    let base = fs::canonicalize(temp_dir.path()).expect("it is there");
+    let home = base.join("HOME");
+    let cwd = base.join("CWD");
     let mirror = base.join(text(case, "mirror_root"));
     for dir in [&home, &cwd, &mirror] {
         fs::create_dir_all(dir).expect("it can be made");
     }
     fill(&mirror, &case["files"]);
+
     let mut variables = vec![("HOME".to_owned(), home.display().to_string())];
     for (name, value) in case["env"].as_object().expect("an object") {
         let value = value.as_str().expect("text").replace("HOME", home.to_str().expect("text"));
         variables.push((name.clone(), value));
     }
+
     let dirs = implied_mirror_dirs(Tool::Terraform, &variables.into_iter().collect(), &cwd);
     let [dir] = dirs.as_slice() else {
         return Err(format!("found {dirs:?}"));
     };
-    let word = text(case, "link").split('/').next().expect("a word").to_owned();
-    check(case, &installed_from(case, dir), &word, &base.join(&word))
+
+    let placeholder = text(case, "link").split('/').next().expect("a word").to_owned();
+    check(case, &installed_from(case, dir), &placeholder, &base.join(&placeholder))
 }
 
 fn paths(case: &Value) -> Result<(), String> {
@@ -137,6 +151,7 @@ fn paths(case: &Value) -> Result<(), String> {
         version: text(case, "version").parse().expect("a version"),
         platform: text(case, "platform").parse().expect("a platform"),
     };
+
     check_eq(&unpacked_provider(&id).as_str(), &text(case, "unpacked"))?;
     check_eq(&provider_archive(&id).as_str(), &text(case, "packed"))
 }
@@ -147,7 +162,7 @@ fn platform(case: &Value) -> Result<(), String> {
     check_eq(&got, &case["os_arch"])
 }
 
-/// Every provider that the tools find is found here with the same packages, but for the legacy namespace.
+/// We find the same providers and packages as the tools, except in the legacy namespace.
 fn fixture(case: &Value) -> Result<(), String> {
     let root = tempfile::tempdir().expect("a temporary directory can be made");
     let tree = texts(case, "tree").into_iter().map(|entry| match entry.split_once(" -> ") {
@@ -155,23 +170,27 @@ fn fixture(case: &Value) -> Result<(), String> {
         None => json!([entry, "file"]),
     });
     fill(root.path(), &tree.collect());
+
     let base = root.path().join(case["search_root"].as_str().unwrap_or_default());
     let source = FilesystemMirrorSource::new(base, AcceptedLayouts::Any);
     for (address, expected) in case["found"].as_object().expect("an object") {
         if address.contains("/-/") {
             continue;
         }
+
         let addr: ProviderAddr = address.parse().expect("an address");
-        let answer = block_on(source.available_versions(&addr)).map_err(|it| it.to_string())?;
+        let response =
+            block_on(source.available_versions(&addr)).map_err(|error| error.to_string())?;
+
         let mut got = Vec::new();
-        for offer in &answer.versions {
+        for offer in &response.versions {
             for platform in &offer.platforms {
                 let id = PackageId {
                     addr: addr.clone(),
                     version: offer.version.clone(),
                     platform: platform.clone(),
                 };
-                let meta = block_on(source.package_meta(&id)).map_err(|it| it.to_string())?;
+                let meta = block_on(source.package_meta(&id)).map_err(|error| error.to_string())?;
                 let form = match meta.location {
                     PackageLocation::Archive(_) => "packed",
                     PackageLocation::Directory(_) => "unpacked",
@@ -180,10 +199,12 @@ fn fixture(case: &Value) -> Result<(), String> {
                 got.push(format!("{} {platform} {form}", offer.version));
             }
         }
+
         let mut expected: Vec<String> = serde_json::from_value(expected.clone()).expect("texts");
         got.sort();
         expected.sort();
         check_eq(&got, &expected)?;
     }
+
     Ok(())
 }

@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::support::{Report, cases, check_eq, document, text};
 
-/// The one case where the tools refuse what is taken here: they know that a null is one of a string.
+/// The only source that we accept and the tools refuse: they know that this null has type string.
 const NULL_OF_A_TYPE: &str = "./m/${merge(var.z, {x = \"c\"}).x}";
 
 #[test]
@@ -21,10 +21,12 @@ fn sources_lead_to_the_module_that_the_tools_install() {
         std::fs::create_dir_all(&path).unwrap();
         std::fs::write(path.join("main.tf"), "").unwrap();
     }
+
     let environment = given["environment"].as_object().unwrap().iter();
     let environment =
         environment.map(|(name, value)| (name.clone(), value.as_str().unwrap().to_owned()));
     let environment: Environment = environment.collect();
+
     let mut report = Report::new("module-choices.json");
     for case in cases("module-choices.json") {
         let source = text(&case, "source");
@@ -32,15 +34,18 @@ fn sources_lead_to_the_module_that_the_tools_install() {
             report.skip(source, "a null has no type here");
             continue;
         }
+
         let call = format!("module \"m\" {{\n  source = \"{source}\"\n}}\n");
         let configuration = text(&given, "variables").to_owned() + &call;
         std::fs::write(directory.path().join("main.tf"), configuration).unwrap();
+
         for (tool, key) in [(Tool::Terraform, "terraform"), (Tool::Tofu, "tofu")] {
             let got = resolved_dir(directory.path(), &environment, tool);
             let expected = case.get(key).unwrap_or(&case["directory"]);
             report.case(&format!("{source} ({tool})"), check_eq(&got, expected));
         }
     }
+
     report.finish();
 }
 
@@ -50,6 +55,7 @@ fn resolved_dir(root: &Path, environment: &Environment, tool: Tool) -> Value {
     let Ok(mut walk) = ModuleWalk::start(&root, &root.inputs()) else {
         return Value::Null;
     };
+
     walk.run(|_| None);
     let module = walk.modules.get("m");
     module.map_or(Value::Null, |module| module.dir.clone().into())

@@ -1,7 +1,7 @@
 //! `module-registry.json`, whole exchanges: a registry is served, a module installed, requests compared.
 //!
-//! What differs from the recorded requests on purpose: archives are not asked for with HEAD first. Host names without a
-//! port are those of a `host` block; the port in sources and answers is that of the server.
+//! Unlike the tools, we send no HEAD request before downloading an archive. Hostnames without a port
+//! are mapped by a `host` block. `PORT` in sources and responses stands for the test server's port.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -29,7 +29,7 @@ use crate::support::archive::{ArchiveEntry, zip};
 use crate::support::server::Transport;
 use crate::support::{Reply, TestServer};
 
-/// Errors that the cases tell apart and this program tells by their exit code.
+/// The errors of the cases for which we exit with the code for "not found".
 const NOT_FOUND: [&str; 5] = [
     // The status is 404 in both cases.
     "archive_http_status",
@@ -47,6 +47,7 @@ fn modules_are_fetched_from_registries_as_by_the_tools() {
         if kind == "version_selection" {
             continue;
         }
+
         let id = text(&case, "id");
         if id == "location-file-url" {
             report.skip(id, "the tool obeys `file:` locations, which are refused here (facts/modules 6.4); tested in `registry`");
@@ -59,28 +60,34 @@ fn modules_are_fetched_from_registries_as_by_the_tools() {
             );
             continue;
         }
+
         if id.starts_with("tofu-direct") {
             report.case(id, direct(&case));
             continue;
         }
-        let expected = &case["terraform_1.11.4"];
-        let outcome = exchange(&case, Tool::Terraform)
-            .and_then(|got| compare(&got, expected, true).map_err(|it| format!("terraform: {it}")))
-            .and_then(|()| {
-                let expected = &case["opentofu"];
-                if expected.is_null() {
-                    return Ok(());
-                }
-                let compared =
-                    exchange(&case, Tool::Tofu).and_then(|got| compare(&got, expected, false));
-                compared.map_err(|it| format!("tofu: {it}"))
-            });
-        report.case(id, outcome);
+
+        report.case(id, compare_with_both_tools(&case));
     }
+
     report.finish();
 }
 
-/// The cases of OpenTofu's direct mode name nothing but the answer.
+fn compare_with_both_tools(case: &Value) -> Result<(), String> {
+    let got = exchange(case, Tool::Terraform)?;
+    compare(&got, &case["terraform_1.11.4"], true)
+        .map_err(|error| format!("terraform: {error}"))?;
+
+    let expected = &case["opentofu"];
+    if expected.is_null() {
+        return Ok(());
+    }
+
+    exchange(case, Tool::Tofu)
+        .and_then(|got| compare(&got, expected, false))
+        .map_err(|error| format!("tofu: {error}"))
+}
+
+/// Completes and runs a case of OpenTofu's direct mode, which specifies only the download response.
 fn direct(case: &Value) -> Result<(), String> {
     let mut case = case.clone();
     case["module_source"] = "example.com/x/y/z".into();
@@ -88,13 +95,15 @@ fn direct(case: &Value) -> Result<(), String> {
     let body = text(&case["download_answer"], "body");
     let body = body.replace("https://example.com/", "http://127.0.0.1:PORT/");
     case["download_answer"]["body"] = body.into();
+
     let got = exchange(&case, Tool::Tofu)?;
     compare(&got, &case["opentofu"], false)
 }
 
-/// What came of one exchange.
+/// The result of installing one module.
 struct ExchangeResult {
     summary: Summary,
+    /// Each request as `METHOD TARGET`, and whether it had a token.
     requests: Vec<(String, bool)>,
     manifest: String,
 }
@@ -104,20 +113,24 @@ fn exchange(case: &Value, tool: Tool) -> Result<ExchangeResult, String> {
     let transport = if is_discovery { Transport::Tls } else { Transport::Plain };
     let server = TestServer::builder().transport(transport).start();
     let port = server.port().to_string();
-    let filled = |text: &str| text.replace("PORT", &port);
-    serve(case, &server, &filled);
+    let with_port = |text: &str| text.replace("PORT", &port);
+    serve(case, &server, &with_port);
     let environment = credentials(case, &server);
+
     let root = tempfile::tempdir().unwrap();
-    let source = filled(text(case, "module_source"));
+    let source = with_port(text(case, "module_source"));
     let call = format!("module \"m\" {{\n  source = \"{source}\"\n}}\n");
     std::fs::write(root.path().join("main.tf"), call).unwrap();
+
     let http = client(&server);
-    let services = case["service_url"].as_str().map(filled);
+    let services = case["service_url"].as_str().map(with_port);
     let config = tempfile::tempdir().unwrap();
     let overrides = services.map(|url| host_block("example.com", &url)).unwrap_or_default();
     let environment = with_config(environment, config.path(), &overrides);
-    let origins = origins(&http, &environment, tool);
-    let summary = block_on(install(root.path(), &origins, &http, tool));
+    let resolver = resolver(&http, &environment, tool);
+
+    let summary = block_on(install(root.path(), &resolver, &http, tool));
+
     let manifest = std::fs::read_to_string(root.path().join(".terraform/modules/modules.json"));
     let requests = server.requests().into_iter().map(|request| {
         let has_token =
@@ -147,6 +160,7 @@ fn credentials(case: &Value, server: &TestServer) -> Vec<(String, String)> {
     if !has_some {
         return Vec::new();
     }
+
     let numeric = format!("TF_TOKEN_127_0_0_1:{}", server.port());
     let named = "TF_TOKEN_example_com".to_owned();
     [named, numeric].map(|name| (name, "secret".to_owned())).into()
@@ -161,14 +175,16 @@ fn client(server: &TestServer) -> Client {
     .unwrap()
 }
 
-fn origins(http: &Client, environment: &Environment, tool: Tool) -> ModuleResolver {
+fn resolver(http: &Client, environment: &Environment, tool: Tool) -> ModuleResolver {
     use provender::credentials::Credentials;
     use provender::settings::CliConfig;
+
     let config = CliConfig::load(tool, environment, None, Path::new("/"));
     let credentials = Arc::new(Credentials::new(environment, &config));
     let retry = fast_retry(1);
     let hosts = config.hosts.clone();
     let discovery = DiscoveryClient::new(http.clone(), credentials, hosts, tool, retry);
+
     ModuleResolver {
         registry: Some(ModuleRegistryClient::new(http.clone(), discovery, retry)),
         getter: getter(http, tool),
@@ -195,7 +211,7 @@ pub(super) fn getter(http: &Client, tool: Tool) -> ModuleFetcher {
 /// Installs the modules of the root module in `dir`.
 pub(super) async fn install(
     dir: &Path,
-    origins: &ModuleResolver,
+    resolver: &ModuleResolver,
     http: &Client,
     tool: Tool,
 ) -> Result<Summary, String> {
@@ -212,41 +228,47 @@ pub(super) async fn install(
     };
     let module = RootModule::new(dir, &Environment::default(), ToolChoice::explicit(tool));
     let source = OfflineSource::for_origin(tool, GpgEnforcement::Lenient);
+
     let summary =
-        install_root(module, &source, origins, &fetcher, "linux_amd64", DependencyScope::Modules)
+        install_root(module, &source, resolver, &fetcher, "linux_amd64", DependencyScope::Modules)
             .await;
     summary.map_err(|error| error.to_string())
 }
 
-fn serve(case: &Value, server: &TestServer, filled: &dyn Fn(&str) -> String) {
-    let answer = |described: &Value| {
+fn serve(case: &Value, server: &TestServer, with_port: &dyn Fn(&str) -> String) {
+    let to_reply = |described: &Value| {
         let status = u16::try_from(described["status"].as_u64().unwrap()).unwrap();
-        let body = filled(described["body"].as_str().unwrap_or_default());
+        let body = with_port(described["body"].as_str().unwrap_or_default());
         let reply = Reply { body: body.into(), ..Reply::status(status) };
         let headers = described["headers"].as_object().into_iter().flatten();
         headers.fold(reply, |reply, (name, value)| {
-            reply.header(name, &filled(value.as_str().unwrap()))
+            reply.header(name, &with_port(value.as_str().unwrap()))
         })
     };
+
     let usual = serde_json::json!({"status": 200, "headers": {}, "body": "{\"modules\": [{\"versions\": [{\"version\": \"1.0.0\"}]}]}"});
     let versions = case.get("versions_answer").unwrap_or(&usual);
-    server.route("/m/x/y/z/versions", answer(versions));
+    server.route("/m/x/y/z/versions", to_reply(versions));
+
     let direct = Reply::status(204).header("X-Terraform-Get", &server.url("/a.zip"));
-    let download = case.get("download_answer").map_or(direct, answer);
+    let download = case.get("download_answer").map_or(direct, to_reply);
     server.route("/m/x/y/z/1.0.0/download", download);
+
     if let Some(discovery) = case.get("discovery_answer") {
-        server.route("/.well-known/terraform.json", answer(discovery));
+        server.route("/.well-known/terraform.json", to_reply(discovery));
         let other = serde_json::json!({"status": 200, "headers": {"Content-Type": "application/json"}, "body": "{\"modules.v1\":\"/m/\"}"});
-        server.route("/other/terraform.json", answer(&other));
+        server.route("/other/terraform.json", to_reply(&other));
     }
+
     for path in ["/a.zip", "/package.zip", "/m/x/y/z/1.0.0/package.zip"] {
         server.route(path, Reply::body(zip(&module_files(""))));
     }
     for (path, described) in case["other_answers"].as_object().into_iter().flatten() {
-        server.route(path, answer(described));
+        server.route(path, to_reply(described));
     }
+
     let requests = case["terraform_1.11.4"]["requests"].as_array().into_iter().flatten();
-    for path in requests.filter_map(|it| it["path"].as_str()) {
+    for path in requests.filter_map(|request| request["path"].as_str()) {
         let path = path.split('?').next().unwrap();
         if path.strip_suffix(".zip").is_some() && !path.starts_with("/etc") {
             server.route(path, Reply::body(zip(&module_files(""))));
@@ -277,24 +299,30 @@ fn compare(got: &ExchangeResult, expected: &Value, with_requests: bool) -> Resul
         if let Some(dir) = expected["dir"].as_str() {
             let text = format!("\"Version\":\"1.0.0\",\"Dir\":\"{dir}\"");
             check_eq(&got.manifest.contains(&text), &true)
-                .map_err(|it| format!("{it}: {}", got.manifest))?;
+                .map_err(|mismatch| format!("{mismatch}: {}", got.manifest))?;
         }
     } else {
         check_eq(&module.action, &Action::Failed)?;
         let code = module.error.as_ref().map(provender::diagnostic::Diagnostic::exit_code);
-        let is_missing = expected["error"].as_str().is_some_and(|it| NOT_FOUND.contains(&it));
-        check_eq(&(code == Some(provender::diagnostic::ExitCode::NotFound)), &is_missing)
-            .or_else(|it| if expected["error"] == "subdir_missing" { Ok(()) } else { Err(it) })
-            .map_err(|it| format!("{it}: {:?}", module.error))?;
+        let is_missing = expected["error"].as_str().is_some_and(|kind| NOT_FOUND.contains(&kind));
+        if expected["error"] != "subdir_missing" {
+            check_eq(&(code == Some(provender::diagnostic::ExitCode::NotFound)), &is_missing)
+                .map_err(|mismatch| format!("{mismatch}: {:?}", module.error))?;
+        }
     }
+
     if !with_requests {
         return Ok(());
     }
+
     let recorded = expected["requests"].as_array().into_iter().flatten();
     let recorded: Vec<(String, bool)> = recorded
-        .filter(|it| it["method"] != "HEAD")
-        .map(|it| {
-            (format!("{} {}", text(it, "method"), text(it, "path")), flag(it, "authorization"))
+        .filter(|request| request["method"] != "HEAD")
+        .map(|request| {
+            (
+                format!("{} {}", text(request, "method"), text(request, "path")),
+                flag(request, "authorization"),
+            )
         })
         .collect();
     check_eq(&got.requests, &recorded)

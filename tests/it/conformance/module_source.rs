@@ -1,7 +1,7 @@
 //! `module-source.json`: module sources of both tools, classified and normalised.
 //!
-//! Where the cases mark that OpenTofu asks a Bitbucket service while parsing, its answer is taken to be Git, so the
-//! outcome is that of terraform (stated in `address/module_detect.rs`).
+//! In some cases, OpenTofu asks Bitbucket for the type of a repository while parsing. We assume git,
+//! and so get the same result as Terraform.
 
 use provender::address::{ModuleSource, ModuleSourceError, Tool};
 use serde_json::Value;
@@ -9,7 +9,7 @@ use serde_json::Value;
 use super::support::{Report, cases, check_eq, text};
 
 #[test]
-fn module_sources_are_as_the_tools_have_them() {
+fn module_sources_parse_as_in_the_tools() {
     let mut report = Report::new("module-source.json");
     for case in cases("module-source.json") {
         let name = format!("{} ({})", text(&case, "input"), text(&case, "mode"));
@@ -22,6 +22,7 @@ fn module_sources_are_as_the_tools_have_them() {
         });
         report.case(&name, outcome);
     }
+
     report.finish();
 }
 
@@ -32,6 +33,7 @@ fn source(case: &Value, tool: Tool, expected: &Value) -> Result<(), String> {
         "registry_only" => ModuleSource::parse_versioned(input, tool),
         other => panic!("unknown mode `{other}`"),
     };
+
     match parsed {
         Err(error) if text(expected, "kind") == "error" => {
             check_eq(&error_kind(&error), &text(expected, "error"))
@@ -55,7 +57,7 @@ fn parts(source: &ModuleSource, tool: Tool, expected: &Value) -> Result<(), Stri
             check_eq(&"registry", &text(expected, "kind"))?;
             let host = match text(parts, "host") {
                 "registry.terraform.io" => {
-                    expected["normalized"].as_str().and_then(|it| it.split('/').next())
+                    expected["normalized"].as_str().and_then(|address| address.split('/').next())
                 }
                 host => Some(host),
             };
@@ -70,6 +72,7 @@ fn parts(source: &ModuleSource, tool: Tool, expected: &Value) -> Result<(), Stri
             check_eq(&module.package(), &text(parts, "package"))?;
             check_eq(&module.subdir(), &text(parts, "subdir"))?;
             check_eq(&module.getter().as_str(), &text(parts, "getter"))?;
+
             let supported = match tool {
                 Tool::Terraform => &parts["getter_supported_by_terraform"],
                 Tool::Tofu => &parts["getter_supported_by_opentofu"],
@@ -79,7 +82,7 @@ fn parts(source: &ModuleSource, tool: Tool, expected: &Value) -> Result<(), Stri
     }
 }
 
-/// The word that the cases have for a mistake.
+/// The name that the cases use for `error`.
 fn error_kind(error: &ModuleSourceError) -> &'static str {
     match error {
         ModuleSourceError::Empty => "empty_source",

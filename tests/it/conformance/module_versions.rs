@@ -16,12 +16,14 @@ fn module_versions_are_chosen_as_the_tools_do() {
         if text(&case, "type") != "version_selection" {
             continue;
         }
+
         let outcome = match text(&case, "applies_to") {
             "module" => module(&case),
             _ => provider(&case),
         };
         report.case(text(&case, "id"), outcome);
     }
+
     report.finish();
 }
 
@@ -30,34 +32,42 @@ fn module(case: &Value) -> Result<(), String> {
         None => Tool::Terraform,
         Some(_) => Tool::Tofu,
     };
-    let named = match tool {
+    let syntax = match tool {
         Tool::Terraform => PrereleaseSyntax::Bare,
         Tool::Tofu => PrereleaseSyntax::WithV,
     };
+
     let listed = texts(case, "available");
-    let available: Vec<ModuleVersion> = listed.iter().filter_map(|it| it.parse().ok()).collect();
+    let available: Vec<ModuleVersion> =
+        listed.iter().filter_map(|version| version.parse().ok()).collect();
     if let Some(warns) = case["warns_about_bad_version"].as_bool() {
         check_eq(&(available.len() < listed.len()), &warns)?;
     }
+
     let constraints = case["constraint"].as_str().map(str::parse::<ModuleConstraints>);
     let constraints = match constraints.transpose() {
         Err(_) => return check_eq(&Some("bad_constraint"), &case["error"].as_str()),
         Ok(constraints) => constraints.unwrap_or_default(),
     };
-    let selected = constraints.select(&available, named).map(ToString::to_string);
+
+    let selected = constraints.select(&available, syntax).map(ToString::to_string);
     check_eq(&selected.as_deref(), &case["selected"].as_str())?;
     if selected.is_some() || tool == Tool::Tofu {
         return Ok(());
     }
-    let has_any = available.iter().any(|version| constraints.is_selectable(version, named));
+
+    let has_any = available.iter().any(|version| constraints.is_selectable(version, syntax));
     let error = if has_any { "no_matching_version" } else { "no_versions" };
     check_eq(&Some(error), &case["error"].as_str())
 }
 
 fn provider(case: &Value) -> Result<(), String> {
-    let available: Vec<Version> =
-        texts(case, "available").iter().map(|it| it.parse().expect("a version")).collect();
+    let available: Vec<Version> = texts(case, "available")
+        .iter()
+        .map(|version| version.parse().expect("a version"))
+        .collect();
     let constraints: VersionConstraints = text(case, "constraint").parse().expect("a constraint");
+
     let selected = constraints.select(&available).map(ToString::to_string);
     check_eq(&selected.as_deref(), &case["selected"].as_str())
 }

@@ -1,7 +1,7 @@
-//! `modules-manifest.json`: what the tool makes of a given `modules.json`, as far as reading and writing it goes.
+//! `modules-manifest.json`: reading and rewriting a given `modules.json`.
 //!
-//! A case of a whole tree is run by comparing which calls our reading of the manifest finds installed with what
-//! terraform took from it: where it succeeded without a network, every call of the tree has its record.
+//! Each case compares the calls that we find installed with Terraform's result. If Terraform
+//! succeeded without a network, every call must have a usable record.
 
 use std::path::Path;
 
@@ -23,6 +23,7 @@ fn manifests_are_read_and_written_as_by_terraform() {
             None => report.case(id, manifest(&case)),
         }
     }
+
     report.finish();
 }
 
@@ -48,38 +49,46 @@ fn manifest(case: &Value) -> Result<(), String> {
         }
         Ok(manifest) => manifest,
     };
+
     let dir = tempfile::tempdir().unwrap();
     for (name, content) in case["files"].as_object().unwrap() {
         let path = dir.path().join(name);
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
         std::fs::write(path, content.as_str().unwrap()).unwrap();
     }
-    let open = install(dir.path(), &mut manifest);
+
+    let missing = install(dir.path(), &mut manifest);
     if flag(case, "ok") {
-        check_eq(&open, &Vec::new())?;
-    } else if open.is_empty() {
+        check_eq(&missing, &Vec::new())?;
+    } else if missing.is_empty() {
         return Err(format!("accepted, expected {:?}", case["errors"]));
     }
+
     match case["manifest_after"].as_str() {
         Some("unchanged") | None => Ok(()),
         Some(after) => check_eq(&manifest.render().as_str(), &after),
     }
 }
 
-/// Walks the tree by the records; returns the calls without one, whose records are dropped.
+/// Walks the module tree using the manifest, and updates the manifest. Returns the keys of the
+/// calls that are not installed.
 fn install(dir: &Path, manifest: &mut ModulesManifest) -> Vec<String> {
     let inputs = ModuleInputs::for_root();
     let root = RootModule::new(dir, &Environment::default(), ToolChoice::explicit(Tool::Terraform));
     let mut walk = ModuleWalk::start(&root, &inputs).unwrap();
-    let mut open = Vec::new();
+    let mut missing = Vec::new();
+
     walk.run(|call: &UnresolvedCall| {
-        let is_there = |record: &&ModuleRecord| dir.join(&record.dir).is_dir();
+        let has_dir = |record: &&ModuleRecord| dir.join(&record.dir).is_dir();
         let record = manifest.records.get(&call.key);
-        let record = record.filter(|it| it.satisfies(&call.source, call.constraints.as_ref()));
+        let record =
+            record.filter(|record| record.satisfies(&call.source, call.constraints.as_ref()));
         let is_replaced = record.is_none();
-        let found = record.filter(is_there).map(|it| (None, it.dir.clone(), it.version.clone()));
+        let found =
+            record.filter(has_dir).map(|record| (None, record.dir.clone(), record.version.clone()));
+
         if found.is_none() {
-            open.push(call.key.to_string());
+            missing.push(call.key.to_string());
         }
         // A record whose directory alone is missing stays until the module is there again.
         if is_replaced {
@@ -87,6 +96,7 @@ fn install(dir: &Path, manifest: &mut ModulesManifest) -> Vec<String> {
         }
         found
     });
+
     for (key, module) in &walk.modules {
         let record = ModuleRecord {
             source: module.source.as_ref().map(ToString::to_string).unwrap_or_default(),
@@ -95,7 +105,8 @@ fn install(dir: &Path, manifest: &mut ModulesManifest) -> Vec<String> {
         };
         manifest.records.insert(key.clone(), record);
     }
-    open
+
+    missing
 }
 
 fn error_kind(error: &ModulesManifestError) -> &'static str {

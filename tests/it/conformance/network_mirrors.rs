@@ -41,6 +41,7 @@ fn mirrors_are_read_as_the_tools_do() {
                 .skip(name, "all requests are tried again, which is kinder than what tofu does"),
         }
     }
+
     report.finish();
 }
 
@@ -48,6 +49,7 @@ fn source(server: &TestServer, base: &str, environment: &Environment) -> Network
     let config = CliConfig::load(Tool::Terraform, environment, None, Path::new("/"));
     let credentials = Arc::new(Credentials::new(environment, &config));
     let base = base.parse().expect("a URL");
+
     let client = NetworkMirrorClient::new(client(Some(server)), base, credentials, fast_retry());
     NetworkMirrorSource::new(client, HashTrust::Matching)
 }
@@ -57,27 +59,32 @@ fn installed(case: &Value, server: &TestServer) -> Result<(), String> {
     let has_token = case["credentials"].is_string();
     let variable = (format!("TF_TOKEN_{}", server.host()), "tokm".to_owned());
     let environment: Environment = has_token.then_some(variable).into_iter().collect();
+
     let provider: ProviderAddr = text(case, "provider").parse().expect("an address");
-    let wanted = InstallSpec {
+    let spec = InstallSpec {
         provider: &provider,
         constraint: case["constraint"].as_str(),
         prior_lock: case["prior_lock"].as_str(),
     };
     let source = source(server, &base, &environment);
-    let installed = install(&source, &client(Some(server)), &wanted);
+    let installed = install(&source, &client(Some(server)), &spec);
+
     let expect = &case["expect"];
     installed.check_outcome(flag(expect, "ok"))?;
     for request in server.requests() {
-        let carries = request.header("authorization") == Some("Bearer tokm");
+        let sent_token = request.header("authorization") == Some("Bearer tokm");
         let is_archive = request.path().contains(".zip");
-        check_eq(&carries, &(has_token && !is_archive))?;
+        check_eq(&sent_token, &(has_token && !is_archive))?;
     }
+
     if !installed.is_ok() {
         return Ok(());
     }
+
     let (version, hashes) = installed.lock();
     check_eq(&version.as_str(), &text(expect, "version"))?;
     check_eq(&hashes, &texts(expect, "lock_hashes"))?;
+
     let summary = installed.result.as_ref().map_err(ToString::to_string)?;
     let verdict = match text(expect, "auth") {
         "verified checksum" => Verdict::Checksum,
@@ -99,6 +106,7 @@ fn no_archives(case: &Value) -> Result<(), String> {
     let server = TestServer::empty();
     server.route(VERSION, Reply::json(&case["response"]));
     let source = source(&server, &server.url("/"), &Environment::default());
+
     let error = block_on(source.package_meta(&demo())).expect_err("there is no archive");
     check_eq(&error.is_missing_platform(), &true)?;
     check_eq(&error.is_not_found(), &true)
@@ -110,8 +118,10 @@ fn versions(case: &Value) -> Result<(), String> {
     let reply = Reply::json(&case["response"]).header("Content-Type", content_type);
     server.route(INDEX, reply);
     let source = source(&server, &server.url("/"), &Environment::default());
-    let answer = block_on(source.available_versions(&demo().addr)).map_err(|it| it.to_string())?;
-    let versions = answer.versions.iter().map(|offer| offer.version.to_string());
+
+    let response =
+        block_on(source.available_versions(&demo().addr)).map_err(|error| error.to_string())?;
+    let versions = response.versions.iter().map(|offer| offer.version.to_string());
     check_eq(&json!(versions.collect::<Vec<_>>()), &case["expect"]["versions"])
 }
 
@@ -119,6 +129,7 @@ fn redirect_loop() -> Result<(), String> {
     let server = TestServer::empty();
     server.route(INDEX, Reply::redirect(INDEX));
     let source = source(&server, &server.url("/"), &Environment::default());
+
     let error = block_on(source.available_versions(&demo().addr)).expect_err("it has no end");
     check_eq(&matches!(error, SourceError::Other(_)), &true)?;
     check_eq(&error.is_not_found(), &false)

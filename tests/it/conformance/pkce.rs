@@ -1,4 +1,4 @@
-//! `pkce.json`: verifiers, challenges, the requests of a login and the answers to it.
+//! `pkce.json`: verifiers, challenges, login requests and token responses.
 
 use provender::login::{
     AuthorizationRequest, PkceVerifier, TokenResponse, TokenResponseError, authorization_code_form,
@@ -17,6 +17,7 @@ fn list(document: &Value, key: &str) -> Vec<Value> {
 fn login_requests_match_those_of_the_tools() {
     let document = document("pkce.json");
     let mut report = Report::new("pkce.json");
+
     for case in list(&document, "base64url") {
         let octets: Vec<u8> = serde_json::from_value(case["octets"].clone()).unwrap();
         match <[u8; 32]>::try_from(octets) {
@@ -29,22 +30,27 @@ fn login_requests_match_those_of_the_tools() {
             Err(_) => report.skip("base64url", "only 32 octets are ever encoded here"),
         }
     }
+
     for case in list(&document, "s256") {
         let verifier = PkceVerifier::parse(text(&case, "verifier")).unwrap();
         let challenge = verifier.challenge();
         report.case("s256", check_eq(&challenge.as_str(), &text(&case, "challenge")));
         report.case("length", check_eq(&challenge.len(), &43));
     }
+
     for case in list(&document, "verifier_validity") {
         let is_valid = PkceVerifier::parse(text(&case, "verifier")).is_ok();
         report.case("validity", check_eq(&Some(is_valid), &case["valid"].as_bool()));
     }
+
     for case in list(&document, "requests") {
         report.case(text(&case, "name"), request(&case));
     }
+
     for case in list(&document, "token_responses") {
         report.case(text(&case, "name"), token_response(&case));
     }
+
     report.finish();
 }
 
@@ -62,13 +68,15 @@ fn request(case: &Value) -> Result<(), String> {
         };
         return check_eq(&request.url().as_str(), &url);
     }
+
     let body = text(case, "body");
     if body.contains("grant_type=password") {
         let fields = password_form("cid", "user name&x", "PASSWORDTYPED", "s1 s2");
         return check_eq(&form(&fields).as_str(), &body);
     }
+
     if given.is_null() {
-        // The request with an empty client, whose values stand in its body alone.
+        // The case with an empty client id has no `given`. These values are copied from its body.
         let verifier = "c8fc8ced-eb6d-fc76-73f3-141cf463d6ca.955298306";
         let verifier = PkceVerifier::parse(verifier).unwrap();
         let uri = redirect_uri(10559);
@@ -77,6 +85,7 @@ fn request(case: &Value) -> Result<(), String> {
             &body,
         );
     }
+
     let verifier = PkceVerifier::parse(text(given, "verifier")).unwrap();
     let uri = redirect_uri(port(given));
     let fields =
@@ -97,15 +106,17 @@ fn token_response(case: &Value) -> Result<(), String> {
     let status = u16::try_from(case["status"].as_u64().unwrap()).unwrap();
     let body = text(case, "body").as_bytes();
     let parsed = TokenResponse::parse(status, case["content_type"].as_str(), None, body);
+
     let expected = text(case, "result");
     if let Some(token) = expected.strip_prefix("token ") {
         let got = parsed.map_err(|error| error.to_string())?;
         return check_eq(&got.access_token.expose(), &token);
     }
+
     let Err(error) = parsed else {
         return Err(format!("a token, expected {expected}"));
     };
-    let fits = match &error {
+    let is_expected = match &error {
         TokenResponseError::Redirected { .. } => (300..400).contains(&status),
         TokenResponseError::Rejected(refusal) => expected.contains(refusal.error()),
         TokenResponseError::MissingToken => expected == "error missing access_token",
@@ -114,5 +125,5 @@ fn token_response(case: &Value) -> Result<(), String> {
         | TokenResponseError::UnusableToken
         | TokenResponseError::InvalidExpiry => expected == "error",
     };
-    if fits { Ok(()) } else { Err(format!("got {error}, expected {expected}")) }
+    if is_expected { Ok(()) } else { Err(format!("got {error}, expected {expected}")) }
 }

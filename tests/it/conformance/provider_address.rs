@@ -6,7 +6,7 @@ use serde_json::Value;
 use super::support::{Report, cases, check_eq, flag, text};
 
 #[test]
-fn provider_addresses_are_as_the_tools_have_them() {
+fn provider_addresses_parse_as_in_the_tools() {
     let mut report = Report::new("provider-address.json");
     for case in cases("provider-address.json") {
         let input = text(&case, "input");
@@ -18,6 +18,7 @@ fn provider_addresses_are_as_the_tools_have_them() {
             _ => report.case(input, source_for_both(input, &case)),
         }
     }
+
     report.finish();
 }
 
@@ -61,6 +62,7 @@ fn compare(found: &ProviderSource, tool: Tool, expected: &Value) -> Result<(), S
         ProviderSource::BuiltIn(full) => ((true, false), full.clone()),
         ProviderSource::Legacy(full) => ((false, true), full.clone()),
     };
+
     check_eq(&full.as_str(), &text(expected, "string"))?;
     check_eq(&kind, &(flag(expected, "builtin"), flag(expected, "legacy")))
 }

@@ -14,7 +14,7 @@ use serde_json::Value;
 use super::support::{Report, cases, check_eq, text};
 
 #[test]
-fn methods_serve_the_providers_that_they_serve_for_the_tools() {
+fn include_and_exclude_match_as_in_the_tools() {
     let mut report = Report::new("cli-config-include-exclude.json");
     for case in cases("cli-config-include-exclude.json") {
         let name = case["name"].as_str().map_or_else(
@@ -30,6 +30,7 @@ fn methods_serve_the_providers_that_they_serve_for_the_tools() {
             Some(_) => report.skip(&name, "is run in `methods`"),
         }
     }
+
     report.finish();
 }
 
@@ -48,8 +49,10 @@ fn served(case: &Value) -> Result<(), String> {
         _ => Tool::Terraform,
     };
     let addr: ProviderAddr = text(case, "provider").parse().expect("an address");
+
     let include = patterns(&case["include"], tool);
     check_eq(&include.is_err(), &case["config_error"].is_string())?;
+
     let handled = include.is_ok_and(|include| {
         let method = InstallationMethod {
             kind: InstallationMethodKind::Direct,
@@ -62,6 +65,7 @@ fn served(case: &Value) -> Result<(), String> {
         };
         method.serves(&addr)
     });
+
     check_eq(&Some(handled), &case["handled"].as_bool())
 }
 
@@ -69,8 +73,10 @@ fn configured(case: &Value) -> Result<(), String> {
     let home = tempfile::tempdir().expect("a temporary directory can be made");
     let file = home.path().join(".terraformrc");
     std::fs::write(file, text(case, "config")).expect("it can be written to");
+
     let none = Environment::default();
     let config = CliConfig::load(Tool::Terraform, &none, Some(home.path()), Path::new("/"));
+
     let is_ignored = |problem: &CliConfigProblem| {
         matches!(
             problem,

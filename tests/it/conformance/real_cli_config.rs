@@ -40,6 +40,7 @@ fn real_files_are_read_or_refused_with_a_reason() {
             (Err(error), None) => panic!("{name}: {}: {error}", error.position),
         }
     }
+
     assert!(read > 0, "no file was read");
 }
 
@@ -51,10 +52,12 @@ fn real_files_give_warnings_and_never_stop_a_run() {
     let mut warned = 0;
     for path in files(&data.join("cli")) {
         let name = path.file_name().unwrap().to_str().unwrap();
-        let named = (environment::TF_CLI_CONFIG_FILE.to_owned(), path.to_str().unwrap().to_owned());
+        let variable =
+            (environment::TF_CLI_CONFIG_FILE.to_owned(), path.to_str().unwrap().to_owned());
         let tool = if name.contains("tofu") { Tool::Tofu } else { Tool::Terraform };
-        let environment = Environment::from_iter([named]);
+        let environment = Environment::from_iter([variable]);
         let config = CliConfig::load(tool, &environment, None, Path::new("/"));
+
         let is_refused = REFUSED.iter().any(|(file, _)| *file == name);
         assert!(!is_refused || !config.warnings.is_empty(), "{name}: no warning");
         warned += usize::from(!config.warnings.is_empty());
@@ -62,6 +65,7 @@ fn real_files_give_warnings_and_never_stop_a_run() {
             println!("{name}: {}", warning.to_string().replace(path.to_str().unwrap(), "FILE"));
         }
     }
+
     assert!(warned >= REFUSED.len());
 }
 

@@ -1,4 +1,4 @@
-//! Lock files of public repositories: each is read, or refused with places and reasons.
+//! Lock files of public repositories: each is read, or refused with positions and reasons.
 //!
 //! They are not part of this repository: see `vectors::data_dir`.
 
@@ -15,6 +15,7 @@ use crate::support::vectors::data_dir;
 fn real_lock_files_are_read_or_refused_with_a_reason() {
     let directory = data_dir();
     let directory = directory.join("locks");
+
     let mut report = Report::new("real lock files");
     let mut paths: Vec<PathBuf> = std::fs::read_dir(&directory)
         .unwrap()
@@ -22,9 +23,11 @@ fn real_lock_files_are_read_or_refused_with_a_reason() {
         .filter(|path| path.extension().is_some_and(|extension| extension == "hcl"))
         .collect();
     paths.sort();
+
     for path in &paths {
         report.case(&path.file_name().unwrap().to_string_lossy(), read(path));
     }
+
     report.finish();
 }
 
@@ -34,14 +37,15 @@ fn read(path: &Path) -> Result<(), String> {
     let bytes = std::fs::read(path).unwrap();
     let text = String::from_utf8_lossy(&bytes);
     let tool = parse_header_tool(&text).unwrap_or_default();
+
     match Locks::parse(&text, tool) {
         Ok(locks) => round_trip(&name, &locks, tool, &text),
         Err(error) => {
             println!("  {name} is refused: {error}");
             let lines = 1..=text.lines().count();
-            let is_placed =
+            let has_positions =
                 error.problems.iter().all(|problem| lines.contains(&problem.position.line));
-            if is_placed && !error.problems.is_empty() {
+            if has_positions && !error.problems.is_empty() {
                 return Ok(());
             }
             Err(format!("refused without a place: {error}"))
@@ -55,6 +59,7 @@ fn round_trip(name: &str, locks: &Locks, tool: Tool, text: &str) -> Result<(), S
     if let Some(line) = first_difference(&read, &written) {
         println!("  {name} would be written otherwise, from line {line} on");
     }
+
     let again = Locks::parse(&written, tool).map_err(|error| error.to_string())?;
     let survives = again.render(tool) == written && again.providers.len() == locks.providers.len();
     check_eq(&survives, &true)
@@ -62,7 +67,9 @@ fn round_trip(name: &str, locks: &Locks, tool: Tool, text: &str) -> Result<(), S
 
 /// The number of the first line that differs.
 fn first_difference(one: &str, other: &str) -> Option<usize> {
-    let (mut ones, mut others) = (one.lines(), other.lines());
+    let mut ones = one.lines();
+    let mut others = other.lines();
+
     (1..).find_map(|number| match (ones.next(), others.next()) {
         (None, None) => Some(None),
         (one, other) if one == other => None,

@@ -1,4 +1,4 @@
-//! Registry answers, SHA256SUMS documents and mirror documents of public repositories: each is read,
+//! Registry responses, SHA256SUMS and mirror documents of public repositories: each is read,
 //! or refused for a reason that is named here.
 //!
 //! They are not part of this repository: see `vectors::data_dir`.
@@ -24,27 +24,31 @@ fn real_registry_data_is_read_or_refused_for_a_named_reason() {
     {
         for path in files_below(&directory.join(part)) {
             let name = path.strip_prefix(&directory).unwrap().to_string_lossy().into_owned();
-            // Module answers, OCI blobs and the like are none of the documents read here.
+            // Other files, such as module responses and OCI blobs, are skipped.
             if let Some(outcome) = read(&name, &std::fs::read(&path).unwrap()) {
                 report.case(&name, classify(&name, outcome));
             }
         }
     }
+
     report.finish();
 }
 
-/// Reads a file as what its name says it is; `None` for other kinds.
+/// Parses a file as the kind of document that its name implies; `None` for other kinds.
 fn read(name: &str, bytes: &[u8]) -> Option<Result<(), String>> {
     let is_json = Path::new(name).extension().is_some_and(|end| end == "json");
     let is_versions = name.ends_with("/versions.json") || name.ends_with("/versions/index.json");
+
     if name.starts_with("registry/providers/") || is_versions && !name.contains("modules") {
         return Some(
             AvailableVersions::parse(bytes).map(|_| ()).map_err(|error| error.to_string()),
         );
     }
+
     if name.contains("/download/") && is_json && !name.contains("/vcr/") {
         return Some(PackageResponse::parse(bytes).map(|_| ()).map_err(|error| error.to_string()));
     }
+
     if name.starts_with("shasums/network-mirror/") && is_json {
         let read = if name.ends_with("/index.json") {
             MirrorIndex::parse(bytes).map(|_| ())
@@ -53,12 +57,15 @@ fn read(name: &str, bytes: &[u8]) -> Option<Result<(), String>> {
         };
         return Some(read.map_err(|error| error.to_string()));
     }
+
     let is_sums =
         name.starts_with("shasums/sums/") && !name.contains(".sig") && !name.contains(".asc");
-    is_sums.then(|| {
-        let hashes = Shasums::parse(bytes).package_hashes();
-        hashes.map(|_| ()).ok_or_else(|| "a line of it lists no digest".to_owned())
-    })
+    if !is_sums {
+        return None;
+    }
+
+    let hashes = Shasums::parse(bytes).package_hashes();
+    Some(hashes.map(|_| ()).ok_or_else(|| "a line of it lists no digest".to_owned()))
 }
 
 fn classify(name: &str, outcome: Result<(), String>) -> Result<(), String> {
@@ -72,17 +79,18 @@ fn classify(name: &str, outcome: Result<(), String>) -> Result<(), String> {
 
 fn files_below(directory: &Path) -> Vec<PathBuf> {
     let mut files = Vec::new();
-    let mut open = vec![directory.to_owned()];
-    while let Some(directory) = open.pop() {
+    let mut pending = vec![directory.to_owned()];
+    while let Some(directory) = pending.pop() {
         for entry in std::fs::read_dir(&directory).unwrap() {
             let path = entry.unwrap().path();
             if path.is_dir() {
-                open.push(path);
+                pending.push(path);
             } else {
                 files.push(path);
             }
         }
     }
+
     files.sort();
     files
 }

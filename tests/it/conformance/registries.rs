@@ -1,9 +1,9 @@
-//! `discovery.json` and `registry-responses.json` end to end: each case with routes is served over TLS, and a root module
-//! that requires its provider is installed from it.
+//! `discovery.json` and `registry-responses.json` end to end: each case with routes is served over
+//! TLS, and its provider is installed from there.
 //!
-//! Compared are success, version, signing key and the hashes in the lock file; a failure must have the exit code of its
-//! kind and leave nothing behind. The recorded requests are informative (the peers ask twice); who gets a token is in
-//! `registry_requests`.
+//! A success must have the recorded version, signing key and lock file hashes. A failure must have
+//! the exit code of its kind, and leave nothing behind. Requests are not compared, because the tools
+//! send some twice. `registry_requests` checks which requests get a token.
 
 use std::fs;
 use std::path::Path;
@@ -29,7 +29,7 @@ use super::registry_client::{Clients, block_on, provider};
 use super::support::{Report, cases, check_eq, flag, text, texts};
 use crate::support::{TestServer, tree, vectors};
 
-/// Cases that end otherwise here, on purpose: name, version that is selected, reason.
+/// Cases in which we differ from the tools on purpose: name, selected version, and reason.
 const DEVIATIONS: [(&str, &str, &str); 2] = [
     (
         "v_invalid_strings",
@@ -39,7 +39,7 @@ const DEVIATIONS: [(&str, &str, &str); 2] = [
     ("keys_trust_garbage", "1.0.0", "`trust_signature` is ignored, as OpenTofu does (facts 3.10)"),
 ];
 
-/// The exit code of each failing case, by its name or the beginning of its name; the longest that fits counts.
+/// The exit code of each failing case, by a prefix of its name. The longest matching prefix wins.
 const CODES: [(&str, u8); 33] = [
     ("base_", 12),
     ("base_ftp", 13),
@@ -76,7 +76,7 @@ const CODES: [(&str, u8); 33] = [
     ("g_", 10),
 ];
 
-/// What an installation led to.
+/// The result of an installation, and the files that it wrote.
 struct Installed {
     summary: Result<Summary, Diagnostic>,
     lock_file: Option<String>,
@@ -106,7 +106,7 @@ fn registry_cases_install_or_fail_as_with_terraform() {
     });
 }
 
-fn run_all(file: &'static str, elsewhere: impl Fn(&str) -> &'static str) {
+fn run_all(file: &'static str, skip_reason: impl Fn(&str) -> &'static str) {
     let mut report = Report::new(file);
     for case in cases(file) {
         let name = text(&case, "name").to_owned();
@@ -115,9 +115,10 @@ fn run_all(file: &'static str, elsewhere: impl Fn(&str) -> &'static str) {
                 let installed = install(&case, &server);
                 report.case(&name, check(&name, &case, &server, &installed));
             }
-            None => report.skip(&name, elsewhere(&name)),
+            None => report.skip(&name, skip_reason(&name)),
         }
     }
+
     report.finish();
 }
 
@@ -125,6 +126,7 @@ fn install(case: &Value, server: &TestServer) -> Installed {
     let directory = tempfile::tempdir().expect("a temporary directory can be made");
     let dir = directory.path();
     fs::write(dir.join("main.tf"), root_module(case, server)).expect("it can be written to");
+
     let summary = block_on(run(case, server, dir));
     Installed {
         summary,
@@ -142,6 +144,7 @@ async fn run(case: &Value, server: &TestServer, dir: &Path) -> Result<Summary, D
         revoked_keys: RevokedKeys::default(),
     };
     let source = OriginSource::new(clients.registry(), rules);
+
     let fetcher = ProviderFetcher {
         http: &clients.http,
         retry: clients.retry,
@@ -153,13 +156,14 @@ async fn run(case: &Value, server: &TestServer, dir: &Path) -> Result<Summary, D
         enforcement: GpgEnforcement::Lenient,
         signers: SeenSigners::default(),
     };
+
     let module =
         RootModule::new(dir, &Environment::default(), ToolChoice::explicit(Tool::Terraform));
-    let origins = ModuleResolver::offline(Tool::Terraform);
+    let resolver = ModuleResolver::offline(Tool::Terraform);
     install_root(
         module,
         &source,
-        &origins,
+        &resolver,
         &fetcher,
         text(case, "platform"),
         DependencyScope::Providers,
@@ -185,10 +189,11 @@ fn check(
     installed: &Installed,
 ) -> Result<(), String> {
     if let Some((_, version, _)) = DEVIATIONS.iter().find(|(deviating, ..)| *deviating == name) {
-        // `v_invalid_strings` serves no package, so that its selection is all there is to see.
+        // `v_invalid_strings` serves no package, so only the selected version can be checked.
         let summary = installed.summary.as_ref().map_err(|error| chain(error))?;
         return check_eq(&summary.packages[0].id.version.to_string().as_str(), version);
     }
+
     let expect = &case["expect"];
     if flag(expect, "ok") { succeeded(expect, server, installed) } else { failed(name, installed) }
 }
@@ -203,23 +208,26 @@ fn version_of(installed: &Installed) -> Result<String, String> {
 
 fn succeeded(expect: &Value, server: &TestServer, installed: &Installed) -> Result<(), String> {
     check_eq(&version_of(installed)?.as_str(), &text(expect, "version"))?;
+
     let summary = installed.summary.as_ref().expect("it has a version");
     let signed = Verdict::Signed { key_id: text(expect, "key_id").to_owned(), expired: false };
     let verdict = summary.packages[0].verdict.clone();
     let verdict = verdict.map(|verdict| match verdict {
-        // Terraform installs what an expired key signed without a word; here the verdict tells.
+        // Terraform silently accepts an expired key, so the cases do not record expiry.
         Verdict::Signed { key_id, .. } => Verdict::Signed { key_id, expired: false },
         other @ (Verdict::Checksum | Verdict::Unauthenticated) => other,
     });
     check_eq(&verdict, &Some(signed))?;
+
     let lock_file = installed.lock_file.as_deref().ok_or("no lock file")?;
     let locks = Locks::parse(lock_file, Tool::Terraform).map_err(|error| error.to_string())?;
     let lock = &locks.providers[&provider(server)];
     check_eq(&lock.version.to_string().as_str(), &text(expect, "version"))?;
     let hashes: Vec<String> = lock.hashes.iter().map(ToString::to_string).collect();
     check_eq(&hashes, &texts(expect, "lock_hashes"))?;
-    let place = format!("{}/{}/linux_amd64/", provider(server), lock.version);
-    check_eq(&installed.providers.iter().all(|path| path.starts_with(&place)), &true)
+
+    let package_dir = format!("{}/{}/linux_amd64/", provider(server), lock.version);
+    check_eq(&installed.providers.iter().all(|path| path.starts_with(&package_dir)), &true)
 }
 
 fn failed(name: &str, installed: &Installed) -> Result<(), String> {
@@ -233,6 +241,7 @@ fn failed(name: &str, installed: &Installed) -> Result<(), String> {
     let got = code.map(ExitCode::number);
     check_eq(&got, &Some(exit_code(name)))
         .map_err(|difference| format!("{difference}: {message}"))?;
+
     check_eq(&installed.lock_file, &None)?;
     let files = installed.providers.iter().filter(|path| !path.ends_with('/'));
     check_eq(&files.collect::<Vec<_>>(), &Vec::new())

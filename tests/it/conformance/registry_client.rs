@@ -1,4 +1,4 @@
-//! Clients for registries that a test serves on loopback: tiny waits, no proxies, the test authority trusted.
+//! Clients for test registries on loopback. They retry quickly, use no proxy, and trust the test CA.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -14,8 +14,8 @@ use tokio::runtime::Runtime;
 
 use crate::support::TestServer;
 
-/// The peers' number of further tries where `TF_REGISTRY_DISCOVERY_RETRY` does not say otherwise.
-const USUAL_RETRIES: u32 = 1;
+/// The tools' number of retries if `TF_REGISTRY_DISCOVERY_RETRY` is not set.
+const DEFAULT_RETRIES: u32 = 1;
 
 /// Clients that share one connection pool and one set of credentials.
 pub(super) struct Clients {
@@ -30,10 +30,11 @@ impl Clients {
         Self::with_environment(server, &Environment::default())
     }
 
-    /// Clients with the tokens that `environment` and the CLI configuration it names hold.
+    /// Clients with the tokens from `environment` and from the CLI configuration that it names.
     pub(super) fn with_environment(server: &TestServer, environment: &Environment) -> Self {
         let config = CliConfig::load(Tool::Terraform, environment, None, Path::new("/"));
         assert_eq!(config.warnings, [], "the CLI configuration of the test");
+
         let http = Client::new(ClientOptions {
             ca_files: vec![server.ca_file().to_owned()],
             request_timeout: None,
@@ -41,20 +42,20 @@ impl Clients {
         });
         Self {
             http: http.expect("the test authority can be trusted"),
-            retry: fast_retry(USUAL_RETRIES),
+            retry: fast_retry(DEFAULT_RETRIES),
             credentials: Arc::new(Credentials::new(environment, &config)),
         }
     }
 
-    /// The same with the number of tries that the environment of a case asks for.
+    /// Uses the number of retries that the environment of a case sets.
     pub(super) fn with_retries_from(self, case: &Value) -> Self {
-        let asked = case["env"]["TF_REGISTRY_DISCOVERY_RETRY"].as_str();
-        let asked = asked.and_then(|text| text.parse().ok());
-        let retries = asked.filter(|&count| count > 0).unwrap_or(USUAL_RETRIES);
+        let configured = case["env"]["TF_REGISTRY_DISCOVERY_RETRY"].as_str();
+        let configured = configured.and_then(|text| text.parse().ok());
+        let retries = configured.filter(|&count| count > 0).unwrap_or(DEFAULT_RETRIES);
         Self { retry: fast_retry(retries), ..self }
     }
 
-    /// A discovery client that has asked nobody yet.
+    /// A discovery client with an empty cache.
     pub(super) fn discovery(&self) -> DiscoveryClient {
         let overrides = std::collections::BTreeMap::new();
         DiscoveryClient::new(
@@ -66,13 +67,13 @@ impl Clients {
         )
     }
 
-    /// A registry client that has asked nobody yet.
+    /// A registry client with an empty cache.
     pub(super) fn registry(&self) -> ProviderRegistryClient {
         ProviderRegistryClient::new(self.http.clone(), self.discovery(), self.retry)
     }
 }
 
-/// So many further tries, with waits that nobody notices.
+/// A policy of `retries` retries with negligible delays.
 pub(super) fn fast_retry(retries: u32) -> RetryPolicy {
     RetryPolicy {
         retries,

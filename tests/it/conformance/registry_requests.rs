@@ -1,5 +1,5 @@
-//! `registry-responses.json`, the cases that are about requests and advice: who gets a token, how often a registry is asked,
-//! which version is named where a package cannot be run.
+//! `registry-responses.json`, the cases about requests and hints: which requests get a token, how
+//! often they are retried, and which version is suggested for an unsupported protocol.
 
 use std::collections::BTreeSet;
 
@@ -54,6 +54,7 @@ fn requests_and_hints_match_those_of_the_tools() {
             _ => report.skip(name, "is run in `reported_packages`"),
         }
     }
+
     report.finish();
 }
 
@@ -76,8 +77,8 @@ fn listed(
 ) -> Result<Vec<String>, Box<ProviderRegistryError>> {
     let registry = clients.registry();
     let addr = provider(server);
-    let answer = block_on(registry.available_versions(&addr))?;
-    let versions = answer.versions.iter();
+    let response = block_on(registry.available_versions(&addr))?;
+    let versions = response.versions.iter();
     Ok(versions.map(|offer| offer.version.to_string()).collect())
 }
 
@@ -90,6 +91,7 @@ fn versions(case: &Value) -> Result<(), String> {
 fn no_service(case: &Value) -> Result<(), String> {
     let server = TestServer::empty();
     server.route(paths::DISCOVERY, Reply::json(&case["discovery"]));
+
     let error = listed(&server, &Clients::new(&server)).expect_err("there is no registry");
     let is_absent = with_causes(&error).contains("does not offer a registry of this kind");
     check_eq(&is_absent, &true).map_err(|_| error.to_string())
@@ -98,20 +100,23 @@ fn no_service(case: &Value) -> Result<(), String> {
 fn connection_closed(case: &Value) -> Result<(), String> {
     let server = vectors::serve_hang_ups(&paths::versions(ADDRESS));
     announce(&server);
+
     let error = listed(&server, &Clients::new(&server)).expect_err("nobody answers");
     let is_request = error.to_string().starts_with("cannot get the versions");
     check_eq(&is_request, &true).map_err(|_| error.to_string())?;
+
     let attempts = server.requests_for(&paths::versions(ADDRESS)).len();
     check_eq(&json!(attempts), &case["expect"]["attempts"])
 }
 
-/// The metadata names no supported protocol; what the error suggests comes from the list.
+/// If the metadata names no supported protocol, the hint suggests a version from the version list.
 fn closest_protocol(case: &Value) -> Result<(), String> {
     let server = serve_registry(&json!({ "versions": case["versions"] }));
     let version = text(case, "requested");
     let metadata = json!({ "protocols": ["4.0"], "os": "linux", "arch": "amd64" });
     let path = paths::download(ADDRESS, version, "linux_amd64");
     server.route(&path, Reply::json(&metadata));
+
     let id = PackageId {
         addr: provider(&server),
         version: version.parse().expect("a version"),
@@ -119,6 +124,7 @@ fn closest_protocol(case: &Value) -> Result<(), String> {
     };
     let outcome = block_on(Clients::new(&server).registry().package(&id));
     let error = outcome.expect_err("the protocol is not supported");
+
     check_eq(&error.to_string().contains("uses plugin protocol 4.0"), &true)?;
     let hint = error.hints()[0].to_string();
     check_eq(
@@ -127,14 +133,15 @@ fn closest_protocol(case: &Value) -> Result<(), String> {
     )
 }
 
-/// The environment of a user with a `credentials` block for `server`, and perhaps a variable. The file lives as long as
-/// the returned directory.
+/// An environment with a `credentials` block for `server`, and optionally a `TF_TOKEN_*` variable.
+/// The CLI configuration file lives as long as the returned directory.
 fn credentials(server: &TestServer, variable: Option<&str>) -> (Environment, tempfile::TempDir) {
     let directory = tempfile::tempdir().expect("a temporary directory can be made");
     let file = directory.path().join("cli.tfrc");
     let host = server.host();
     let block = format!("credentials \"{host}\" {{\n  token = \"from-block\"\n}}\n");
     std::fs::write(&file, block).expect("it can be written to");
+
     let file = file.to_str().expect("a temporary path is text").to_owned();
     let mut pairs = vec![("TF_CLI_CONFIG_FILE".to_owned(), file)];
     pairs.extend(variable.map(|token| (format!("TF_TOKEN_{host}"), token.to_owned())));
@@ -150,7 +157,8 @@ fn authorized(server: &TestServer) -> BTreeSet<String> {
         .collect()
 }
 
-/// Metadata and proof are fetched here. That archives get no token is seen with the whole program: `security::secrets`.
+/// Checks the requests for metadata, SHA256SUMS and the signature. The command tests in `security`
+/// check that archive downloads get no token.
 fn token_goes_to(case: &Value) -> Result<(), String> {
     let registry = TestRegistry::new([ProviderSpec::new(ADDRESS).version("1.0.0")]);
     let (environment, _directory) = credentials(&registry, None);
@@ -161,13 +169,15 @@ fn token_goes_to(case: &Value) -> Result<(), String> {
         version: "1.0.0".parse().expect("a version"),
         platform: "linux_amd64".parse().expect("a platform"),
     };
-    let asked = block_on(async {
+
+    let result = block_on(async {
         client.available_versions(&id.addr).await?;
         let offer = client.package(&id).await?;
         client.fetch_document(&offer.shasums_url, "sums").await?;
         client.fetch_document(&offer.signature_url, "signature").await
     });
-    asked.map_err(|error| error.to_string())?;
+    result.map_err(|error| error.to_string())?;
+
     let path_of = |call: &Value| match call.as_str().expect("the name of a call") {
         "discovery" => paths::DISCOVERY.to_owned(),
         "versions" => paths::versions(ADDRESS),
@@ -188,20 +198,25 @@ fn redirect_to_other_port() -> Result<(), String> {
     server.route(&path, Reply::redirect(&other.url(&path)));
     let (environment, _directory) = credentials(&server, None);
     let clients = Clients::with_environment(&server, &environment);
+
     listed(&server, &clients).map_err(|error| error.to_string())?;
+
     check_eq(&authorized(&server).len(), &2)?;
     check_eq(&authorized(&other), &BTreeSet::new())?;
     check_eq(&other.request_lines(), &vec![format!("GET {path}")])
 }
 
 fn redirect_to_other_host() -> Result<(), String> {
-    let (server, other) = (TestServer::empty(), TestServer::empty());
+    let server = TestServer::empty();
+    let other = TestServer::empty();
     announce(&other);
     let target = other.numeric_url() + paths::DISCOVERY;
     server.route(paths::DISCOVERY, Reply::redirect(&target));
     let (environment, _directory) = credentials(&server, None);
     let discovery = Clients::with_environment(&server, &environment).discovery();
+
     block_on(discovery.services(&hostname(&server))).map_err(|error| error.to_string())?;
+
     check_eq(&authorized(&server).len(), &1)?;
     check_eq(&authorized(&other), &BTreeSet::new())?;
     check_eq(&other.requests().len(), &1)
@@ -211,7 +226,9 @@ fn variable_wins() -> Result<(), String> {
     let server = serve_registry(&json!({ "versions": [{ "version": "1.0.0" }] }));
     let (environment, _directory) = credentials(&server, Some("from-variable"));
     let clients = Clients::with_environment(&server, &environment);
+
     listed(&server, &clients).map_err(|error| error.to_string())?;
+
     for request in server.requests() {
         check_eq(&request.header("authorization"), &Some("Bearer from-variable"))?;
     }

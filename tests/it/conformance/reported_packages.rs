@@ -1,5 +1,5 @@
-//! OpenTofu's `packages` in `registry-responses.json`: what the registry reports of a platform
-//! against the archive.
+//! OpenTofu's `packages` in `registry-responses.json`: the archive is checked against the hashes
+//! and the size that the registry reports for its platform.
 
 use std::path::PathBuf;
 use std::time::SystemTime;
@@ -24,6 +24,7 @@ fn reported_packages_are_compared_as_by_the_tool() {
             report.case(name, compare(&case));
         }
     }
+
     report.finish();
 }
 
@@ -40,13 +41,16 @@ fn compare(case: &Value) -> Result<(), String> {
         digest,
         size: case["received_archive_size"].as_u64().unwrap(),
     };
+
     let policy = SigningPolicy::OptionalWithoutKeys;
     let shasums =
         VerifiedChecksums::verify(Vec::new(), b"", &[], policy, SystemTime::UNIX_EPOCH).unwrap();
+
     let entry = &case["packages"][platform];
-    let hashes: Vec<PackageHash> = match entry {
-        entry if entry.is_null() => Vec::new(),
-        entry => texts(entry, "hashes").iter().map(|hash| hash.parse().unwrap()).collect(),
+    let hashes: Vec<PackageHash> = if entry.is_null() {
+        Vec::new()
+    } else {
+        texts(entry, "hashes").iter().map(|hash| hash.parse().unwrap()).collect()
     };
     let reported = match case["packages"].as_object() {
         None => ReportedEntry::Nothing,
@@ -57,6 +61,7 @@ fn compare(case: &Value) -> Result<(), String> {
             size: entry["package_size"].as_i64().unwrap(),
         },
     };
+
     let registry =
         RegistryExpectation { shasums: &shasums, listed: &Ok(digest), announced: digest, reported };
     let kind = match authenticate(package, PackageExpectation::Registry(registry)) {
@@ -67,5 +72,6 @@ fn compare(case: &Value) -> Result<(), String> {
         Err(AuthenticationError::ReportedHash { .. }) => "zh-mismatch",
         Err(other) => return Err(format!("refused: {other}")),
     };
+
     check_eq(&kind, &case["expect"]["error_kind"].as_str().unwrap_or("no error"))
 }

@@ -1,6 +1,6 @@
-//! `shasums.json`: what a SHA256SUMS document vouches for, and which hashes it yields.
+//! `shasums.json`: which archives a SHA256SUMS document lists, and which hashes it yields.
 //!
-//! Where the tools crash (blank lines) the right outcome is ours: the lines are skipped.
+//! The tools crash on blank lines. We skip those lines.
 
 use std::collections::BTreeSet;
 
@@ -25,6 +25,7 @@ fn check(case: &Value) -> Result<(), String> {
     if case["filename"].is_string() {
         return check_package(&shasums, case);
     }
+
     let hashes = shasums.package_hashes().ok_or("got no hashes")?;
     check_eq(&set(hashes.iter().map(ToString::to_string)), &set(texts(case, "accepted_hashes")))
 }
@@ -40,15 +41,17 @@ fn document(case: &Value) -> Vec<u8> {
 fn check_package(shasums: &Shasums, case: &Value) -> Result<(), String> {
     let digest: Sha256Digest = text(case, "shasum").parse().unwrap();
     let found = shasums.file_digest(text(case, "filename"));
-    let vouches = found == Ok(digest);
-    let is_crash_of_peers = case["match_ok"].is_null();
-    check_eq(&vouches, &case["match_ok"].as_bool().unwrap_or(true))?;
-    if !vouches || (case["lock_zh"].is_null() && !is_crash_of_peers) {
+    let is_listed = found == Ok(digest);
+    let tools_crash = case["match_ok"].is_null();
+    check_eq(&is_listed, &case["match_ok"].as_bool().unwrap_or(true))?;
+
+    if !is_listed || (case["lock_zh"].is_null() && !tools_crash) {
         return Ok(());
     }
+
     let own = vec![PackageHash::zh(digest)];
     let locked = shasums.package_hashes().unwrap_or(own);
-    let expected = if is_crash_of_peers { every_line(case) } else { set(texts(case, "lock_zh")) };
+    let expected = if tools_crash { every_line(case) } else { set(texts(case, "lock_zh")) };
     check_eq(&set(locked.iter().map(ToString::to_string)), &expected)
 }
 

@@ -1,8 +1,8 @@
 //! Signatures and keys of `registry-responses.json`: what the registry serves for `linux_amd64`,
 //! verified without HTTP.
 //!
-//! Every case that serves a document, a signature and keys is used, also those that fail elsewhere:
-//! there the signature must hold. `keys_trust_garbage` fails in `terraform` because of
+//! Every case that serves a document, a signature and keys is used. If it fails for another reason,
+//! its signature must still verify. `keys_trust_garbage` fails in `terraform` because of
 //! `trust_signature`, which is ignored here as OpenTofu does.
 
 use std::time::{Duration, SystemTime};
@@ -15,10 +15,10 @@ use serde_json::Value;
 use super::support::{Report, cases, check_eq};
 use crate::support::vectors;
 
-/// The signer of all cases that do not say another.
+/// The expected key id, unless a case names another.
 const USUAL_SIGNER: &str = "2D92303B278BF177";
 
-/// The cases that are about a signature or key that proves nothing.
+/// The cases whose signature or key must be rejected.
 const REFUSED: [&str; 10] = [
     "keys_empty",
     "keys_only_other",
@@ -37,12 +37,13 @@ fn observed_at() -> SystemTime {
     SystemTime::UNIX_EPOCH + Duration::from_secs(1_795_000_000)
 }
 
-/// The body that a case serves under a path; `None` if it does not answer 200 there.
+/// The body that a case serves at `path`; `None` if the status there is not 200.
 fn body(case: &Value, path: &str) -> Option<Vec<u8>> {
     let route = &case["routes"][path];
     if route["status"] != 200 {
         return None;
     }
+
     match (route["file"].as_str(), route["body"].as_str()) {
         (Some(file), _) => Some(std::fs::read(vectors::path(file)).unwrap()),
         (None, body) => body.map(|body| body.as_bytes().to_vec()),
@@ -92,20 +93,15 @@ fn signatures_and_keys_are_checked_as_by_the_tools() {
         };
         match material(&case) {
             Some((document, signature, keys)) => {
-                report.case(
-                    name,
-                    check(
-                        &case,
-                        name,
-                        verify_detached(&document, &signature, &keys, observed_at()),
-                    ),
-                );
+                let outcome = verify_detached(&document, &signature, &keys, observed_at());
+                report.case(name, check(&case, name, outcome));
             }
             None => {
                 report.skip(name, "serves no document, signature or keys for `linux_amd64`");
             }
         }
     }
+
     report.finish();
 }
 

@@ -40,9 +40,11 @@ impl Report {
         Self { file, run: 0, failed: Vec::new(), left_out: Vec::new() }
     }
 
-    /// Records a case that was run; an error says what was got and what was expected.
+    /// Records a case that was run. An error describes the actual and the expected result.
     pub(super) fn case(&mut self, name: &str, outcome: Result<(), String>) {
-        let deliberate = DELIBERATE.iter().find(|it| (it.0, it.1) == (self.file, name));
+        let deliberate =
+            DELIBERATE.iter().find(|(file, case, _)| *file == self.file && *case == name);
+
         self.run += 1;
         match (outcome, deliberate) {
             (Ok(()), None) => {}
@@ -59,12 +61,16 @@ impl Report {
 
     /// Prints the counts and the cases left out, and fails if a case failed or none was run.
     pub(super) fn finish(self) {
-        let (file, run) = (self.file, self.run);
-        let (failed, left_out) = (self.failed.len(), self.left_out.len());
+        let file = self.file;
+        let run = self.run;
+        let failed = self.failed.len();
+        let left_out = self.left_out.len();
+
         println!("{file}: {run} run, {failed} failed, {left_out} left out");
         for line in &self.left_out {
             println!("  left out {line}");
         }
+
         assert!(run > 0, "{file}: no case was run");
         assert!(failed == 0, "{file}: {failed} failed\n  {}", self.failed.join("\n  "));
     }

@@ -1,4 +1,4 @@
-//! `token-env-hostnames.json`: `TF_TOKEN_*` names to hosts, and what becomes of the values.
+//! `token-env-hostnames.json`: how `TF_TOKEN_*` names map to hosts, and their values to headers.
 
 use provender::address::Hostname;
 use provender::credentials::{Credentials, token_variable_name};
@@ -21,6 +21,7 @@ fn list(document: &Value, key: &str) -> Vec<Value> {
 fn token_variables_name_their_hosts() {
     let document = document("token-env-hostnames.json");
     let mut report = Report::new("token-env-hostnames.json");
+
     for case in cases("token-env-hostnames.json") {
         let variable = text(&case, "var");
         if variable == "TF_TOKEN_example_com_8443" {
@@ -29,6 +30,7 @@ fn token_variables_name_their_hosts() {
         }
         report.case(variable, names_host(&case, variable));
     }
+
     for case in list(&document, "duplicates") {
         let variables: Vec<(&str, &str)> = case["env"]
             .as_array()
@@ -36,34 +38,40 @@ fn token_variables_name_their_hosts() {
             .iter()
             .map(|pair| (pair[0].as_str().unwrap(), pair[1].as_str().unwrap()))
             .collect();
+
         let host: Hostname = text(&case, "host").parse().unwrap();
         let token = credentials(&variables).configured_token(&host).map(|found| found.token);
         let token = token.as_ref().map(|token| token.expose().to_owned());
         report.case("duplicates", check_eq(&token.as_deref(), &Some(text(&case, "token"))));
     }
+
     for case in list(&document, "values") {
         report.case(&format!("value {}", case["value"]), value(&case));
     }
+
     for case in list(&document, "host_to_variable") {
         let host: Hostname = text(&case, "host").parse().unwrap();
         let expected = case["posix_safe_var"].as_str().map(str::to_owned);
         report.case(text(&case, "host"), check_eq(&token_variable_name(&host), &expected));
     }
+
     for case in list(&document, "hostname_normalisation") {
         let given = text(&case, "given");
         let got = given.parse::<Hostname>().ok().map(|host| host.for_comparison().to_owned());
         report.case(given, check_eq(&got.as_deref(), &case["comparison"].as_str()));
     }
+
     report.finish();
 }
 
-/// The variable gives a token to its host; one that names no host gives none to the obvious candidate.
+/// Checks that the variable gives its host a token, or is ignored if it names no valid host.
 fn names_host(case: &Value, variable: &str) -> Result<(), String> {
     let credentials = credentials(&[(variable, "t")]);
     let Some(comparison) = case["host"].as_str() else {
         let hosts = format!("{credentials:?}");
         return check_eq(&hosts.contains("TF_TOKEN"), &false);
     };
+
     let host: Hostname = text(case, "display").parse().map_err(|error| format!("{error}"))?;
     check_eq(&host.for_comparison(), &comparison)?;
     check_eq(
@@ -79,9 +87,10 @@ fn value(case: &Value) -> Result<(), String> {
     let host: Hostname = "example.com".parse().unwrap();
     let found = credentials(&[(text(case, "var"), value)]).configured_token(&host);
     let header = found.map(|found| format!("Bearer {}", found.token.expose()));
+
     if value.is_empty() {
         return check_eq(&header, &None);
     }
-    let token = case["authorization"].as_str().and_then(|it| it.strip_prefix("Bearer "));
+    let token = case["authorization"].as_str().and_then(|header| header.strip_prefix("Bearer "));
     check_eq(&header, &token.map(|token| format!("Bearer {}", token.trim())))
 }

@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::support::{Report, cases, check_eq, flag, text};
 
 #[test]
-fn versions_are_as_the_tools_have_them() {
+fn versions_parse_and_compare_as_in_the_tools() {
     let mut report = Report::new("versions.json");
     for case in cases("versions.json") {
         if text(&case, "kind") == "parse" {
@@ -18,6 +18,7 @@ fn versions_are_as_the_tools_have_them() {
             report.case(&name, compare(&case));
         }
     }
+
     report.finish();
 }
 
@@ -43,12 +44,14 @@ fn parse(case: &Value) -> Result<(), String> {
 
 fn compare(case: &Value) -> Result<(), String> {
     let version = |key| text(case, key).parse::<Version>().map_err(|error| error.to_string());
-    let (one, other) = (version("a")?, version("b")?);
+    let one = version("a")?;
+    let other = version("b")?;
     let expected = match case["cmp"].as_i64() {
         Some(-1) => Ordering::Less,
         Some(0) => Ordering::Equal,
         _ => Ordering::Greater,
     };
+
     check_eq(&one.cmp_precedence(&other), &expected)?;
     check_eq(&other.cmp_precedence(&one), &expected.reverse())?;
     check_eq(&(expected == Ordering::Equal), &flag(case, "same_precedence"))

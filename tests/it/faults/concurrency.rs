@@ -18,7 +18,9 @@ fn processes_that_install_into_one_directory_do_not_disturb_each_other() {
         let fixture = Fixture::new(net().payload_size(2_000_000));
         let address = format!("{HOST}/{ADDRESS}");
         let arguments = args(["install", "--dir=plugins", "--platform=linux_amd64", &address]);
+
         all_succeed((0..8).map(|_| fixture.cx.spawn(&arguments)).collect());
+
         let names = tree::names(&fixture.cx.work_dir().join("plugins"));
         let directories: BTreeSet<_> = names
             .iter()

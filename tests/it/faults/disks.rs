@@ -1,6 +1,7 @@
-//! Disks that are full or read-only, and places that are taken.
+//! Disks that are full or read-only, and files where a directory is needed.
 //!
-//! Small file systems of their own can only be mounted by the superuser; elsewhere these tests say so and pass.
+//! Only the superuser can mount the small file systems. For other users, these tests report that
+//! they were skipped.
 
 #![cfg(target_os = "linux")]
 
@@ -16,12 +17,13 @@ struct Mount(PathBuf);
 
 impl Mount {
     /// Mounts a file system in memory; `None` where that is not allowed.
-    fn new(place: &Path, options: &str) -> Option<Self> {
-        fs::create_dir_all(place).expect("the temporary directory can be filled");
+    fn new(path: &Path, options: &str) -> Option<Self> {
+        fs::create_dir_all(path).expect("the temporary directory can be filled");
         let options = format!("{options},mode=0755");
-        if mount(&["-t", "tmpfs", "-o", &options, "tmpfs"], place) {
-            return Some(Self(place.to_owned()));
+        if mount(&["-t", "tmpfs", "-o", &options, "tmpfs"], path) {
+            return Some(Self(path.to_owned()));
         }
+
         crate::support::programs::report_skipped("permission to mount a file system");
         None
     }
@@ -34,13 +36,13 @@ impl Mount {
 
 impl Drop for Mount {
     fn drop(&mut self) {
-        // Whatever fails here is left to the end of the machine.
+        // If this fails, the file system stays mounted until the next reboot.
         let _unmounted = Command::new("umount").arg("-l").arg(&self.0).status();
     }
 }
 
-fn mount(options: &[&str], place: &Path) -> bool {
-    let output = Command::new("mount").args(options).arg(place).output();
+fn mount(options: &[&str], path: &Path) -> bool {
+    let output = Command::new("mount").args(options).arg(path).output();
     output.is_ok_and(|output| output.status.success())
 }
 
@@ -54,10 +56,12 @@ fn full_disk_is_reported_and_nothing_partial_stays() {
     let Some(mount) = Mount::new(&fixture.cx.work_dir().join("mirror"), "size=200k") else {
         return;
     };
+
     let outcome = fixture.mirror().outcome.expect_code(1);
     assert!(outcome.stderr.contains("No space left on device"), "{outcome}");
     assert!(outcome.stderr.contains("\nhint: free some disk space"), "{outcome}");
     assert_eq!(fixture.mirrored(), [""; 0]);
+
     mount.change("size=10m");
     fixture.mirror().outcome.expect_code(0);
     fixture.assert_has_package();
@@ -66,29 +70,32 @@ fn full_disk_is_reported_and_nothing_partial_stays() {
 #[test]
 fn disk_that_is_full_when_unpacking_is_reported_too() {
     let fixture = Fixture::standard();
-    // The archive fits, its files beside it do not.
+    // The archive fits, but its unpacked files do not.
     let Some(mount) = Mount::new(&fixture.cx.work_dir().join("plugins"), "size=600k") else {
         return;
     };
+
     let arguments = [install_arguments(), args(["--no-cache"])].concat();
     let outcome = fixture.measure(&arguments).outcome.expect_code(1);
     assert!(outcome.stderr.contains("No space left on device"), "{outcome}");
     assert!(outcome.stderr.contains("\nhint: free some disk space"), "{outcome}");
     let names = tree::names(&fixture.cx.work_dir().join("plugins"));
     assert!(names.iter().all(|name| name.ends_with('/')), "{names:?}");
+
     mount.change("size=10m");
     fixture.measure(&arguments).outcome.expect_code(0);
 }
 
 #[test]
 fn full_disk_of_the_cache_is_skipped() {
-    // Too small for the archive, and too small for its files beside it.
+    // The first disk is too small for the archive, and the second for the unpacked files.
     for size in ["size=200k", "size=600k"] {
         let fixture = Fixture::standard();
         let cache = fixture.cx.path("small");
         let Some(_mount) = Mount::new(&cache, size) else {
             return;
         };
+
         let option = format!("--cache-dir={}", cache.display());
         let arguments = [install_arguments(), args([&option])].concat();
         let outcome = fixture.measure(&arguments).outcome.expect_code(0);
@@ -96,6 +103,7 @@ fn full_disk_of_the_cache_is_skipped() {
             outcome.stderr.contains("continuing without the package cache"),
             "{size}: {outcome}"
         );
+
         let names = tree::names(&cache.join("v1"));
         let is_left = |name: &&String| !name.ends_with('/') && !name.starts_with("locks/");
         let left: Vec<_> =
@@ -106,34 +114,38 @@ fn full_disk_of_the_cache_is_skipped() {
 
 #[test]
 fn disk_that_fills_up_at_any_file_leaves_a_mirror_that_the_next_run_completes() {
-    // Directories and files count; the lock file, too.
-    let mut ended_well = 0;
+    // Every directory and file takes an inode, including the mirror's lock.
+    let mut successes = 0;
     for files in 2..34 {
         let fixture = Fixture::new(net().payload_size(100));
         let options = format!("nr_inodes={files}");
         let Some(mount) = Mount::new(&fixture.cx.work_dir().join("mirror"), &options) else {
             return;
         };
+
         let outcome = fixture.mirror().outcome;
         if outcome.code == 0 {
-            ended_well += 1;
+            successes += 1;
         } else {
             assert_eq!(outcome.code, 1, "{files} files\n{outcome}");
             assert!(outcome.stderr.contains("\nhint: free some disk space"), "{outcome}");
         }
-        documents_name_what_is_there(&fixture, files);
+        assert_mirror_is_consistent(&fixture, files);
         let had_catalog = fixture.mirrored().iter().any(|name| name.starts_with("catalogs/"));
+
         mount.change("nr_inodes=1000");
         fixture.mirror().outcome.expect_code(0);
         let fetched = fixture.request_count(super::fixture::Route::Archive);
         assert!(fetched <= 1 && !(had_catalog && fetched > 0), "{files} files: fetched again");
         fixture.assert_has_package();
     }
-    assert!((1..15).contains(&ended_well), "{ended_well} of the disks were large enough");
+
+    assert!((1..15).contains(&successes), "{successes} of the disks were large enough");
 }
 
-/// No index without its document, no document without its archive, no temporary file.
-fn documents_name_what_is_there(fixture: &Fixture, files: usize) {
+/// Asserts that each index has its version document, each document has its catalog and archive, and
+/// no temporary file is left.
+fn assert_mirror_is_consistent(fixture: &Fixture, files: usize) {
     let names = fixture.mirrored();
     let has = |end: &str| names.iter().any(|name| name.ends_with(end));
     let document = format!("/{VERSION}.json");
@@ -153,9 +165,11 @@ fn read_only_disk_is_reported() {
         let Some(mount) = Mount::new(&fixture.cx.work_dir().join(directory), "size=10m") else {
             return;
         };
+
         mount.change("ro");
         let outcome = fixture.measure(&arguments).outcome.expect_code(1);
         assert!(outcome.stderr.contains("\nhint: the file system is read-only"), "{outcome}");
+
         mount.change("rw");
         fixture.measure(&arguments).outcome.expect_code(0);
     }
@@ -168,15 +182,17 @@ fn file_in_the_place_of_a_directory_is_reported_and_stays() {
         "terraform {{\n  required_providers {{\n    net = {{\n      source = \"{HOST}/{ADDRESS}\"\n    }}\n  }}\n}}\n"
     );
     fixture.cx.write("main.tf", module);
-    for (place, arguments) in [
+
+    for (path, arguments) in [
         ("mirror", super::fixture::mirror_arguments()),
         ("plugins", install_arguments()),
         (".terraform", args(["install", "--platform=linux_amd64"])),
     ] {
-        let file = fixture.cx.write(place, "theirs");
+        let file = fixture.cx.write(path, "theirs");
         let outcome = fixture.measure(&arguments).outcome.expect_code(1);
         assert!(outcome.stderr.contains("\nhint: a file exists where a directory"), "{outcome}");
-        assert_eq!(fixture.cx.read(place), "theirs");
+        assert_eq!(fixture.cx.read(path), "theirs");
+
         fs::remove_file(file).expect("it is there");
         fixture.measure(&arguments).outcome.expect_code(0);
     }

@@ -1,4 +1,4 @@
-//! Faults in what a registry answers: lists of versions, metadata, SHA256SUMS and signatures.
+//! Faults in a registry's responses: version lists, metadata, SHA256SUMS and signatures.
 
 use std::thread;
 use std::time::Duration;
@@ -12,10 +12,9 @@ use crate::support::{Fault, Reply, When};
 
 const ROUTES: [Route; 4] = [Route::Versions, Route::Metadata, Route::Sums, Route::Signature];
 
-/// Rows for all routes.
-fn for_all_routes(name: &'static str, when: When, fault: &Fault, ends: Expected) -> Vec<Case> {
-    let row = |route| case(name, route, when, fault.clone(), ends);
-    ROUTES.into_iter().map(row).collect()
+/// One case with this fault for each route.
+fn for_all_routes(name: &'static str, when: When, fault: &Fault, expected: Expected) -> Vec<Case> {
+    ROUTES.into_iter().map(|route| case(name, route, when, fault.clone(), expected)).collect()
 }
 
 #[test]
@@ -28,34 +27,36 @@ fn transient_faults_are_retried() {
         ("429 with a wait", Fault::retry_after(429, "0")),
     ];
     for (name, fault) in rows {
-        run(&for_all_routes(name, When::First(1), &fault, Expected::Well { tries: 2 }));
+        run(&for_all_routes(name, When::First(1), &fault, Expected::Success { requests: 2 }));
     }
 }
 
 #[test]
 fn permanent_faults_fail_and_are_reported() {
-    let tells = |says, advises| Expected::Badly { code: 13, says, advises };
+    let failure = |message, hint| Expected::Failure { code: 13, message, hint };
     let rows = [
         (
             "cut",
             Fault::Truncate { after: 10 },
-            tells("the connection ended", "proxies and firewalls"),
+            failure("the connection ended", "proxies and firewalls"),
         ),
-        ("500", Fault::status(500), tells("responded with status 500", "has a problem")),
-        ("429", Fault::status(429), tells("responded with status 429", "lower `--jobs`")),
+        ("500", Fault::status(500), failure("responded with status 500", "has a problem")),
+        ("429", Fault::status(429), failure("responded with status 429", "lower `--jobs`")),
     ];
-    let cases = rows.map(|(name, fault, ends)| for_all_routes(name, When::Always, &fault, ends));
+
+    let cases =
+        rows.map(|(name, fault, expected)| for_all_routes(name, When::Always, &fault, expected));
     run(&cases.into_iter().flatten().collect::<Vec<_>>());
 }
 
 #[test]
 fn stalled_responses_are_retried_and_then_reported() {
     let stall = Fault::Stall { after: 10 };
-    let retried = Expected::Well { tries: 2 };
-    let reported = Expected::Badly {
+    let retried = Expected::Success { requests: 2 };
+    let reported = Expected::Failure {
         code: 13,
-        says: "the server stopped sending data",
-        advises: STALL_TIMEOUT,
+        message: "the server stopped sending data",
+        hint: STALL_TIMEOUT,
     };
 
     let mut cases = for_all_routes("silence", When::First(1), &Fault::StallBeforeHead, retried);
@@ -68,42 +69,43 @@ fn stalled_responses_are_retried_and_then_reported() {
 #[test]
 fn slow_responses_have_a_total_timeout() {
     let slow = Fault::Slow { chunk: 10, pause: Duration::from_millis(600) };
-    let ends = Expected::Badly {
+    let expected = Expected::Failure {
         code: 13,
-        says: "the response took too long",
-        advises: "TF_REGISTRY_CLIENT_TIMEOUT",
+        message: "the response took too long",
+        hint: "TF_REGISTRY_CLIENT_TIMEOUT",
     };
-    let cases = for_all_routes("slow", When::Always, &slow, ends);
+    let cases = for_all_routes("slow", When::Always, &slow, expected);
     run_in(&cases, &|| Fixture::with_timeout(REQUEST_TIMEOUT, 4));
 }
 
 #[test]
 fn compressed_responses_end_at_the_size_limit() {
     let bomb = Fault::GzipBomb { inflated: 32 << 20 };
-    let ends = Expected::Badly {
+    let expected = Expected::Failure {
         code: 13,
-        says: "sends more than the allowed",
-        advises: "the server is misconfigured",
+        message: "sends more than the allowed",
+        hint: "the server is misconfigured",
     };
-    run(&for_all_routes("gzip", When::Always, &bomb, ends));
+    run(&for_all_routes("gzip", When::Always, &bomb, expected));
 }
 
 #[test]
 fn endless_responses_are_cut_off_at_the_size_limit() {
-    let ends = Expected::Badly {
+    let expected = Expected::Failure {
         code: 13,
-        says: "sends more than the allowed",
-        advises: "the server is misconfigured",
+        message: "sends more than the allowed",
+        hint: "the server is misconfigured",
     };
     let text = Fault::Endless {
         first: Bytes::from_static(b"0123 file\n"),
         then: Bytes::from("0123 file\n".repeat(1000)),
     };
+
     run(&[
-        case("endless versions", Route::Versions, When::Always, Fault::endless_json(), ends),
-        case("endless metadata", Route::Metadata, When::Always, Fault::endless_json(), ends),
-        case("endless sums", Route::Sums, When::Always, text.clone(), ends),
-        case("endless signature", Route::Signature, When::Always, text, ends),
+        case("endless versions", Route::Versions, When::Always, Fault::endless_json(), expected),
+        case("endless metadata", Route::Metadata, When::Always, Fault::endless_json(), expected),
+        case("endless sums", Route::Sums, When::Always, text.clone(), expected),
+        case("endless signature", Route::Signature, When::Always, text, expected),
     ]);
 }
 
@@ -123,17 +125,19 @@ fn large_responses_below_the_limit_use_bounded_memory() {
         (Route::Sums, "0123 f\n".repeat(500 << 10)),
         (Route::Signature, "\u{88}\0".repeat(1 << 20)),
     ];
+
     for (route, flood) in floods {
         let fixture = Fixture::standard();
         let fault = Fault::Reply(Reply::body(flood).header("Content-Type", "application/json"));
         fixture.registry.fault(&route.path(), fault);
+
         let outcome = fixture.mirror().outcome;
         assert!([10, 13].contains(&outcome.code), "{route:?}\n{outcome}");
         assert_eq!(fixture.mirrored(), [""; 0]);
     }
 }
 
-/// A list of one entry, again and again, of about that size.
+/// A version list of about `size` bytes that repeats `entry`.
 fn large_version_list(entry: &str, size: usize) -> String {
     let entries = format!("{entry},").repeat(size / (entry.len() + 1));
     format!("{{\"versions\":[{entries}{{\"version\":\"0.0.1\"}}]}}")
@@ -143,17 +147,19 @@ fn large_version_list(entry: &str, size: usize) -> String {
 fn deep_nesting_is_refused() {
     let deep = "[".repeat(200_000);
     let nested = json!({ "versions": [] }).to_string().replace("[]", &deep);
-    let ends = Expected::Badly { code: 13, says: "is malformed", advises: "a bug in the registry" };
+    let expected =
+        Expected::Failure { code: 13, message: "is malformed", hint: "a bug in the registry" };
     let fault = Fault::Reply(Reply::body(nested).header("Content-Type", "application/json"));
+
     run(&[
-        case("deep versions", Route::Versions, When::Always, fault.clone(), ends),
-        case("deep metadata", Route::Metadata, When::Always, fault, ends),
+        case("deep versions", Route::Versions, When::Always, fault.clone(), expected),
+        case("deep metadata", Route::Metadata, When::Always, fault, expected),
     ]);
 }
 
 #[test]
 fn faults_on_every_route_are_survived() {
-    // Every first try of every route fails in a way of its own.
+    // The first request for each route fails, each with a different fault.
     let fixture = Fixture::standard();
     let faults = [
         Fault::status(502),
@@ -166,15 +172,17 @@ fn faults_on_every_route_are_survived() {
     for (route, fault) in routes.zip(faults) {
         fixture.registry.fault_when(&route.path(), When::First(1), fault);
     }
+
     fixture.mirror().outcome.expect_code(0);
     fixture.assert_has_package();
 }
 
 #[test]
 fn number_of_requests_is_bounded() {
-    // Each of eight runs asks no more often than its tries allow.
+    // Each of the eight runs may send one request and one retry.
     let fixture = Fixture::standard();
     fixture.registry.fault(&Route::Versions.path(), Fault::status(503));
+
     thread::scope(|scope| {
         let runs =
             [(); 8].map(|()| scope.spawn(|| fixture.cx.run(super::fixture::mirror_arguments())));
@@ -182,21 +190,23 @@ fn number_of_requests_is_bounded() {
             run.join().expect("no panic").expect_code(13);
         }
     });
+
     assert_eq!(fixture.request_count(Route::Versions), 16);
 }
 
 #[test]
-fn document_that_ends_with_the_connection_has_to_be_whole() {
+fn document_without_content_length_must_be_complete() {
     let whole = Fault::NoContentLength { after: usize::MAX };
-    run(&for_all_routes("whole", When::Always, &whole, Expected::Well { tries: 1 }));
+    run(&for_all_routes("whole", When::Always, &whole, Expected::Success { requests: 1 }));
+
     let half = Fault::NoContentLength { after: 10 };
-    let ends = |code, says| Expected::Badly { code, says, advises: "" };
-    for (route, ends) in [
-        (Route::Versions, ends(13, "not valid JSON")),
-        (Route::Metadata, ends(13, "not valid JSON")),
-        (Route::Sums, ends(10, "is not authentic")),
-        (Route::Signature, ends(10, "is not authentic")),
+    let failure = |code, message| Expected::Failure { code, message, hint: "" };
+    for (route, expected) in [
+        (Route::Versions, failure(13, "not valid JSON")),
+        (Route::Metadata, failure(13, "not valid JSON")),
+        (Route::Sums, failure(10, "is not authentic")),
+        (Route::Signature, failure(10, "is not authentic")),
     ] {
-        run(&[case("half", route, When::Always, half.clone(), ends)]);
+        run(&[case("half", route, When::Always, half.clone(), expected)]);
     }
 }

@@ -1,4 +1,5 @@
-//! What every fault is set up in: one provider on a registry, few tries; and what is measured of a run.
+//! The fixture of all fault tests: a registry with one provider, and a client with few retries. It
+//! measures the time and memory of each run.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -14,7 +15,7 @@ pub(super) const HOST: &str = "registry.example.test";
 /// The provider on the registry.
 pub(super) const ADDRESS: &str = "acme/net";
 
-/// Its only version, and the platform that is asked for.
+/// The provider's only version, and the platform that the tests request.
 pub(super) const VERSION: &str = "1.0.0";
 pub(super) const LINUX: &str = "linux_amd64";
 
@@ -23,12 +24,12 @@ pub(super) const REQUEST_TIMEOUT: &str = "TF_REGISTRY_CLIENT_TIMEOUT";
 pub(super) const STALL_TIMEOUT: &str = "PROVENDER_STALL_TIMEOUT";
 
 /// The most memory that a run may need, in KiB.
-const MEMORY: u64 = 100 << 10;
+const MAX_MEMORY_KIB: u64 = 100 << 10;
 
-/// The longest that a run may take; far beyond the tries and waits of any case.
-const TIME: Duration = Duration::from_secs(180);
+/// The longest that a run may take. It far exceeds the retries and delays of any case.
+const MAX_RUN_TIME: Duration = Duration::from_secs(180);
 
-/// What the registry is asked for, one after the other.
+/// The requests for one package, in the order in which they are sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Route {
     Versions,
@@ -50,15 +51,15 @@ impl Route {
     }
 }
 
-/// A run, and what it took.
+/// The outcome of a run, with the time and memory that it used.
 pub(super) struct Measured {
     pub(super) outcome: Outcome,
     pub(super) time: Duration,
-    /// In KiB, where the system tells.
+    /// The peak memory in KiB, or 0 if the system does not report it.
     pub(super) memory: u64,
 }
 
-/// A registry and a place to run in.
+/// A registry, and an isolated environment for the binary.
 pub(super) struct Fixture {
     pub(super) cx: TestContext,
     pub(super) registry: TestRegistry,
@@ -100,8 +101,8 @@ impl Fixture {
 
     /// Sets timeouts that a slow machine does not reach.
     pub(super) fn reset_timeouts(&mut self) {
-        self.cx.env(REQUEST_TIMEOUT, TIME.as_secs().to_string());
-        self.cx.env(STALL_TIMEOUT, format!("{}s", TIME.as_secs()));
+        self.cx.env(REQUEST_TIMEOUT, MAX_RUN_TIME.as_secs().to_string());
+        self.cx.env(STALL_TIMEOUT, format!("{}s", MAX_RUN_TIME.as_secs()));
     }
 
     /// Runs `mirror` for the provider.
@@ -109,31 +110,33 @@ impl Fixture {
         self.measure(&mirror_arguments())
     }
 
-    /// Runs the binary; it has to keep within its bounds.
+    /// Runs the binary, and asserts that it stays within the time and memory limits.
     pub(super) fn measure(&self, arguments: &[String]) -> Measured {
         self.registry.clear_requests();
+
         let began = Instant::now();
         let mut running = self.cx.spawn(arguments);
         let memory = wait_measuring_memory(&mut running, began);
         let outcome = running.wait();
         let time = began.elapsed();
-        assert!(memory < MEMORY, "{memory} KiB of memory\n{outcome}");
+
+        assert!(memory < MAX_MEMORY_KIB, "{memory} KiB of memory\n{outcome}");
         Measured { outcome, time, memory }
     }
 
-    /// How often a route was asked for since the last run began.
+    /// How often a route was requested since the last run began.
     pub(super) fn request_count(&self, route: Route) -> usize {
         self.registry.requests_for(&route.path()).len()
     }
 
-    /// All files of the mirror, temporary ones too, but not the one that is only there to be locked.
+    /// All files of the mirror, including temporary files, but without its locks.
     pub(super) fn mirrored(&self) -> Vec<String> {
         let mut names = tree::names(&self.cx.work_dir().join("mirror"));
         names.retain(|name| !name.ends_with('/') && !name.starts_with("catalogs/.lock"));
         names
     }
 
-    /// Insists that the mirror holds the package, whole, with its documents.
+    /// Asserts that the mirror holds the complete package and its documents.
     #[track_caller]
     pub(super) fn assert_has_package(&self) {
         let path = format!("mirror/{HOST}/{ADDRESS}/{}", paths::filename(ADDRESS, VERSION, LINUX));
@@ -153,18 +156,18 @@ fn wait_measuring_memory(running: &mut RunningProcess, began: Instant) -> u64 {
     let mut memory = 0;
     while !running.has_exited() {
         memory = memory.max(running.peak_memory().unwrap_or_default());
-        assert!(began.elapsed() < TIME, "the program takes too long");
+        assert!(began.elapsed() < MAX_RUN_TIME, "the program takes too long");
         thread::sleep(Duration::from_millis(10));
     }
     memory
 }
 
-/// Words as arguments.
+/// Converts arguments to owned strings.
 pub(super) fn args<const N: usize>(args: [&str; N]) -> Vec<String> {
     args.map(str::to_owned).to_vec()
 }
 
-/// `mirror` of the provider into `mirror`.
+/// The arguments that mirror the provider to the directory `mirror`.
 pub(super) fn mirror_arguments() -> Vec<String> {
     let address = format!("{HOST}/{ADDRESS}");
     args(["mirror", "--to=mirror", "--platform=linux_amd64", &address])

@@ -1,4 +1,5 @@
-//! Cases as rows of tables: what is spoiled, and how a run ends.
+//! Table-driven fault tests: each case injects faults into one route, and says how the run must
+//! end.
 
 use std::thread;
 
@@ -8,48 +9,48 @@ use crate::support::{Fault, When};
 /// How a run ends.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Expected {
-    /// With the package in its place, after so many requests for the spoiled route.
-    Well { tries: usize },
-    /// With an exit code, a message that has these words, and advice that has those.
-    Badly { code: i32, says: &'static str, advises: &'static str },
+    /// The package is mirrored, after this many requests for the faulty route.
+    Success { requests: usize },
+    /// The run exits with `code`. Its error contains `message`, and its hints contain `hint`.
+    Failure { code: i32, message: &'static str, hint: &'static str },
 }
 
-/// A row.
+/// The faults of one route, and the expected result.
 pub(super) struct Case {
     pub(super) name: &'static str,
     pub(super) route: Route,
-    /// Of several faults the first that applies acts.
+    /// The first fault whose condition matches a request is applied.
     pub(super) faults: Vec<(When, Fault)>,
-    pub(super) ends: Expected,
+    pub(super) expected: Expected,
 }
 
-/// Shorthand for a row with one fault.
+/// Creates a case with one fault.
 pub(super) fn case(
     name: &'static str,
     route: Route,
     when: When,
     fault: Fault,
-    ends: Expected,
+    expected: Expected,
 ) -> Case {
     let faults = vec![(when, fault)];
-    Case { name, route, faults, ends }
+    Case { name, route, faults, expected }
 }
 
-/// How many rows run at once; they mostly wait.
-const AT_ONCE: usize = 8;
+/// How many cases run at once. They spend most of their time waiting.
+const MAX_CONCURRENT_CASES: usize = 8;
 
-/// Runs all rows.
+/// Runs each case in a new standard fixture.
 pub(super) fn run(cases: &[Case]) {
     run_in(cases, &Fixture::standard);
 }
 
-/// As [`run`], each row in a scene of its own.
+/// Like [`run`], but calls `fixture` to create the fixture of each case.
 pub(super) fn run_in(cases: &[Case], fixture: &(dyn Fn() -> Fixture + Sync)) {
     let mut failed = Vec::new();
-    for some in cases.chunks(AT_ONCE) {
+    for batch in cases.chunks(MAX_CONCURRENT_CASES) {
         thread::scope(|scope| {
             let start = |case| (case, scope.spawn(move || check(case, fixture())));
-            let running: Vec<_> = some.iter().map(start).collect();
+            let running: Vec<_> = batch.iter().map(start).collect();
             for (case, running) in running {
                 if running.join().is_err() {
                     failed.push(format!("{} of {:?}", case.name, case.route));
@@ -57,6 +58,7 @@ pub(super) fn run_in(cases: &[Case], fixture: &(dyn Fn() -> Fixture + Sync)) {
             }
         });
     }
+
     assert!(failed.is_empty(), "failed, see above: {failed:?}");
 }
 
@@ -65,18 +67,20 @@ fn check(case: &Case, mut fixture: Fixture) {
     for (when, fault) in &case.faults {
         fixture.registry.fault_when(&case.route.path(), *when, fault.clone());
     }
+
     let measured = fixture.mirror();
     let outcome = &measured.outcome;
-    match case.ends {
-        Expected::Well { tries } => {
+
+    match case.expected {
+        Expected::Success { requests } => {
             assert_eq!(outcome.code, 0, "{name}\n{outcome}");
-            assert_eq!(fixture.request_count(case.route), tries, "{name}\n{outcome}");
+            assert_eq!(fixture.request_count(case.route), requests, "{name}\n{outcome}");
         }
-        Expected::Badly { code, says, advises } => {
+        Expected::Failure { code, message, hint } => {
             assert_eq!(outcome.code, code, "{name}\n{outcome}");
-            let (message, hints) = outcome.stderr.split_once("\nhint: ").unwrap_or_default();
-            assert!(message.contains(says), "{name}: no `{says}`\n{outcome}");
-            assert!(hints.contains(advises), "{name}: no `{advises}`\n{outcome}");
+            let (error_text, hint_text) = outcome.stderr.split_once("\nhint: ").unwrap_or_default();
+            assert!(error_text.contains(message), "{name}: no `{message}`\n{outcome}");
+            assert!(hint_text.contains(hint), "{name}: no `{hint}`\n{outcome}");
             assert_eq!(fixture.mirrored(), [""; 0], "{name}\n{outcome}");
         }
     }

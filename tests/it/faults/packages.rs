@@ -10,24 +10,24 @@ use crate::support::{Fault, Reply, When, fault};
 
 const ARCHIVE: Route = Route::Archive;
 
-const CUT: Expected = Expected::Badly {
+const CUT: Expected = Expected::Failure {
     code: 13,
-    says: "the connection ended before the response was complete",
-    advises: "check proxies and firewalls",
+    message: "the connection ended before the response was complete",
+    hint: "check proxies and firewalls",
 };
 
-const OTHER_BYTES: Expected = Expected::Badly {
+const OTHER_BYTES: Expected = Expected::Failure {
     code: 10,
-    says: "the archive has SHA-256",
-    advises: "a proxy or artifact store",
+    message: "the archive has SHA-256",
+    hint: "a proxy or artifact store",
 };
 
-fn twice(name: &'static str, first: Fault, then: Fault, ends: Expected) -> Case {
+fn twice(name: &'static str, first: Fault, then: Fault, expected: Expected) -> Case {
     Case {
         name,
         route: ARCHIVE,
         faults: vec![(When::First(1), first), (When::From(2), then)],
-        ends,
+        expected,
     }
 }
 
@@ -41,14 +41,19 @@ fn broken_connections_are_resumed_or_fail() {
             ARCHIVE,
             once,
             Fault::Reset { after: 100_000 },
-            Expected::Well { tries: 2 },
+            Expected::Success { requests: 2 },
         ),
         case("reset always", ARCHIVE, When::Always, Fault::Reset { after: 1000 }, CUT),
         case("cut always", ARCHIVE, When::Always, Fault::Truncate { after: 1000 }, CUT),
-        case("hung up once", ARCHIVE, once, Fault::HangUp, Expected::Well { tries: 2 }),
+        case("hung up once", ARCHIVE, once, Fault::HangUp, Expected::Success { requests: 2 }),
         case("hung up always", ARCHIVE, When::Always, Fault::HangUp, CUT),
-        twice("cut, no ranges then", cut(), Fault::NoRanges, Expected::Well { tries: 2 }),
-        twice("cut, wrong ranges then", cut(), Fault::WrongRange, Expected::Well { tries: 3 }),
+        twice("cut, no ranges then", cut(), Fault::NoRanges, Expected::Success { requests: 2 }),
+        twice(
+            "cut, wrong ranges then",
+            cut(),
+            Fault::WrongRange,
+            Expected::Success { requests: 3 },
+        ),
         twice(
             "cut, another file then",
             cut(),
@@ -59,7 +64,7 @@ fn broken_connections_are_resumed_or_fail() {
             name: "cut, no such range then",
             route: ARCHIVE,
             faults: vec![(When::Nth(1), cut()), (When::Nth(2), Fault::status(416))],
-            ends: Expected::Well { tries: 3 },
+            expected: Expected::Success { requests: 3 },
         },
     ]);
 }
@@ -74,10 +79,17 @@ fn truncated_download_restarts_without_range_support() {
             .route(&ARCHIVE.path(), Reply::file("application/zip", bytes).without_ranges());
         fixture
     };
+
     let cut = Fault::Truncate { after: 100_000 };
     run_in(
         &[
-            case("cut once", ARCHIVE, When::First(1), cut.clone(), Expected::Well { tries: 2 }),
+            case(
+                "cut once",
+                ARCHIVE,
+                When::First(1),
+                cut.clone(),
+                Expected::Success { requests: 2 },
+            ),
             case("cut always", ARCHIVE, When::Always, cut, CUT),
         ],
         &without_ranges,
@@ -85,7 +97,7 @@ fn truncated_download_restarts_without_range_support() {
 }
 
 #[test]
-fn bodies_of_another_length_are_other_bytes() {
+fn altered_bodies_fail_verification() {
     let always = When::Always;
     let short = Reply::file("application/zip", vec![b'x'; 1000]);
     run(&[
@@ -93,23 +105,23 @@ fn bodies_of_another_length_are_other_bytes() {
         case("empty", ARCHIVE, always, Fault::Reply(Reply::body("")), OTHER_BYTES),
         case("longer", ARCHIVE, always, Fault::Longer { extra: 1000 }, OTHER_BYTES),
         case("flipped", ARCHIVE, always, Fault::WrongBytes, OTHER_BYTES),
-        // What follows the announced end is nobody's.
+        // Bytes beyond the `Content-Length` are ignored.
         case(
             "more than announced",
             ARCHIVE,
             always,
             Fault::Overrun { extra: 1000 },
-            Expected::Well { tries: 1 },
+            Expected::Success { requests: 1 },
         ),
     ]);
 }
 
 #[test]
 fn silent_servers_hit_the_stall_timeout() {
-    let silent = Expected::Badly {
+    let silent = Expected::Failure {
         code: 13,
-        says: "the server stopped sending data",
-        advises: "PROVENDER_STALL_TIMEOUT",
+        message: "the server stopped sending data",
+        hint: "PROVENDER_STALL_TIMEOUT",
     };
     let slow = Fault::Slow { chunk: 70_000, pause: Duration::from_millis(800) };
     let cases = [
@@ -118,18 +130,18 @@ fn silent_servers_hit_the_stall_timeout() {
             ARCHIVE,
             When::First(1),
             Fault::StallBeforeHead,
-            Expected::Well { tries: 2 },
+            Expected::Success { requests: 2 },
         ),
         case(
             "stalled once",
             ARCHIVE,
             When::First(1),
             Fault::Stall { after: 100_000 },
-            Expected::Well { tries: 2 },
+            Expected::Success { requests: 2 },
         ),
         case("stalled always", ARCHIVE, When::Always, Fault::Stall { after: 10 }, silent),
-        // Slower in all than the limit, but never silent for so long.
-        case("slow", ARCHIVE, When::Always, slow, Expected::Well { tries: 1 }),
+        // The whole download takes longer than the timeout, but no single pause does.
+        case("slow", ARCHIVE, When::Always, slow, Expected::Success { requests: 1 }),
     ];
 
     run_in(&cases, &|| Fixture::with_timeout(STALL_TIMEOUT, 4));
@@ -138,52 +150,65 @@ fn silent_servers_hit_the_stall_timeout() {
 #[test]
 fn error_statuses_are_retried_or_reported() {
     let always = When::Always;
-    let tells = |says, advises| Expected::Badly { code: 13, says, advises };
-    let storm = Case {
+    let failure = |message, hint| Expected::Failure { code: 13, message, hint };
+    let server_errors = Case {
         name: "500, then 502",
         route: ARCHIVE,
         faults: vec![(When::Nth(1), Fault::status(500)), (When::Nth(2), Fault::status(502))],
-        ends: Expected::Well { tries: 3 },
+        expected: Expected::Success { requests: 3 },
     };
-    let asked = Fault::retry_after(429, "0");
+    let retry_after = Fault::retry_after(429, "0");
+
     run(&[
-        storm,
-        case("429 once", ARCHIVE, When::First(1), Fault::status(429), Expected::Well { tries: 2 }),
-        case("429 and a wait", ARCHIVE, When::First(2), asked, Expected::Well { tries: 3 }),
+        server_errors,
+        case(
+            "429 once",
+            ARCHIVE,
+            When::First(1),
+            Fault::status(429),
+            Expected::Success { requests: 2 },
+        ),
+        case(
+            "429 and a wait",
+            ARCHIVE,
+            When::First(2),
+            retry_after,
+            Expected::Success { requests: 3 },
+        ),
         case(
             "429 always",
             ARCHIVE,
             always,
             Fault::status(429),
-            tells("status 429 after 3 attempts", "fewer `--jobs`"),
+            failure("status 429 after 3 attempts", "fewer `--jobs`"),
         ),
         case(
             "504 always",
             ARCHIVE,
             always,
             Fault::status(504),
-            tells("status 504 after 3 attempts", "try again later"),
+            failure("status 504 after 3 attempts", "try again later"),
         ),
         case(
             "404",
             ARCHIVE,
             always,
             Fault::status(404),
-            tells("status 404", "contact their operators"),
+            failure("status 404", "contact their operators"),
         ),
         case(
             "403",
             ARCHIVE,
             always,
             Fault::status(403),
-            Expected::Badly { code: 4, says: "status 403", advises: "to `.netrc`" },
+            Expected::Failure { code: 4, message: "status 403", hint: "to `.netrc`" },
         ),
         case(
             "404",
             ARCHIVE,
             always,
             Fault::status(404),
-            tells("status 404", "contact their operators"),
+            failure("status 404", "contact their operators"),
         ),
     ]);
 }
@@ -191,24 +216,25 @@ fn error_statuses_are_retried_or_reported() {
 #[test]
 fn retry_after_is_respected() {
     let fixture = Fixture::standard();
-    let asked = Fault::retry_after(503, "2");
-    fixture.registry.fault_when(&ARCHIVE.path(), When::First(1), asked);
+    let retry_after = Fault::retry_after(503, "2");
+    fixture.registry.fault_when(&ARCHIVE.path(), When::First(1), retry_after);
+
     let measured = fixture.mirror();
     measured.outcome.expect_code(0);
     assert!(measured.time >= Duration::from_secs(2), "{:?}", measured.time);
 }
 
 #[test]
-fn body_that_ends_with_the_connection_is_whole_if_its_digest_is_right() {
+fn body_without_content_length_is_complete_if_its_digest_matches() {
     let whole = || Fault::NoContentLength { after: usize::MAX };
     run(&[
-        case("whole", ARCHIVE, When::Always, whole(), Expected::Well { tries: 1 }),
+        case("whole", ARCHIVE, When::Always, whole(), Expected::Success { requests: 1 }),
         case(
             "cut once",
             ARCHIVE,
             When::First(1),
             Fault::NoContentLength { after: 1000 },
-            Expected::Well { tries: 2 },
+            Expected::Success { requests: 2 },
         ),
         case("cut always", ARCHIVE, When::Always, Fault::NoContentLength { after: 1000 }, CUT),
     ]);
@@ -218,15 +244,18 @@ fn body_that_ends_with_the_connection_is_whole_if_its_digest_is_right() {
 fn mismatched_ranges_are_fetched_again() {
     let fixture = Fixture::standard();
     let bytes = fixture.registry.archive_bytes(ADDRESS, VERSION, LINUX);
-    // Another file under the same entity tag, so that its rest seems to continue the first.
+    // Serve another file with the same entity tag, so that its range seems to continue the first
+    // download.
     let tag = Reply::file("application/zip", bytes.clone()).etag();
     let other = Reply::file("application/zip", fault::flip_bit(&bytes)).header("ETag", &tag);
     let path = ARCHIVE.path();
     let registry = &fixture.registry;
     registry.fault_when(&path, When::First(1), Fault::Truncate { after: 100_000 });
     registry.fault_when(&path, When::Nth(2), Fault::Reply(other));
+
     fixture.mirror().outcome.expect_code(0);
-    let asked = registry.requests_for(&path);
-    let ranges = asked.iter().map(|request| request.header("range").is_some());
+
+    let requests = registry.requests_for(&path);
+    let ranges = requests.iter().map(|request| request.header("range").is_some());
     assert_eq!(ranges.collect::<Vec<_>>(), [false, true, false]);
 }

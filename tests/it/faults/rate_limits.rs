@@ -19,11 +19,15 @@ fn limited_host_does_not_hold_up_another() {
     let blocks = [fixture.registry.host_block(HOST), other.host_block(OTHER)].concat();
     fixture.cx.config(&blocks);
     let ca_file = format!("--ca-file={}", other.ca_file().display());
+
     let archive = paths::archive("acme/net", VERSION, LINUX);
     let limit = Fault::retry_after(429, "60");
     fixture.registry.fault_when(&archive, When::First(1), limit);
-    // With one hand for all packages: the limited one comes first, and has to lay it down.
-    let [net, dns] = [format!("{HOST}/acme/net"), format!("{OTHER}/acme/dns")];
+
+    // There is one permit for all packages. The rate-limited package gets it first, and must
+    // release it while it waits.
+    let net = format!("{HOST}/acme/net");
+    let dns = format!("{OTHER}/acme/dns");
     let arguments = ["mirror", "--to=mirror", "--platform=linux_amd64", "--jobs=1"];
     let arguments = [args(arguments), args([&ca_file, &net, &dns])].concat();
 
@@ -35,25 +39,27 @@ fn limited_host_does_not_hold_up_another() {
 }
 
 #[test]
-fn host_that_takes_one_request_at_a_time_gets_them_so() {
+fn mirror_succeeds_with_a_host_that_allows_one_request_at_a_time() {
     let addresses: Vec<String> = (0..6).map(|number| format!("acme/p{number}")).collect();
     let mut builder = TestRegistry::builder();
     for address in &addresses {
         builder = builder.provider(provider(address));
     }
     let fixture = Fixture::from_builder(builder);
+
     fixture.registry.intercept(|request| {
-        let limited = || Reply::status(429).header("Retry-After", "1");
-        (request.concurrent > 0).then(limited)
+        (request.concurrent > 0).then(|| Reply::status(429).header("Retry-After", "1"))
     });
-    // Slow enough that packages would meet each other.
+
+    // Make the downloads slow enough to overlap.
     let slow = Fault::Slow { chunk: 200, pause: Duration::from_millis(20) };
     for address in &addresses {
         let archive = paths::archive(address, VERSION, LINUX);
         fixture.registry.fault(&archive, slow.clone());
     }
+
     let arguments = args(["mirror", "--to=mirror", "--platform=linux_amd64"]);
-    let wanted = addresses.iter().map(|address| format!("{HOST}/{address}"));
-    let arguments: Vec<String> = arguments.into_iter().chain(wanted).collect();
+    let targets = addresses.iter().map(|address| format!("{HOST}/{address}"));
+    let arguments: Vec<String> = arguments.into_iter().chain(targets).collect();
     fixture.measure(&arguments).outcome.expect_code(0);
 }

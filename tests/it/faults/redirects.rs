@@ -1,4 +1,4 @@
-//! Redirects without end, to other hosts, and out of TLS.
+//! Redirect loops, redirects to other hosts, and redirects from HTTPS to HTTP.
 
 use super::fixture::{Fixture, Route, mirror_arguments, net};
 use super::matrix::{Expected, case, run};
@@ -10,25 +10,26 @@ const ROUTES: [Route; 5] =
 
 #[test]
 fn redirect_loops_end() {
-    let ends =
-        Expected::Badly { code: 13, says: "more than ", advises: "the server is misconfigured" };
-    let rows =
-        ROUTES.map(|route| case("loop", route, When::Always, Fault::Redirect(route.path()), ends));
+    let expected =
+        Expected::Failure { code: 13, message: "more than ", hint: "the server is misconfigured" };
+    let rows = ROUTES
+        .map(|route| case("loop", route, When::Always, Fault::Redirect(route.path()), expected));
     run(&rows);
 }
 
 #[test]
-fn plain_http_on_another_host_is_never_asked() {
+fn redirect_to_plain_http_on_another_host_is_refused() {
     let plain = TestServer::builder().transport(Transport::Plain).start();
-    let ends = Expected::Badly {
+    let expected = Expected::Failure {
         code: 13,
-        says: "which is not safe to follow",
-        advises: "the server is misconfigured",
+        message: "which is not safe to follow",
+        hint: "the server is misconfigured",
     };
     let rows = ROUTES.map(|route| {
         let target = plain.numeric_url() + &route.path();
-        case("to http", route, When::Always, Fault::Redirect(target), ends)
+        case("to http", route, When::Always, Fault::Redirect(target), expected)
     });
+
     run(&rows);
     assert_eq!(plain.connections(), 0);
 }
@@ -39,16 +40,20 @@ fn other_host_is_followed_without_the_token() {
     let mut fixture = Fixture::from_builder(builder.bearer_token("the-token"));
     fixture.cx.env("TF_TOKEN_registry_example_test", "the-token");
     let other = TestServer::empty();
-    // The other host has everything under the same paths.
+
+    // First check that the run succeeds without a redirect.
     fixture.mirror().outcome.expect_code(0);
     std::fs::remove_dir_all(fixture.cx.work_dir().join("mirror")).expect("the mirror is there");
+
     let archive = fixture.registry.archive_bytes("acme/net", "1.0.0", "linux_amd64");
     other.route(&Route::Archive.path(), Reply::file("application/zip", archive));
     let target = other.numeric_url() + &Route::Archive.path();
     fixture.registry.fault(&Route::Archive.path(), Fault::Redirect(target));
+
     let mut arguments = mirror_arguments();
     arguments.push("--allow-host=127.0.0.1".to_owned());
     fixture.measure(&arguments).outcome.expect_code(0);
+
     let requests = other.requests();
     assert_eq!(requests.len(), 1);
     assert!(requests.iter().all(|request| request.header("authorization").is_none()));

@@ -1,4 +1,4 @@
-//! What a run leaves of a package, and what the next one makes of it.
+//! Partial downloads, and how the next run resumes them.
 
 use std::fs;
 use std::path::PathBuf;
@@ -6,10 +6,10 @@ use std::path::PathBuf;
 use super::fixture::{ADDRESS, Fixture, HOST, LINUX, Route, VERSION, args, mirror_arguments, net};
 use crate::support::{Fault, When, tree};
 
-/// The bytes that come before the fault.
-const LEFT: usize = 2_500_000;
+/// How many bytes arrive before the fault.
+const PARTIAL_LEN: usize = 2_500_000;
 
-/// The ways to fetch a package, each into another place.
+/// Commands that fetch the package, each to a different destination.
 fn fetch_commands() -> [Vec<String>; 4] {
     let address = format!("{HOST}/{ADDRESS}");
     let install = ["install", "--dir=plugins", "--platform=linux_amd64", &address];
@@ -21,7 +21,7 @@ fn fetch_commands() -> [Vec<String>; 4] {
     ]
 }
 
-/// A scene with two root modules that require the package.
+/// A fixture with two root modules that require the package.
 fn fixture() -> Fixture {
     let fixture = Fixture::new(net().payload_size(3_000_000));
     let module = format!(
@@ -47,12 +47,13 @@ fn ranges(fixture: &Fixture) -> Vec<Option<String>> {
     requests.iter().map(range).collect()
 }
 
-/// Runs into a cut and then into a dead server, so that the run fails with a part of the package.
+/// Truncates the download and fails all retries, so that the run leaves a partial download.
 fn fail_halfway(fixture: &Fixture, arguments: &[String]) {
     let archive = Route::Archive.path();
-    let cut = Fault::Truncate { after: LEFT };
+    let cut = Fault::Truncate { after: PARTIAL_LEN };
     fixture.registry.fault_when(&archive, When::First(1), cut);
     fixture.registry.fault_when(&archive, When::From(2), Fault::HangUp);
+
     fixture.measure(arguments).outcome.expect_code(13);
     fixture.registry.clear_faults();
     assert_eq!(partial_downloads(fixture).len(), 1);
@@ -63,8 +64,9 @@ fn failed_run_is_resumed_where_it_ended() {
     for arguments in fetch_commands() {
         let fixture = fixture();
         fail_halfway(&fixture, &arguments);
+
         fixture.measure(&arguments).outcome.expect_code(0);
-        assert_eq!(ranges(&fixture), [Some(format!("bytes={LEFT}-"))], "{arguments:?}");
+        assert_eq!(ranges(&fixture), [Some(format!("bytes={PARTIAL_LEN}-"))], "{arguments:?}");
         assert_eq!(partial_downloads(&fixture), [""; 0].map(PathBuf::from), "{arguments:?}");
     }
 }
@@ -74,21 +76,24 @@ fn killed_run_is_resumed_where_it_ended() {
     for arguments in fetch_commands() {
         let fixture = fixture();
         let archive = Route::Archive.path();
-        fixture.registry.fault(&archive, Fault::Stall { after: LEFT });
+        fixture.registry.fault(&archive, Fault::Stall { after: PARTIAL_LEN });
+
         let mut running = fixture.cx.spawn(&arguments);
         fixture.registry.wait_for(&archive, 1);
-        // Until as much has come as the program writes at once.
-        let has_come = || {
+        // Wait until the program has flushed its write buffer to the partial download.
+        let has_partial_download = || {
             let part = partial_downloads(&fixture).into_iter().next();
             part.is_some_and(|part| part.metadata().is_ok_and(|found| found.len() > 1 << 20))
         };
-        while !has_come() {
+        while !has_partial_download() {
             crate::support::process::pause_polling();
         }
+
         running.kill();
         running.wait();
         fixture.registry.resume_stalled();
         fixture.registry.clear_faults();
+
         fixture.measure(&arguments).outcome.expect_code(0);
         let ranges = ranges(&fixture);
         assert!(
@@ -103,34 +108,39 @@ fn killed_run_is_resumed_where_it_ended() {
 fn interrupted_run_is_resumed_where_it_ended() {
     let fixture = fixture();
     let archive = Route::Archive.path();
-    fixture.registry.fault(&archive, Fault::Stall { after: LEFT });
+    fixture.registry.fault(&archive, Fault::Stall { after: PARTIAL_LEN });
+
     let running = fixture.cx.spawn(mirror_arguments());
     fixture.registry.wait_for(&archive, 1);
     while !partial_downloads(&fixture)
         .iter()
-        .any(|part| part.metadata().is_ok_and(|it| it.len() > 1 << 20))
+        .any(|part| part.metadata().is_ok_and(|metadata| metadata.len() > 1 << 20))
     {
         crate::support::process::pause_polling();
     }
+
     running.interrupt();
     running.wait().expect_code(130);
     fixture.registry.resume_stalled();
     fixture.registry.clear_faults();
+
     fixture.mirror().outcome.expect_code(0);
     assert!(ranges(&fixture)[0].is_some());
     fixture.assert_has_package();
 }
 
 #[test]
-fn damaged_part_costs_a_download_and_harms_nothing() {
+fn damaged_partial_download_is_fetched_again() {
     let fixture = fixture();
     fail_halfway(&fixture, &mirror_arguments());
+
     let part = partial_downloads(&fixture).remove(0);
     let mut bytes = fs::read(&part).unwrap();
     bytes[1000] ^= 1;
     fs::write(&part, bytes).unwrap();
+
     fixture.mirror().outcome.expect_code(0);
-    assert_eq!(ranges(&fixture), [Some(format!("bytes={LEFT}-")), None]);
+    assert_eq!(ranges(&fixture), [Some(format!("bytes={PARTIAL_LEN}-")), None]);
     fixture.assert_has_package();
 }
 
@@ -140,6 +150,7 @@ fn complete_partial_download_needs_no_more_bytes() {
     fail_halfway(&fixture, &mirror_arguments());
     let whole = fixture.registry.archive_bytes(ADDRESS, VERSION, LINUX);
     fs::write(partial_downloads(&fixture).remove(0), whole).unwrap();
+
     fixture.mirror().outcome.expect_code(0);
     assert_eq!(fixture.request_count(Route::Archive), 0);
     fixture.assert_has_package();
@@ -150,6 +161,7 @@ fn part_is_not_continued_for_other_bytes_of_the_same_version() {
     let fixture = fixture();
     fail_halfway(&fixture, &mirror_arguments());
     fixture.registry.publish(&net().payload_size(3_000_001));
+
     fixture.mirror().outcome.expect_code(0);
     assert_eq!(ranges(&fixture), [None]);
 }
@@ -168,14 +180,17 @@ fn wrong_bytes_leave_no_part() {
 #[test]
 fn package_that_is_cut_after_a_few_bytes_each_time_arrives_over_several_runs() {
     const EACH: usize = 200_000;
+
     let fixture = fixture();
     let archive = Route::Archive.path();
     fixture.registry.fault(&archive, Fault::Truncate { after: EACH });
+
     for run in 1..=2 {
         fixture.mirror().outcome.expect_code(13);
         let part = partial_downloads(&fixture).remove(0);
         assert!(part.metadata().unwrap().len() >= (run * EACH) as u64);
     }
+
     fixture.registry.clear_faults();
     fixture.mirror().outcome.expect_code(0);
     assert!(ranges(&fixture)[0].is_some());

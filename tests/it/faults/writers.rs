@@ -20,7 +20,7 @@ const PLATFORMS: [&str; 2] = [LINUX, "darwin_arm64"];
 const SHARED: &str = "2.0.0";
 
 fn writers() -> usize {
-    env::var("PROVENDER_WRITERS").map_or(4, |it| it.parse().expect("it is a number"))
+    env::var("PROVENDER_WRITERS").map_or(4, |count| count.parse().expect("it is a number"))
 }
 
 /// The version and platform that only this writer adds. Two writers share each version.
@@ -28,11 +28,13 @@ fn own_package(writer: usize) -> (String, &'static str) {
     (format!("1.{}.0", writer / 2), PLATFORMS[writer % 2])
 }
 
-/// The versions of all writers, and a root module in `root` that calls modules of all kinds.
+/// Publishes the versions of all writers, and writes a root module to `root` that calls modules of
+/// all kinds.
 fn fixture() -> (Fixture, ModuleOrigins) {
     let provider = ProviderSpec::new(ADDRESS).payload_size(20_000).version(SHARED);
     let versions = (0..writers()).step_by(2).map(|writer| own_package(writer).0);
-    let mut fixture = Fixture::new(versions.fold(provider, |it, version| it.version(&version)));
+    let mut fixture = Fixture::new(versions.fold(provider, |spec, version| spec.version(&version)));
+
     let origins = ModuleOrigins::publish(&fixture.registry, HOST);
     origins.configure(&mut fixture.cx);
     fixture.cx.write("root/main.tf", origins.calls());
@@ -41,7 +43,7 @@ fn fixture() -> (Fixture, ModuleOrigins) {
 
 fn start_writer(fixture: &Fixture, mirror: &str, writer: usize) -> RunningProcess {
     let (version, platform) = own_package(writer);
-    let [own, shared] = [&version, SHARED].map(|it| format!("{HOST}/{ADDRESS}@{it}"));
+    let [own, shared] = [&version, SHARED].map(|version| format!("{HOST}/{ADDRESS}@{version}"));
     fixture.cx.spawn([
         "mirror",
         &own,
@@ -56,24 +58,31 @@ fn start_writer(fixture: &Fixture, mirror: &str, writer: usize) -> RunningProces
 
 /// Runs all writers at once. Then the mirror must have everything that each of them added.
 fn fill(fixture: &Fixture, mirror: &str) {
-    let running: Vec<_> = (0..writers()).map(|it| start_writer(fixture, mirror, it)).collect();
+    let running: Vec<_> =
+        (0..writers()).map(|writer| start_writer(fixture, mirror, writer)).collect();
     for running in running {
         running.wait().expect_code(0);
     }
-    let name = |(version, platform): (String, &str)| format!("{version} {platform}");
-    let expected = (0..writers()).map(own_package);
-    let expected = expected.flat_map(|it| [name((SHARED.to_owned(), it.1)), name(it)]);
+
+    let expected = (0..writers()).map(own_package).flat_map(|(version, platform)| {
+        [format!("{SHARED} {platform}"), format!("{version} {platform}")]
+    });
+
     let report =
         fixture.cx.run(["mirror", "verify", "--mirror", mirror, "--json"]).expect_code(0).result();
     assert_eq!(report["findings"], serde_json::json!([]));
+
     let listing =
         fixture.cx.run(["mirror", "list", "--mirror", mirror, "--json"]).expect_code(0).result();
     let packages = listing["packages"].as_array().expect("a list of packages").iter();
-    let (providers, modules): (Vec<_>, Vec<_>) = packages.partition(|it| it["kind"] == "provider");
+    let (providers, modules): (Vec<_>, Vec<_>) =
+        packages.partition(|package| package["kind"] == "provider");
     assert_eq!(modules.len(), 3, "{modules:?}");
-    let listed = providers.iter().map(|it| format!("{} {}", it["version"], it["platform"]));
-    let listed: BTreeSet<_> = listed.map(|it| it.replace('"', "")).collect();
+    let listed =
+        providers.iter().map(|package| format!("{} {}", package["version"], package["platform"]));
+    let listed: BTreeSet<_> = listed.map(|name| name.replace('"', "")).collect();
     assert_eq!(listed, expected.collect());
+
     fixture.registry.clear_requests();
     fixture
         .cx
@@ -93,6 +102,7 @@ fn absolute(fixture: &Fixture, mirror: &str) -> String {
 fn concurrent_runs_fill_one_directory() {
     let (fixture, _origins) = fixture();
     fill(&fixture, "mirror");
+
     let mut temporary = fixture.mirrored();
     temporary.retain(|name| name.contains(".provender-"));
     assert_eq!(temporary, [""; 0]);
@@ -112,8 +122,10 @@ fn stalled_download_does_not_block_other_writers() {
     fixture.registry.fault(&archive, Fault::Stall { after: 10 });
     let mut stalled = start_writer(&fixture, "mirror", 0);
     fixture.registry.wait_for(&archive, 1);
+
     start_writer(&fixture, "mirror", 1).wait().expect_code(0);
     assert!(!stalled.has_exited());
+
     fixture.registry.resume_stalled();
     stalled.wait().expect_code(0);
     fixture.cx.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
@@ -124,31 +136,37 @@ fn slower_run_does_not_replace_the_module_of_a_faster_one() {
     let (fixture, _origins) = fixture();
     let module = format!("{HOST}/acme/app/any");
     let arguments = ["mirror", "--to=mirror", "--no-cache", &module];
+
     fixture.registry.fault_when(MODULE_PACKAGE, When::First(1), Fault::Stall { after: 10 });
     let slower = fixture.cx.spawn(arguments);
     fixture.registry.wait_for(MODULE_PACKAGE, 1);
+
     fixture.registry.route(MODULE_PACKAGE, Reply::body(package("# published again\n")));
     fixture.cx.run(arguments).expect_code(0);
     let name = fixture.mirrored().into_iter().find(|name| name.ends_with("module.zip"));
     let path = fixture.cx.work_dir().join("mirror").join(name.expect("it was mirrored"));
     let first = fs::read(&path).unwrap();
+
     fixture.registry.resume_stalled();
     slower.wait().expect_code(10);
     assert_eq!(fs::read(&path).unwrap(), first);
     fixture.cx.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
 
-/// Runs `verify` beside a writer that has not yet stored the file `name`, and does so once `verify`
-/// waits for it.
+/// Runs `verify` beside a simulated writer that has not yet stored the file `name`. The writer
+/// stores the file once `verify` waits for the lock.
 fn verify_beside_writer(fixture: &Fixture, name: &str, more: &[&str]) -> Outcome {
     let mirror = fixture.cx.work_dir().join("mirror");
-    let (path, aside) = (mirror.join(name), fixture.cx.path("aside"));
+    let path = mirror.join(name);
+    let aside = fixture.cx.path("aside");
     let lock = fs::File::open(mirror.join("catalogs/.lock-writers")).unwrap();
     lock.lock_shared().unwrap();
     fs::rename(&path, &aside).unwrap();
+
     let verify =
         fixture.cx.spawn_interactive(["mirror", "verify", "--mirror", "mirror"].iter().chain(more));
     verify.wait_for_line(|line| line.contains("waiting for another process"));
+
     fs::rename(&aside, &path).unwrap();
     drop(lock);
     verify.wait()
@@ -159,10 +177,12 @@ fn verify_waits_for_a_running_writer_and_deletes_nothing_of_it() {
     let (fixture, _origins) = fixture();
     start_writer(&fixture, "mirror", 0).wait().expect_code(0);
     let names = fixture.mirrored();
+
     for (prefix, suffix, more) in
         [(HOST, "index.json", &[][..]), ("catalogs/git/", ".json", &["--fix"])]
     {
-        let name = names.iter().find(|it| it.starts_with(prefix) && it.ends_with(suffix)).unwrap();
+        let name =
+            names.iter().find(|name| name.starts_with(prefix) && name.ends_with(suffix)).unwrap();
         verify_beside_writer(&fixture, name, more).expect_code(0);
         assert_eq!(fixture.mirrored(), names);
     }

@@ -1,4 +1,5 @@
-//! Archives that are small on the way and huge when opened; correctly summed and signed.
+//! Archives that are small to download but huge when unpacked. Their checksums and signatures are
+//! valid.
 
 use super::fixture::{Fixture, HOST, LINUX, args, mirror_arguments, net};
 use crate::support::archive::{ArchiveEntry, release_entries};
@@ -10,7 +11,7 @@ use std::sync::LazyLock;
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipWriter};
 
-/// What the bombs inflate to: far more than the memory that a run may need.
+/// The unpacked size of the bombs, which far exceeds the memory limit of a run.
 const INFLATED: usize = 256 << 20;
 
 static BOMB: LazyLock<Vec<u8>> = LazyLock::new(bomb);
@@ -23,22 +24,25 @@ fn bomb() -> Vec<u8> {
         let options = options.unix_permissions(mode);
         writer.start_file(name, options).expect("names differ");
     };
+
     for ArchiveEntry { name, mode, content } in release_entries("net", "1.0.0", "5", 64) {
         start(&mut writer, &name, mode);
         writer.write_all(&content).expect("a vector takes any bytes");
     }
+
     start(&mut writer, "zeros", 0o644);
     let block = vec![0; 1 << 20];
     for _ in 0..INFLATED >> 20 {
         writer.write_all(&block).expect("a vector takes any bytes");
     }
+
     writer.finish().expect("a vector takes any bytes").into_inner()
 }
 
-/// The bomb with another declared size in both places.
+/// The bomb with a false size in its local header and in the central directory.
 fn with_declared_size(size: u32) -> Vec<u8> {
     let mut archive = BOMB.clone();
-    // The last local header and the last record of the directory are those of the zeros.
+    // The last local header and the last central directory record belong to the entry `zeros`.
     for (signature, offset) in [(b"PK\x03\x04", 22), (b"PK\x01\x02", 24)] {
         let header = archive.windows(4).rposition(|window| window == signature);
         let at = header.expect("every zip has one") + offset;
@@ -56,6 +60,7 @@ fn bomb_that_declares_little_is_refused_at_once() {
     let fixture = Fixture::new(net().archive(LINUX, with_declared_size(1000)));
     let install =
         args(["install", "--dir=plugins", "--platform=linux_amd64", &format!("{HOST}/acme/net")]);
+
     for arguments in [mirror_arguments(), install] {
         let measured = fixture.measure(&arguments);
         let outcome = measured.outcome.expect_code(10);
@@ -65,6 +70,7 @@ fn bomb_that_declares_little_is_refused_at_once() {
         );
         assert!(outcome.stderr.contains("\nhint: do not use this package"), "{outcome}");
     }
+
     assert_eq!(fixture.mirrored(), [""; 0]);
     let plugins = tree::names(&fixture.cx.work_dir().join("plugins"));
     assert!(plugins.iter().all(|name| name.ends_with('/')), "{plugins:?}");

@@ -10,31 +10,38 @@ use walkdir::WalkDir;
 /// The path, relative to the package, and the text of each Rust and Markdown file below `directory`.
 fn files(directory: &str) -> Vec<(String, String)> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+
     let mut files = Vec::new();
     for entry in WalkDir::new(root.join(directory)) {
         let entry = entry.unwrap();
-        if entry.path().extension().is_some_and(|it| it == "rs" || it == "md") {
+        if entry.path().extension().is_some_and(|extension| extension == "rs" || extension == "md")
+        {
             let path = entry.path().strip_prefix(root).unwrap().to_str().unwrap();
             files.push((path.replace('\\', "/"), fs::read_to_string(entry.path()).unwrap()));
         }
     }
+
     files
 }
 
 /// The numbers of the headings and items on the pages of `docs/facts`, in the form of [`citations`].
 fn facts() -> BTreeSet<String> {
-    let of_page = |(path, text): (String, String)| -> Vec<String> {
+    let page_facts = |(path, text): (String, String)| -> Vec<String> {
         let name = path.trim_start_matches("docs/").trim_end_matches(".md");
         let numbers = text.lines().filter_map(number_of_line);
         numbers.map(|number| format!("{name} {number}")).collect()
     };
-    files("docs/facts").into_iter().flat_map(of_page).collect()
+    files("docs/facts").into_iter().flat_map(page_facts).collect()
 }
 
 /// The number of a heading (`## 6. Title`) or an item (`- **6.4** Text`).
 fn number_of_line(line: &str) -> Option<&str> {
-    let item = line.trim_start().strip_prefix("- **");
-    let marked = item.or_else(|| line.starts_with('#').then(|| line.trim_start_matches('#')))?;
+    let marked = if line.starts_with('#') {
+        line.trim_start_matches('#')
+    } else {
+        line.trim_start().strip_prefix("- **")?
+    };
+
     number(marked.trim_start().split([' ', '*']).next()?)
 }
 
@@ -42,6 +49,7 @@ fn number_of_line(line: &str) -> Option<&str> {
 fn citations(text: &str) -> Vec<String> {
     let words = text.split(|c: char| c.is_whitespace() || "()`\",;".contains(c));
     let words = words.filter(|word| !word.is_empty() && !word.starts_with("//"));
+
     let mut page = "facts";
     let mut is_citation = false;
     let mut found = Vec::new();
@@ -49,12 +57,13 @@ fn citations(text: &str) -> Vec<String> {
         if word == "facts" || word.starts_with("facts/") {
             page = if word == "facts" { page } else { word };
             is_citation = true;
-        } else if let Some(number) = number(word).filter(|_| is_citation) {
+        } else if is_citation && let Some(number) = number(word) {
             found.push(format!("{page} {number}"));
         } else {
             is_citation = is_citation && word == "to";
         }
     }
+
     found
 }
 

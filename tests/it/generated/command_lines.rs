@@ -89,7 +89,7 @@ impl CommandLines {
         }
     }
 
-    /// Adds `-h` and `--help` of a command and of those below it.
+    /// Adds the commands in `-h` and `--help` of `command` and its subcommands.
     fn add_help(&mut self, command: &mut Command) {
         let origin = format!("the help of `{}`", command.get_name());
         for help in [command.render_help(), command.render_long_help()] {
@@ -123,7 +123,8 @@ impl CommandLines {
         errors
     }
 
-    /// Also fails below `min_count` commands, which means that the search has missed them.
+    /// Asserts that all commands parse. Fewer than `min_count` commands mean that the search has
+    /// missed some.
     #[track_caller]
     fn assert_valid(&self, min_count: usize) {
         let errors = self.errors();

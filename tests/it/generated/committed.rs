@@ -19,16 +19,18 @@ impl Directory {
         Self { path: Path::new(env!("CARGO_MANIFEST_DIR")).join(name), files: BTreeMap::new() }
     }
 
-    /// Adds a file as it should be.
+    /// Adds a file with its expected text.
     pub(super) fn add(&mut self, name: &str, text: String) {
         self.files.insert(name.to_owned(), text);
     }
 
-    /// Fails if a file differs, is missing or is there without a reason; or mends that.
+    /// Fails if a file differs, is missing or is unexpected. With `PROVENDER_UPDATE=1`, updates the
+    /// directory first.
     pub(super) fn write_or_compare(&self) {
         if env::var_os(UPDATE).is_some_and(|value| value == "1") {
             self.write();
         }
+
         let stale = self.stale();
         assert!(
             stale.is_empty(),
@@ -43,6 +45,7 @@ impl Directory {
         for name in self.present().filter(|name| !self.files.contains_key(name)) {
             fs::remove_file(self.path.join(name)).unwrap();
         }
+
         for (name, text) in &self.files {
             fs::write(self.path.join(name), text).unwrap();
         }
@@ -54,6 +57,7 @@ impl Directory {
             let found = fs::read_to_string(self.path.join(name)).unwrap_or_default();
             found.replace("\r\n", "\n") != **text
         };
+
         let mut stale: Vec<String> =
             self.files.iter().filter(differs).map(|(name, _)| name.clone()).collect();
         stale.extend(self.present().filter(|name| !self.files.contains_key(name)));
@@ -76,7 +80,9 @@ fn changed_missing_and_stray_files_are_stale() {
     for (name, text) in [("good", "text\r\n"), ("changed", "other\n"), ("stray", "")] {
         fs::write(temporary.path().join(name), text).unwrap();
     }
+
     assert_eq!(directory.stale(), ["changed", "missing", "stray"]);
+
     directory.write();
     assert_eq!(directory.stale(), Vec::<String>::new());
 }

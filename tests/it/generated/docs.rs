@@ -48,7 +48,9 @@ pub(super) fn pages() -> Vec<PathBuf> {
     let mut pages = vec![package().join("README.md"), package().join("SECURITY.md")];
     for dir in ["docs", "docs/facts", "docs/reference"] {
         let entries = fs::read_dir(package().join(dir)).unwrap().map(|entry| entry.unwrap().path());
-        pages.extend(entries.filter(|path| path.extension().is_some_and(|it| it == "md")));
+        pages.extend(
+            entries.filter(|path| path.extension().is_some_and(|extension| extension == "md")),
+        );
     }
     pages
 }
@@ -58,11 +60,11 @@ fn visible_options(command: &Command) -> BTreeSet<String> {
     options(command, |arg| !arg.is_hide_set())
 }
 
-fn options(command: &Command, wanted: impl Fn(&Arg) -> bool + Copy) -> BTreeSet<String> {
-    let own = command.get_arguments().filter(|arg| wanted(arg)).filter_map(Arg::get_long);
+fn options(command: &Command, is_included: impl Fn(&Arg) -> bool + Copy) -> BTreeSet<String> {
+    let own = command.get_arguments().filter(|arg| is_included(arg)).filter_map(Arg::get_long);
     let mut found: BTreeSet<String> = own.map(|long| format!("--{long}")).collect();
-    for verb in command.get_subcommands() {
-        found.extend(options(verb, wanted));
+    for subcommand in command.get_subcommands() {
+        found.extend(options(subcommand, is_included));
     }
     found
 }
@@ -83,6 +85,7 @@ fn options_in(text: &str) -> BTreeSet<String> {
 fn pages_name_only_options_that_exist() {
     let mut known = visible_options(&command());
     known.extend(FOREIGN.iter().copied().map(str::to_owned));
+
     for page in pages() {
         let mentioned = options_in(&read(&page));
         let unknown: Vec<_> = mentioned.difference(&known).collect();
@@ -116,6 +119,7 @@ fn anchors(page: &Path) -> BTreeSet<String> {
     let text = read(page);
     let outside_code = text.split("```").step_by(2).flat_map(str::lines);
     let headings = outside_code.filter(|line| line.starts_with('#'));
+
     let is_kept = |c: &char| c.is_alphanumeric() || "-_ ".contains(*c);
     headings
         .map(|line| line.trim_start_matches('#').trim().to_lowercase())
@@ -136,6 +140,7 @@ fn the_recording_shows_commands_that_exist() {
     let recording = read(&package().join("docs/demo.svg"));
     let (_, rest) = recording.split_once("<desc>\n").unwrap();
     let (commands, _) = rest.split_once("\n</desc>").unwrap();
+
     for line in commands.lines() {
         let parsed = command().try_get_matches_from(line.split(' '));
         assert!(parsed.is_ok(), "run `.ci/record-demo`: {}", parsed.unwrap_err());
@@ -146,10 +151,11 @@ fn the_recording_shows_commands_that_exist() {
 fn hidden_options_stay_out_of_the_manual() {
     let hidden = &options(&command(), Arg::is_hide_set) - &visible_options(&command());
     let man = Path::new(env!("CARGO_MANIFEST_DIR")).join("man");
+
     for entry in fs::read_dir(man).unwrap() {
         let page = fs::read_to_string(entry.unwrap().path()).unwrap().replace("\\-", "-");
-        let told: Vec<_> = options_in(&page).intersection(&hidden).cloned().collect();
-        assert_eq!(told, Vec::<String>::new());
+        let mentioned: Vec<_> = options_in(&page).intersection(&hidden).cloned().collect();
+        assert_eq!(mentioned, Vec::<String>::new());
     }
 }
 

@@ -1,4 +1,4 @@
-//! The manual tells all of what it is about.
+//! The manual lists every exit code and environment variable.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -25,17 +25,18 @@ fn every_exit_code_is_in_the_manual() {
     }
 }
 
-/// The constants of the one file that reads the environment are the variables that there are.
+/// `environment.rs` has a constant for each variable that the program reads.
 #[test]
 fn every_variable_is_in_the_manual() {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/settings/environment.rs");
-    let source = fs::read_to_string(file).unwrap();
+    let source = fs::read_to_string(file).unwrap().replace("pub(crate) ", "pub ");
     let named: BTreeSet<&str> = source
         .split("pub const ")
         .skip(1)
         .map(|constant| constant.split('"').nth(1).unwrap())
         .collect();
     assert!(named.contains("PROVENDER_TOOL"), "the file has another form: {named:?}");
+
     let text = text_of(&section("ENVIRONMENT"));
     let missing: Vec<_> = named.into_iter().filter(|name| !text.contains(name)).collect();
     assert_eq!(missing, Vec::<&str>::new());

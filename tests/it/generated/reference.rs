@@ -20,11 +20,13 @@ const PAGES: [(&str, &str, &str); 6] = [
 fn reference_is_current() {
     let mut directory = Directory::new("docs/reference");
     directory.add("commands.md", commands());
+
     let manual = [sections(None), sections(Some("verify"))].concat();
     for (file, heading, title) in PAGES {
         let section = manual.iter().find(|section| section.title == title).unwrap();
         directory.add(file, format!("# {heading}\n{}", markdown(section)));
     }
+
     directory.write_or_compare();
 }
 
@@ -42,10 +44,12 @@ fn commands() -> String {
     let command = command();
     let addresses = command.get_after_help().unwrap().to_string();
     let mut page = format!("# Commands\n\n{addresses}\n");
+
     for verb in verbs(&command) {
         page += &with_options(verb, "##");
         page.extend(verbs(verb).map(|part| with_options(part, "###")));
     }
+
     let global = options(&command, Arg::is_global_set);
     page + "\n## Global options\n" + &markdown(&global)
 }
@@ -56,13 +60,17 @@ fn with_options(command: &Command, level: &str) -> String {
     let usage = usage.trim_start_matches("Usage: ");
     let name = command.get_bin_name().unwrap();
     let options = markdown(&options(command, |arg| !arg.is_global_set()));
+
     format!("\n{level} {name}\n\n{about}\n\n```text\n{usage}\n```\n{options}")
 }
 
-fn options(command: &Command, wanted: impl Fn(&Arg) -> bool) -> Section {
+fn options(command: &Command, is_included: impl Fn(&Arg) -> bool) -> Section {
     let is_shown = |arg: &&Arg| {
-        !arg.is_hide_set() && !["help", "version"].contains(&arg.get_id().as_str()) && wanted(arg)
+        !arg.is_hide_set()
+            && !["help", "version"].contains(&arg.get_id().as_str())
+            && is_included(arg)
     };
+
     let entries = command.get_arguments().filter(is_shown).map(|arg| (term(arg), meaning(arg)));
     Section { title: "", introduction: String::new(), entries: entries.collect() }
 }
@@ -72,17 +80,24 @@ fn term(arg: &Arg) -> String {
     let short = arg.get_short().map(|short| format!("-{short}"));
     let long = arg.get_long().map(|long| format!("--{long}"));
     let names: Vec<String> = short.into_iter().chain(long).collect();
-    let takes_value = arg.get_action().takes_values();
-    let values = arg.get_value_names().filter(|_| takes_value).unwrap_or_default();
-    let values = values.iter().map(ToString::to_string);
-    let parts = Some(names.join(", ")).filter(|names| !names.is_empty());
-    parts.into_iter().chain(values).collect::<Vec<_>>().join(" ")
+
+    let mut parts = Vec::new();
+    if !names.is_empty() {
+        parts.push(names.join(", "));
+    }
+    if arg.get_action().takes_values() {
+        let values = arg.get_value_names().unwrap_or_default();
+        parts.extend(values.iter().map(ToString::to_string));
+    }
+
+    parts.join(" ")
 }
 
 /// The long help in one paragraph, and the values to choose from.
 fn meaning(arg: &Arg) -> String {
     let help = arg.get_long_help().or(arg.get_help()).unwrap().to_string();
     let mut sentences: Vec<String> = help.split("\n\n").map(sentence).collect();
+
     if arg.get_action().takes_values() {
         let values = arg.get_possible_values();
         sentences.extend(values.iter().map(|value| {
@@ -92,6 +107,7 @@ fn meaning(arg: &Arg) -> String {
         let defaults = arg.get_default_values().iter();
         sentences.extend(defaults.map(|value| format!("Default: `{}`.", value.display())));
     }
+
     sentences.join(" ")
 }
 

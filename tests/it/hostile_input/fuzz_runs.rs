@@ -3,7 +3,7 @@
 use super::mutation::fuzz;
 use super::targets::{TARGETS, Target};
 
-macro_rules! searches {
+macro_rules! fuzz_tests {
     ($($name:ident)*) => {
         $(
             #[test]
@@ -13,28 +13,26 @@ macro_rules! searches {
         )*
 
         #[test]
-        fn every_target_is_searched() {
+        fn every_target_has_a_test() {
             let names: Vec<&str> = TARGETS.iter().map(|target| target.name).collect();
             assert_eq!(names, [$(stringify!($name)),*]);
         }
     };
 }
 
-searches! {
+fuzz_tests! {
     versions addresses names
-    lock_file project_file shasums registry_answers discovery_answer mirror_documents catalog receipt
+    lock_file project_file shasums registry_responses discovery_response mirror_documents catalog receipt
     module_configuration state cli_configuration
     terragrunt_unit
     server_request upload
     native_syntax
-    login_service login_answers credentials
-    module_source module_answers module_lock module_archive
+    login_service login_responses credentials
+    module_source module_responses module_lock module_archive
     archive signing_key signature
-    http_answers
+    http_responses
 }
 
 fn target(name: &str) -> &'static Target {
-    let mut targets = TARGETS.iter();
-    let found = targets.find(|target| target.name == name);
-    found.expect("it is in the list")
+    TARGETS.iter().find(|target| target.name == name).expect("it is in the list")
 }

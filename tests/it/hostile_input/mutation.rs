@@ -1,4 +1,4 @@
-//! Changes by chance, and the search for a panic.
+//! A simple fuzzer that runs a target on random mutations of its seeds, and reports panics.
 
 use std::collections::BTreeSet;
 use std::collections::hash_map::RandomState;
@@ -13,8 +13,8 @@ use rand::{Rng, SeedableRng};
 
 use super::targets::Target;
 
-/// Pieces that mean something in one of the formats.
-const PIECES: [&[u8]; 28] = [
+/// Byte sequences with a special meaning in one of the formats.
+const DICTIONARY: [&[u8]; 28] = [
     b"\"",
     b"{",
     b"}",
@@ -45,23 +45,22 @@ const PIECES: [&[u8]; 28] = [
     b"..",
 ];
 
-fn number(variable: &str) -> Option<u64> {
+fn number_from_env(variable: &str) -> Option<u64> {
     let text = env::var(variable).ok()?;
     Some(text.parse().expect("a number"))
 }
 
-/// Whether there is to be another mutation after `done` ones.
+/// When fuzzing stops: at the deadline if there is one, otherwise after a number of mutations.
 struct FuzzLimit {
     mutations: u64,
     until: Option<Instant>,
 }
 
 impl FuzzLimit {
-    /// So many seconds if they are chosen, else so many mutations.
     fn from_env() -> Self {
-        let seconds = number("PROVENDER_FUZZ_SECONDS").map(Duration::from_secs);
+        let seconds = number_from_env("PROVENDER_FUZZ_SECONDS").map(Duration::from_secs);
         Self {
-            mutations: number("PROVENDER_MUTATIONS").unwrap_or(400),
+            mutations: number_from_env("PROVENDER_MUTATIONS").unwrap_or(400),
             until: seconds.map(|seconds| Instant::now() + seconds),
         }
     }
@@ -74,46 +73,52 @@ impl FuzzLimit {
     }
 }
 
-/// Feeds every seed, and mutations of them; a panic is reported with the input.
+/// Runs the target on every seed, and then on mutations of them. Reports a panic with its input.
 pub(super) fn fuzz(target: &Target) {
-    let (seeds, patience) = ((target.seeds)(), FuzzLimit::from_env());
-    let chance = number("PROVENDER_SEED").unwrap_or_else(|| match patience.until {
+    let seeds = (target.seeds)();
+    let limit = FuzzLimit::from_env();
+    let rng_seed = number_from_env("PROVENDER_SEED").unwrap_or_else(|| match limit.until {
         Some(_) => RandomState::new().build_hasher().finish(),
         // The same commit always passes, or always fails.
         None => 0,
     });
-    let mut dice = StdRng::seed_from_u64(chance);
+    let mut rng = StdRng::seed_from_u64(rng_seed);
+
     // The vectors repeat many texts.
     for seed in seeds.iter().collect::<BTreeSet<_>>() {
-        attempt(target, seed, chance);
+        assert_no_panic(target, seed, rng_seed);
     }
+
     let mut done = 0;
-    while patience.should_continue(done) {
-        let seed = seeds.choose(&mut dice).expect("there are seeds");
+    while limit.should_continue(done) {
+        let seed = seeds.choose(&mut rng).expect("there are seeds");
         let mut input = seed.clone();
-        for _ in 0..dice.gen_range(1..6) {
-            mutate(&mut input, &seeds, &mut dice);
+        for _ in 0..rng.gen_range(1..6) {
+            mutate(&mut input, &seeds, &mut rng);
         }
-        attempt(target, &input, chance);
+
+        assert_no_panic(target, &input, rng_seed);
         done += 1;
     }
+
     assert!(done > 0, "nothing was tried");
 }
 
-fn attempt(target: &Target, input: &[u8], chance: u64) {
-    let survived = catch_unwind(|| (target.feed)(input));
+fn assert_no_panic(target: &Target, input: &[u8], rng_seed: u64) {
+    let result = catch_unwind(|| (target.run)(input));
     assert!(
-        survived.is_ok(),
-        "panic of `{}` by \"{}\"; again by PROVENDER_SEED={chance}",
+        result.is_ok(),
+        "panic of `{}` by \"{}\"; again by PROVENDER_SEED={rng_seed}",
         target.name,
         input.escape_ascii()
     );
 }
 
-fn mutate(input: &mut Vec<u8>, seeds: &[Vec<u8>], dice: &mut StdRng) {
-    let at = dice.gen_range(0..=input.len());
-    let end = dice.gen_range(at..=input.len().min(at + 64));
-    match dice.gen_range(0..7) {
+fn mutate(input: &mut Vec<u8>, seeds: &[Vec<u8>], rng: &mut StdRng) {
+    let at = rng.gen_range(0..=input.len());
+    let end = rng.gen_range(at..=input.len().min(at + 64));
+
+    match rng.gen_range(0..7) {
         0 => input.truncate(at),
         1 => drop(input.drain(at..end)),
         2 => {
@@ -121,17 +126,17 @@ fn mutate(input: &mut Vec<u8>, seeds: &[Vec<u8>], dice: &mut StdRng) {
             input.splice(at..at, copied);
         }
         3 => {
-            let piece = PIECES.choose(dice).expect("there are pieces");
+            let piece = DICTIONARY.choose(rng).expect("there are pieces");
             input.splice(at..end, piece.iter().copied());
         }
         4 => {
-            let other = seeds.choose(dice).expect("there are seeds");
-            let from = dice.gen_range(0..=other.len());
-            let to = dice.gen_range(from..=other.len().min(from + 256));
+            let other = seeds.choose(rng).expect("there are seeds");
+            let from = rng.gen_range(0..=other.len());
+            let to = rng.gen_range(from..=other.len().min(from + 256));
             input.splice(at..end, other[from..to].iter().copied());
         }
-        5 if at < input.len() => input[at] = dice.r#gen(),
-        _ if at < input.len() => input[at] ^= 1 << dice.gen_range(0..8),
-        _ => input.push(dice.r#gen()),
+        5 if at < input.len() => input[at] = rng.r#gen(),
+        _ if at < input.len() => input[at] ^= 1 << rng.gen_range(0..8),
+        _ => input.push(rng.r#gen()),
     }
 }

@@ -1,7 +1,8 @@
-//! A campaign: rounds of kills over one command, each round in an empty place.
+//! A campaign kills one command repeatedly, in rounds that each start in an empty directory.
 //!
-//! Of a round: up to three kills one after the other, so that what a killed run left is also there when the next one is
-//! killed; after each kill the state is judged; then a run to the end, and another one that must find nothing to do.
+//! A round kills up to three runs in a row, so that later runs meet the leftovers of earlier runs.
+//! The files are checked after each kill. Then one run must finish the job, and another must find
+//! nothing to do.
 
 use std::time::Duration;
 
@@ -11,28 +12,28 @@ use super::fixture::Fixture;
 use super::invariants::{Verdict, ensure, temporary_files};
 use super::random::{self, KillPoint};
 
-/// The most kills in one place.
-const KILLS_IN_A_ROW: usize = 3;
+/// The maximum number of kills in one round.
+const MAX_KILLS_PER_ROUND: usize = 3;
 
 /// How many campaigns share the kills.
 pub(super) const CAMPAIGNS: usize = 7;
 
-/// A command, and what is to hold for it.
+/// A command, and the invariants that it must keep.
 pub(super) struct Campaign<'c> {
     pub(super) arguments: Vec<String>,
-    /// Puts into an empty place what the command needs.
+    /// Writes the files that the command needs into an empty directory.
     pub(super) prepare: &'c dyn Fn(&Fixture),
-    /// Whether everything under a final name is good.
-    pub(super) judge: fn(&Fixture) -> Verdict,
+    /// Checks that all files with a final name are complete and correct.
+    pub(super) check: fn(&Fixture) -> Verdict,
     /// The archives that need not be fetched any more, as paths on the registry.
     pub(super) complete: fn(&Fixture) -> Result<Vec<String>, String>,
-    /// How many archives are fetched into an empty place.
+    /// How many archives an uninterrupted first run fetches.
     pub(super) archives: usize,
-    /// What is there at the end.
+    /// Describes the final state, for comparison with an uninterrupted run.
     pub(super) result: fn(&Fixture) -> Vec<String>,
 }
 
-/// A run that nobody disturbs.
+/// Measurements of an uninterrupted run.
 struct Baseline {
     time: Duration,
     requests: usize,
@@ -53,10 +54,13 @@ impl Campaign<'_> {
         let seed = random::seed();
         let baseline = self.baseline(&mut fixture);
         let kills = random::kills().div_ceil(CAMPAIGNS);
-        let (mut killed, mut round) = (0, 0);
+
+        let mut killed = 0;
+        let mut round = 0;
         while killed < kills {
             fixture.reset();
             (self.prepare)(&fixture);
+
             let mut instants = Vec::new();
             if let Err(fault) = self.round(&fixture, seed, round, &baseline, &mut instants) {
                 panic!(
@@ -64,9 +68,11 @@ impl Campaign<'_> {
                     random::kills()
                 );
             }
+
             killed += instants.len();
             round += 1;
         }
+
         println!("{killed} kills in {round} rounds, seed {seed}");
     }
 
@@ -77,12 +83,14 @@ impl Campaign<'_> {
             (self.prepare)(fixture);
             fixture.run(&self.arguments).0.expect_code(0);
         }
+
         fixture.reset();
         (self.prepare)(fixture);
         let (outcome, time) = fixture.run(&self.arguments);
         outcome.expect_code(0);
         assert_eq!(fixture.fetched().len(), self.archives);
-        (self.judge)(fixture).expect("an undisturbed run is right");
+        (self.check)(fixture).expect("an undisturbed run is right");
+
         Baseline {
             time,
             requests: fixture.registry.requests().len(),
@@ -98,15 +106,17 @@ impl Campaign<'_> {
         baseline: &Baseline,
         instants: &mut Vec<KillPoint>,
     ) -> Verdict {
-        let mut dice = random::rng(seed, round);
-        for _ in 0..dice.gen_range(1..=KILLS_IN_A_ROW) {
+        let mut rng = random::rng(seed, round);
+        for _ in 0..rng.gen_range(1..=MAX_KILLS_PER_ROUND) {
             let complete = (self.complete)(fixture)?;
-            let instant = random::draw(&mut dice, baseline.time, baseline.requests);
+            let instant = random::draw(&mut rng, baseline.time, baseline.requests);
             instants.push(instant);
             fixture.kill_at(&self.arguments, instant);
-            fetches_nothing_of(fixture, &complete)?;
-            (self.judge)(fixture)?;
+
+            ensure_not_refetched(fixture, &complete)?;
+            (self.check)(fixture)?;
         }
+
         let complete = (self.complete)(fixture)?;
         self.finish(fixture, &complete, baseline)
     }
@@ -115,8 +125,9 @@ impl Campaign<'_> {
     fn finish(&self, fixture: &Fixture, complete: &[String], baseline: &Baseline) -> Verdict {
         let (outcome, _) = fixture.run(&self.arguments);
         ensure(outcome.code == 0, &format!("the next run failed\n{outcome}"))?;
-        fetches_nothing_of(fixture, complete)?;
-        (self.judge)(fixture)?;
+        ensure_not_refetched(fixture, complete)?;
+        (self.check)(fixture)?;
+
         let left = temporary_files(&fixture.cx.path(""));
         ensure(left.is_empty(), &format!("the next run leaves {left:#?}"))?;
         let result = (self.result)(fixture);
@@ -124,6 +135,7 @@ impl Campaign<'_> {
             result == baseline.result,
             &format!("the next run leaves {result:#?}\ninstead of {:#?}", baseline.result),
         )?;
+
         let (outcome, _) = fixture.run(&self.arguments);
         ensure(outcome.code == 0, &format!("the last run failed\n{outcome}"))?;
         let fetched = fixture.fetched();
@@ -131,7 +143,7 @@ impl Campaign<'_> {
     }
 }
 
-fn fetches_nothing_of(fixture: &Fixture, complete: &[String]) -> Verdict {
+fn ensure_not_refetched(fixture: &Fixture, complete: &[String]) -> Verdict {
     let fetched = fixture.fetched();
     match fetched.iter().find(|path| complete.contains(path)) {
         Some(path) => Err(format!("`{path}` was complete and is fetched again")),

@@ -1,4 +1,5 @@
-//! Providers of all kinds, served slowly enough that every phase of a run takes time, and a place to run in.
+//! A registry with providers and modules of all kinds. It responds slowly, so that a kill can hit
+//! every phase of a run.
 
 use std::path::PathBuf;
 use std::rc::Rc;
@@ -13,7 +14,7 @@ use crate::support::{Fault, Outcome, ProviderSpec, TestContext, TestRegistry};
 /// The host of all providers.
 pub(super) const HOST: &str = "registry.example.test";
 
-/// What is released: address, version. A version with capitals is also kept unpacked by mirrors.
+/// The address and version of each release. Mirrors also unpack a version with capital letters.
 pub(super) const RELEASES: [(&str, &str); 4] = [
     ("acme/net", "1.0.0"),
     ("acme/net", "1.1.0"),
@@ -25,9 +26,9 @@ pub(super) const RELEASES: [(&str, &str); 4] = [
 pub(super) const PLATFORMS: [&str; 2] = ["linux_amd64", "darwin_arm64"];
 
 /// Longer than any run here takes.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// A registry and a place.
+/// The origins of the packages, and an isolated environment for the binary.
 pub(super) struct Fixture {
     pub(super) cx: TestContext,
     pub(super) registry: Rc<TestRegistry>,
@@ -43,17 +44,19 @@ impl Fixture {
             provider("acme/odd").version("1.0.0-RC1"),
         ]);
         slow_down(&registry);
+
         let modules = Rc::new(ModuleOrigins::publish(&registry, HOST));
         Self { cx: isolated_context(&modules), registry: Rc::new(registry), modules }
     }
 
     /// Another empty working directory with the same origins.
     pub(super) fn fork(&self) -> Self {
-        let (registry, modules) = (Rc::clone(&self.registry), Rc::clone(&self.modules));
+        let registry = Rc::clone(&self.registry);
+        let modules = Rc::clone(&self.modules);
         Self { cx: isolated_context(&modules), registry, modules }
     }
 
-    /// An empty place before the same registry.
+    /// Switches to a new, empty environment with the same registry.
     pub(super) fn reset(&mut self) {
         self.cx = isolated_context(&self.modules);
     }
@@ -63,7 +66,7 @@ impl Fixture {
         self.cx.work_dir().join(relative)
     }
 
-    /// Runs to the end; says how long it took.
+    /// Runs the binary to the end, and returns its outcome and duration.
     pub(super) fn run(&self, arguments: &[String]) -> (Outcome, Duration) {
         self.registry.clear_requests();
         let began = Clock::now();
@@ -71,26 +74,28 @@ impl Fixture {
         (outcome, began.elapsed())
     }
 
-    /// Starts the binary and kills it at `instant`; a run that ends sooner is left in peace.
+    /// Starts the binary and kills it at `instant`, unless it has exited by then.
     pub(super) fn kill_at(&self, arguments: &[String], instant: KillPoint) {
         self.registry.clear_requests();
         let began = Clock::now();
         let mut running = self.cx.spawn(arguments);
+
         let delay = match instant {
             KillPoint::After(time) => time.saturating_sub(began.elapsed()),
             KillPoint::Request { count, delay } => {
                 while self.registry.requests().len() < count && !running.has_exited() {
-                    assert!(began.elapsed() < PATIENCE, "the program hangs");
+                    assert!(began.elapsed() < TIMEOUT, "the program hangs");
                     thread::sleep(Duration::from_millis(1));
                 }
                 delay
             }
         };
+
         thread::sleep(delay);
         running.kill();
     }
 
-    /// The archives asked for since the last run began, each time.
+    /// The path of each archive request since the last run began.
     pub(super) fn fetched(&self) -> Vec<String> {
         let requests = self.registry.requests().into_iter();
         let paths = requests.map(|request| request.path().to_owned());
@@ -100,7 +105,7 @@ impl Fixture {
     }
 }
 
-/// Every answer takes a few milliseconds, archives some more.
+/// Delays every response by a few milliseconds, and archives by some more.
 fn slow_down(registry: &TestRegistry) {
     let pieces = |chunk, pause| Fault::Slow { chunk, pause: Duration::from_millis(pause) };
     for (address, version) in RELEASES {

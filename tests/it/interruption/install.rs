@@ -30,7 +30,7 @@ fn require(fixture: &Fixture) {
     fixture.cx.write("main.tf", module);
 }
 
-/// As [`require`], with the lock file of a run before.
+/// Like [`require`], but also leaves the lock file of an earlier run.
 fn require_and_lock(fixture: &Fixture) {
     require(fixture);
     let arguments = args(["install", "--no-cache", "--platform=linux_amd64"]);
@@ -38,7 +38,7 @@ fn require_and_lock(fixture: &Fixture) {
     fs::remove_dir_all(fixture.path(".terraform")).expect("the packages are there");
 }
 
-/// The packages that stand in a directory.
+/// The packages that are installed below `root`.
 fn installed_packages<'a>(
     fixture: &'a Fixture,
     root: &'a str,
@@ -50,7 +50,7 @@ fn directory(root: &str, (address, version, platform): Package) -> String {
     format!("{root}/{HOST}/{address}/{version}/{platform}")
 }
 
-/// Every package that stands is whole, and nothing else is there.
+/// Checks that `root` contains complete packages and nothing else.
 fn check(fixture: &Fixture, root: &str) -> Verdict {
     let mut files = permanent_files(&fixture.path(root));
     for package in installed_packages(fixture, root) {
@@ -58,17 +58,20 @@ fn check(fixture: &Fixture, root: &str) -> Verdict {
         check_directory(fixture, &fixture.path(&directory), package)?;
         files.retain(|name| !format!("{root}/{name}").starts_with(&format!("{directory}/")));
     }
-    // Where there is no lock file, a note stands beside each package, and may stand before it.
+
+    // Without a lock file, each package has a hidden record beside it, which may be written first.
     files.retain(|name| !name.contains("/.linux_") && !name.contains("/.darwin_"));
     ensure(files.is_empty(), &format!("{files:?} are of no package"))
 }
 
-/// As [`judge`]; the lock file, if there is one, has a block for each provider, and each of them stands.
+/// Like [`check`]. If there is a lock file, it must be complete, and all its providers must be
+/// installed.
 fn check_root(fixture: &Fixture) -> Verdict {
     check(fixture, PROVIDERS)?;
     let Ok(lock) = fs::read_to_string(fixture.path(LOCK_FILE)) else {
         return Ok(());
     };
+
     let is_whole = lock.matches("\nprovider \"").count() == 3 && lock.ends_with("  ]\n}\n");
     ensure(is_whole, &format!("the lock file is\n{lock}"))?;
     ensure(installed_packages(fixture, PROVIDERS).count() == 3, "a lock file before its packages")
@@ -93,7 +96,7 @@ fn killed_locked_install_leaves_only_complete_packages() {
     let campaign = Campaign {
         arguments: args(["install", "--locked", "-j2", "--platform=linux_amd64"]),
         prepare: &require_and_lock,
-        judge: |fixture| check(fixture, PROVIDERS),
+        check: |fixture| check(fixture, PROVIDERS),
         complete: |fixture| Ok(archives(cached(fixture).map(|(package, _)| package))),
         archives: 3,
         result,
@@ -112,11 +115,12 @@ fn killed_install_into_a_directory_keeps_finished_packages() {
         "--platform=darwin_arm64",
     ]);
     arguments.extend(addresses.map(|address| format!("{HOST}/acme/{address}")));
+
     let campaign = Campaign {
         arguments,
         prepare: &|_| (),
-        judge: |fixture| check(fixture, "plugins"),
-        // The cache says which packages are right, not what stands in the directory.
+        check: |fixture| check(fixture, "plugins"),
+        // A package counts as fetched once it is in the cache, not once it is in the directory.
         complete: |fixture| Ok(archives(cached(fixture).map(|(package, _)| package))),
         archives: 6,
         result,
@@ -126,7 +130,7 @@ fn killed_install_into_a_directory_keeps_finished_packages() {
 
 const ARCHIVES: &str = "../cache/v1/archives";
 
-/// The archives of the cache that have the name of a package's.
+/// The packages whose archives are in the cache, with the path of each archive.
 fn cached(fixture: &Fixture) -> impl Iterator<Item = (Package, PathBuf)> + '_ {
     packages().filter_map(|package| {
         let (address, version, platform) = package;
@@ -137,9 +141,10 @@ fn cached(fixture: &Fixture) -> impl Iterator<Item = (Package, PathBuf)> + '_ {
     })
 }
 
-/// As [`check_root`], and every archive in the cache has the bytes that its name says.
+/// Like [`check_root`]. In addition, every cached archive must match the digest in its name.
 fn check_root_and_cache(fixture: &Fixture) -> Verdict {
     check_root(fixture)?;
+
     let mut others = permanent_files(&fixture.path(ARCHIVES));
     for ((address, version, platform), path) in cached(fixture) {
         let bytes = fs::read(&path).map_err(|error| error.to_string())?;
@@ -147,6 +152,7 @@ fn check_root_and_cache(fixture: &Fixture) -> Verdict {
         ensure(is_right, &format!("{} has other bytes", path.display()))?;
         others.retain(|name| !path.ends_with(name));
     }
+
     ensure(others.is_empty(), &format!("{others:?} are of no package"))
 }
 
@@ -155,7 +161,7 @@ fn killed_installation_fetches_nothing_that_the_cache_holds() {
     let campaign = Campaign {
         arguments: args(["install", "--cache-dir=../cache", "-j2", "--platform=linux_amd64"]),
         prepare: &require,
-        judge: check_root_and_cache,
+        check: check_root_and_cache,
         complete: |fixture| Ok(archives(cached(fixture).map(|(package, _)| package))),
         archives: 3,
         result,

@@ -1,4 +1,5 @@
-//! What may be on disk at any instant: temporary files of ours, and under final names only what is whole and right.
+//! The invariant of all commands: at any instant, each file is either temporary, or complete and
+//! correct.
 
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
@@ -13,7 +14,7 @@ use super::fixture::{Fixture, PLATFORMS, RELEASES};
 use crate::support::reply::hex;
 use crate::support::tree;
 
-/// What is wrong with a state.
+/// The result of a check. An error describes the violated invariant.
 pub(super) type Verdict = Result<(), String>;
 
 /// A package as address, version, platform.
@@ -26,7 +27,7 @@ pub(super) fn packages() -> impl Iterator<Item = Package> {
         .flat_map(|(address, version)| PLATFORMS.map(|platform| (address, version, platform)))
 }
 
-/// The names of lasting files below `root`; those of temporary files begin alike.
+/// The names of the files below `root`, except temporary files, which start with `.provender-`.
 pub(super) fn permanent_files(root: &Path) -> Vec<String> {
     let mut names = tree::names(root);
     names.retain(|name| !name.ends_with('/') && !name.contains(".provender-"));
@@ -44,7 +45,7 @@ pub(super) fn temporary_files(root: &Path) -> Vec<String> {
     names
 }
 
-/// Judges an unpacked package.
+/// Checks the `h1:` hash of an unpacked package.
 pub(super) fn check_directory(fixture: &Fixture, directory: &Path, package: Package) -> Verdict {
     let (address, version, platform) = package;
     let expected = fixture.registry.h1(address, version, platform);
@@ -52,7 +53,7 @@ pub(super) fn check_directory(fixture: &Fixture, directory: &Path, package: Pack
     ensure(got == expected, &format!("{} has {got} instead of {expected}", directory.display()))
 }
 
-/// Written apart from the program's own, as that of archives.
+/// Computes an `h1:` hash without the program's code, so that a bug there cannot hide itself.
 fn h1_of_directory(directory: &Path) -> String {
     let files: BTreeMap<String, Vec<u8>> = tree::names(directory)
         .into_iter()
@@ -61,6 +62,7 @@ fn h1_of_directory(directory: &Path) -> String {
             (name, content)
         })
         .collect();
+
     let line = |(name, content): (&String, &Vec<u8>)| {
         format!("{}  {name}\n", hex(&Sha256::digest(content)))
     };
@@ -68,7 +70,7 @@ fn h1_of_directory(directory: &Path) -> String {
     format!("h1:{}", STANDARD.encode(Sha256::digest(list)))
 }
 
-/// `Ok` if `holds`.
+/// Fails with the message `otherwise` unless the condition holds.
 pub(super) fn ensure(holds: bool, otherwise: &str) -> Verdict {
     if holds { Ok(()) } else { Err(otherwise.to_owned()) }
 }

@@ -42,7 +42,7 @@ fn campaign(arguments: Vec<String>, prepare: &dyn Fn(&Fixture)) -> Campaign<'_> 
     Campaign {
         arguments,
         prepare,
-        judge: |fixture| check_mirror(fixture, &fixture.path("mirror")),
+        check: |fixture| check_mirror(fixture, &fixture.path("mirror")),
         complete: |fixture| Ok(complete_in_mirror(&fixture.path("mirror"))),
         archives: 0,
         result,
@@ -59,6 +59,7 @@ fn killed_import_stays_usable_and_the_next_run_completes_it() {
     let connected = filled();
     let exported = connected.cx.run(words("mirror export update.tar --mirror=mirror"));
     let digest = exported.expect_code(0).stdout;
+
     let mut arguments = words(&format!("mirror import --mirror=mirror --digest={}", digest.trim()));
     arguments.push(connected.path("update.tar").display().to_string());
     campaign(arguments, &|_| ()).run_in(connected.fork());
@@ -74,18 +75,21 @@ fn killed_prune_stays_usable_and_the_next_run_completes_it() {
             .cx
             .write("main.tf", format!("terraform {{\n  required_providers {{\n{net}\n}}\n}}\n"));
     };
+
     let arguments =
         words("mirror prune --mirror=mirror --recursive --unused-for=0d --grace=0d --yes");
     let only_net = |fixture: &Fixture| {
         let lines = result(fixture);
-        let is_package =
-            |name: &&String| [".zip", ".bin", ".bundle"].iter().any(|it| name.ends_with(it));
+        let is_package = |name: &&String| {
+            [".zip", ".bin", ".bundle"].iter().any(|suffix| name.ends_with(suffix))
+        };
         let packages: Vec<_> = lines.iter().filter(is_package).collect();
         assert!(
-            packages.len() == 2 && packages.iter().all(|it| it.contains("net_1.1.0")),
+            packages.len() == 2 && packages.iter().all(|name| name.contains("net_1.1.0")),
             "{lines:#?}"
         );
         lines
     };
+
     Campaign { result: only_net, ..campaign(arguments, &prepare) }.run_in(full.fork());
 }

@@ -1,5 +1,5 @@
-//! What a mirror must be at any instant: its packages are whole, and everything that a client can
-//! reach from a list of versions exists.
+//! The invariants of a mirror: at any instant, its packages are complete, and everything that a
+//! client can reach from a version list exists.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -18,18 +18,22 @@ pub(super) fn check_mirror(fixture: &Fixture, root: &Path) -> Verdict {
     for name in permanent_files(root) {
         check_file(fixture, root, &name).map_err(|fault| format!("`{name}`: {fault}"))?;
     }
+
     for (address, version, platform) in packages() {
         let directory = root.join(format!("{HOST}/{address}/{version}/{platform}"));
         if directory.exists() {
             check_directory(fixture, &directory, (address, version, platform))?;
         }
     }
+
     Ok(())
 }
 
 fn check_file(fixture: &Fixture, root: &Path, name: &str) -> Verdict {
     let path = root.join(name);
-    let (bytes, dir) = (read(&path)?, path.parent().ok_or("it has no directory")?);
+    let bytes = read(&path)?;
+    let dir = path.parent().ok_or("it has no directory")?;
+
     match name.rsplit('/').next().unwrap_or_default() {
         ".lock" | ".lock-writers" => Ok(()),
         _ if name.starts_with("catalogs/") => check_catalog(root, &bytes),
@@ -37,11 +41,15 @@ fn check_file(fixture: &Fixture, root: &Path, name: &str) -> Verdict {
         "index.json" => check_index(dir, &bytes),
         "versions" if name.starts_with("modules/") => check_module_versions(dir, &bytes),
         "versions" => check_provider_versions(dir, &bytes),
-        last => match packages().find(|it| paths::filename(it.0, it.1, it.2) == last) {
+        last => match packages().find(|package| archive_name(*package) == last) {
             Some(package) => check_archive(fixture, package, &bytes),
             None => Ok(()),
         },
     }
+}
+
+fn archive_name((address, version, platform): Package) -> String {
+    paths::filename(address, version, platform)
 }
 
 fn read(path: &Path) -> Result<Vec<u8>, String> {
@@ -86,6 +94,7 @@ fn check_index(dir: &Path, bytes: &[u8]) -> Verdict {
         let document = read(&dir.join(format!("{version}.json")))?;
         let document = VersionDocument::parse(&document).map_err(|error| error.to_string())?;
         ensure(!document.archives.is_empty(), "a version has no archives")?;
+
         for entry in document.archives.values() {
             let bytes = read(&dir.join(&entry.url))?;
             let hashes: BTreeSet<String> = entry.hashes.iter().map(ToString::to_string).collect();
@@ -100,9 +109,11 @@ fn check_index(dir: &Path, bytes: &[u8]) -> Verdict {
 fn check_provider_versions(dir: &Path, bytes: &[u8]) -> Verdict {
     for version in items(&parse(bytes)?["versions"]) {
         for platform in items(&version["platforms"]) {
-            let (number, os) = (text(&version["version"])?, text(&platform["os"])?);
+            let number = text(&version["version"])?;
+            let os = text(&platform["os"])?;
             let dir = dir.join(format!("{number}/download/{os}"));
             let response = parse(&read(&dir.join(text(&platform["arch"])?))?)?;
+
             let linked = |field: &str| read(&dir.join(text(&response[field])?));
             let zh = archive::zh(&linked("download_url")?);
             let shasums = String::from_utf8_lossy(&linked("shasums_url")?).into_owned();
@@ -127,7 +138,9 @@ fn check_module_versions(dir: &Path, bytes: &[u8]) -> Verdict {
 /// The paths on the registry of the archives that are in the mirror, with or without a catalog.
 pub(super) fn complete_in_mirror(root: &Path) -> Vec<String> {
     let names = permanent_files(root);
-    let is_stored =
-        |it: &Package| names.iter().any(|name| name.ends_with(&paths::filename(it.0, it.1, it.2)));
-    packages().filter(is_stored).map(|it| paths::archive(it.0, it.1, it.2)).collect()
+
+    packages()
+        .filter(|package| names.iter().any(|name| name.ends_with(&archive_name(*package))))
+        .map(|(address, version, platform)| paths::archive(address, version, platform))
+        .collect()
 }

@@ -1,4 +1,4 @@
-//! Instants by chance, which can be drawn again.
+//! Random kill points, which a seed makes reproducible.
 
 use std::collections::hash_map::RandomState;
 use std::env;
@@ -8,16 +8,17 @@ use std::time::Duration;
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
-/// The longest time between a request and a kill that goes by it. Answers are slowed down to a few times this.
-const LONGEST_DELAY: u64 = 25_000;
+/// The longest delay between a request and the kill that it triggers. It is comparable to the
+/// duration of a slowed response.
+const MAX_DELAY_MICROS: u64 = 25_000;
 
 /// When to kill.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum KillPoint {
-    /// So long after the start.
+    /// This long after the start of the run.
     After(Duration),
-    /// So long after so many requests have arrived. The phases of a run are of very different lengths; this gives the
-    /// short ones their share.
+    /// `delay` after the registry has received `count` requests. This also hits short phases of a
+    /// run, which a uniformly random time would rarely hit.
     Request { count: usize, delay: Duration },
 }
 
@@ -26,7 +27,7 @@ pub(super) fn kills() -> usize {
     number("PROVENDER_KILLS").map_or(25, |kills| usize::try_from(kills).expect("a small number"))
 }
 
-/// The seed of this run: the one asked for, else a new one.
+/// The seed from `PROVENDER_SEED`, or else a random seed.
 pub(super) fn seed() -> u64 {
     number("PROVENDER_SEED").unwrap_or_else(|| RandomState::new().build_hasher().finish())
 }
@@ -37,17 +38,18 @@ fn number(variable: &str) -> Option<u64> {
     Some(number.unwrap_or_else(|_| panic!("{variable} is no number: {text}")))
 }
 
-/// The source of the `round`th round's instants.
+/// The random number generator for one round.
 pub(super) fn rng(seed: u64, round: usize) -> StdRng {
     StdRng::seed_from_u64(seed.wrapping_add(round as u64))
 }
 
-/// Draws an instant of a run that takes so long and makes so many requests when nobody disturbs it.
+/// Draws a kill point, given the duration and the number of requests of an uninterrupted run.
 pub(super) fn draw(rng: &mut StdRng, time: Duration, requests: usize) -> KillPoint {
     if requests == 0 || rng.gen_bool(0.4) {
         return KillPoint::After(time.mul_f64(rng.gen_range(0.0..1.05)));
     }
+
     let count = rng.gen_range(1..=requests);
-    let delay = Duration::from_micros(rng.gen_range(0..LONGEST_DELAY));
+    let delay = Duration::from_micros(rng.gen_range(0..MAX_DELAY_MICROS));
     KillPoint::Request { count, delay }
 }

@@ -58,10 +58,11 @@ fn git(dir: &Path, arguments: &str) {
     assert!(output.status.success(), "{arguments}: {output:?}");
 }
 
-/// Serves `net.git`, whose module calls one in its submodule.
+/// Serves `net.git`, whose module calls another module in a git submodule.
 fn start_repositories(dir: &Path) -> TestServer {
     repository(&dir.join("lib"), &[("main.tf", &resource("null", "resource"))]);
     repository(&dir.join("net"), &[("main.tf", &call("lib", "./lib", ""))]);
+
     let publish = |name: &str| {
         git(dir, &format!("clone --quiet --bare {name} served/{name}.git"));
         git(&dir.join(format!("served/{name}.git")), "update-server-info");
@@ -69,16 +70,18 @@ fn start_repositories(dir: &Path) -> TestServer {
     publish("lib");
     let server =
         TestServer::builder().transport(Transport::Plain).directory(&dir.join("served")).start();
+
     git(&dir.join("net"), &format!("submodule add {} lib", server.url("/lib.git")));
     git(&dir.join("net"), "commit -m lib");
     git(&dir.join("net"), "tag v2");
     publish("net");
+
     server
 }
 
-/// What crosses the gap.
+/// An exported mirror, with the context on the connected side that made it.
 struct Delivery {
-    near: TestContext,
+    connected: TestContext,
     digest: String,
 }
 
@@ -86,42 +89,47 @@ impl Delivery {
     /// Mirrors and exports the root module, and stops the origins.
     fn prepare() -> Option<Self> {
         let providers = programs::from_variable(REAL_PROVIDERS)?;
-        let mut near = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+        let mut connected = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+
         let registry =
-            TestRegistry::new(["random", "null"].map(|it| real_provider(&providers, it)));
+            TestRegistry::new(["random", "null"].map(|ty| real_provider(&providers, ty)));
         publish(&registry, "acme/app/any", "1.0.0", &[file("main.tf", &resource("random", "pet"))]);
-        let repositories = start_repositories(&near.path("tmp"));
+        let repositories = start_repositories(&connected.path("tmp"));
         let archives = TestServer::builder().transport(Transport::Plain).start();
         let archive = zip(&[file("sub/main.tf", &resource("random", "uuid"))]);
         archives.intercept(move |_| Some(Reply::body(archive.clone())));
-        near.config(&services(&registry));
-        near.env("HTTP_PROXY", archives.base_url());
-        near.env("NO_PROXY", "localhost");
+
+        connected.config(&services(&registry));
+        connected.env("HTTP_PROXY", archives.base_url());
+        connected.env("NO_PROXY", "localhost");
         let root = call("app", &format!("{HOST}/acme/app/any"), "~> 1.0")
             + &call("net", &format!("git::{}?ref=v2&depth=1", repositories.url("/net.git")), "")
             + &call("archive", &format!("{ARCHIVE_URL}//sub"), "");
-        near.write("main.tf", root);
-        near.env("PROVENDER_MIRROR", "mirror");
-        near.run(["mirror", "--root", ".", "--platform", &current_platform()]).expect_code(0);
-        near.run(["lock", "--modules-only"]).expect_code(0);
-        let export = near.run(["mirror", "export", "update.tar"]).expect_code(0);
-        let digest = export.stdout.split_whitespace().find(|it| it.starts_with("sha256:"));
+        connected.write("main.tf", root);
+
+        connected.env("PROVENDER_MIRROR", "mirror");
+        connected.run(["mirror", "--root", ".", "--platform", &current_platform()]).expect_code(0);
+        connected.run(["lock", "--modules-only"]).expect_code(0);
+        let export = connected.run(["mirror", "export", "update.tar"]).expect_code(0);
+
+        let digest = export.stdout.split_whitespace().find(|word| word.starts_with("sha256:"));
         let digest = digest.unwrap_or_else(|| panic!("{export}")).trim_end_matches('`').to_owned();
-        Some(Self { near, digest })
+        Some(Self { connected, digest })
     }
 
-    fn import(&self, far: &mut TestContext, mirror: &str) {
-        far.env("PROVENDER_MIRROR", mirror);
-        let file = self.near.work_dir().join("update.tar");
-        far.run(["mirror", "import", file.to_str().unwrap(), "--digest", &self.digest])
+    fn import(&self, air_gapped: &mut TestContext, mirror: &str) {
+        air_gapped.env("PROVENDER_MIRROR", mirror);
+        let file = self.connected.work_dir().join("update.tar");
+        air_gapped
+            .run(["mirror", "import", file.to_str().unwrap(), "--digest", &self.digest])
             .expect_code(0);
-        far.env_remove("PROVENDER_MIRROR");
+        air_gapped.env_remove("PROVENDER_MIRROR");
     }
 
     /// Writes the root module and its module lock to `dir`.
     fn check_out(&self, context: &TestContext, dir: &str) {
         for name in ["main.tf", MODULE_LOCK] {
-            context.write(&format!("{dir}/{name}"), self.near.read(name));
+            context.write(&format!("{dir}/{name}"), self.connected.read(name));
         }
     }
 
@@ -130,24 +138,34 @@ impl Delivery {
         server.configure(&mut client);
         client.env("HTTP_PROXY", &server.url);
         self.check_out(&client, "a");
+
         let init = client.run_program(&tool.program, ["-chdir=a", "init", "-no-color"]);
         assert!(init.code == 0 && init.stdout.contains("signed, key ID"), "{init}");
         assert_applies(&client, "a", tool);
         client.run(["--tool", tool.name, "-C", "a", "verify"]).expect_code(0);
     }
 
-    fn apply_after_install(&self, far: &TestContext, mirror: &str, dir: &str, tool: &RealTool) {
-        self.check_out(far, dir);
-        far.run(["--tool", tool.name, "-C", dir, "install", "--mirror", mirror]).expect_code(0);
-        assert_applies(far, dir, tool);
+    fn apply_after_install(
+        &self,
+        air_gapped: &TestContext,
+        mirror: &str,
+        dir: &str,
+        tool: &RealTool,
+    ) {
+        self.check_out(air_gapped, dir);
+        air_gapped
+            .run(["--tool", tool.name, "-C", dir, "install", "--mirror", mirror])
+            .expect_code(0);
+        assert_applies(air_gapped, dir, tool);
     }
 
-    fn apply_with_every_tool(&self, far: &mut TestContext, mirror: &str) {
-        self.import(far, mirror);
-        let server = MirrorServer::start(far, mirror);
+    fn apply_with_every_tool(&self, air_gapped: &mut TestContext, mirror: &str) {
+        self.import(air_gapped, mirror);
+        let server = MirrorServer::start(air_gapped, mirror);
+
         for (number, tool) in terraform::all().iter().enumerate() {
             self.apply_through_server(&server, tool);
-            self.apply_after_install(far, mirror, &number.to_string(), tool);
+            self.apply_after_install(air_gapped, mirror, &number.to_string(), tool);
         }
     }
 }
@@ -161,11 +179,11 @@ fn assert_applies(context: &TestContext, dir: &str, tool: &RealTool) {
 #[test]
 fn tools_apply_from_a_directory_and_from_a_bucket_without_the_origins() {
     let Some(delivery) = Delivery::prepare() else { return };
-    let mut far = TestContext::new(env!("CARGO_BIN_EXE_provender"));
-    let directory = far.path("mirror");
-    delivery.apply_with_every_tool(&mut far, directory.to_str().unwrap());
+    let mut air_gapped = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+    let directory = air_gapped.path("mirror");
+    delivery.apply_with_every_tool(&mut air_gapped, directory.to_str().unwrap());
 
-    let mut far = TestContext::new(env!("CARGO_BIN_EXE_provender"));
-    let Some(_minio) = ExternalStore::s3(&mut far) else { return };
-    delivery.apply_with_every_tool(&mut far, "s3://mirrors/tf");
+    let mut air_gapped = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+    let Some(_minio) = ExternalStore::s3(&mut air_gapped) else { return };
+    delivery.apply_with_every_tool(&mut air_gapped, "s3://mirrors/tf");
 }

@@ -1,28 +1,31 @@
-//! What a configuration requires is understood alike, wherever and however it says so.
+//! `install` and `terraform init` find the same requirements, however a configuration states them.
 
 use super::fixture::{HOST, IDN_HOST, provider};
-use super::root_pair::{RootPair, TWINS, USUAL};
+use super::root_pair::{INSTALL, ROOT_DIRS, RootPair};
 
 #[test]
 fn state_requires_providers() {
-    let Some(twins) = RootPair::create() else {
+    let Some(roots) = RootPair::create() else {
         return;
     };
+
     let resource = r#"{"mode":"managed","type":"dns_a","name":"a","provider":"provider[\"registry.example.test/acme/dns\"]","instances":[]}"#;
     let state = format!(
         r#"{{"version":4,"terraform_version":"1.11.4","serial":1,"lineage":"l","outputs":{{}},"resources":[{resource}]}}"#
     );
-    twins.require(&[("net", "~> 1.0")]);
-    twins.write("terraform.tfstate", &state);
-    let lock = twins.assert_same("with a state");
+    roots.require(&[("net", "~> 1.0")]);
+    roots.write("terraform.tfstate", &state);
+
+    let lock = roots.assert_same("with a state");
     assert!(lock.contains("acme/dns"), "{lock}");
 }
 
 #[test]
-fn every_place_that_names_a_provider() {
-    let Some(mut twins) = RootPair::create() else {
+fn providers_are_found_in_every_kind_of_block() {
+    let Some(mut roots) = RootPair::create() else {
         return;
     };
+
     for name in [
         "hashicorp/random",
         "hashicorp/null",
@@ -30,10 +33,11 @@ fn every_place_that_names_a_provider() {
         "hashicorp/http",
         "hashicorp/time",
     ] {
-        twins.registry.publish(&provider(name).version("1.0.0"));
+        roots.registry.publish(&provider(name).version("1.0.0"));
     }
-    let hosts = ["registry.terraform.io", HOST].map(|host| twins.registry.host_block(host));
-    twins.fixture.context.config(&hosts.concat());
+    let hosts = ["registry.terraform.io", HOST].map(|host| roots.registry.host_block(host));
+    roots.fixture.context.config(&hosts.concat());
+
     let sources = [
         ("resource", "resource \"random_id\" \"x\" {\n}\n"),
         ("data source", "data \"http\" \"x\" {\n}\n"),
@@ -58,25 +62,30 @@ fn every_place_that_names_a_provider() {
             "check \"c\" {\n  data \"http\" \"x\" {\n  }\n  assert {\n    condition     = data.http.x.ok\n    error_message = \"no\"\n  }\n}\n",
         ),
     ];
+
     for (what, text) in sources {
-        twins.write("main.tf", text);
-        twins.assert_same(what);
+        roots.write("main.tf", text);
+        roots.assert_same(what);
     }
-    twins.write("main.tf", "");
-    twins.write("main.tf.json", r#"{"resource":{"local_file":{"x":{}}},"terraform":{"required_providers":{"n":{"source":"registry.example.test/acme/net"}}}}"#);
-    twins.assert_same("JSON");
-    twins.write("over_override.tf", "terraform {\n  required_providers {\n    n = {\n      source = \"registry.example.test/acme/dns\"\n    }\n  }\n}\n");
-    twins.assert_same("override");
-    twins.write("tests/a.tftest.hcl", "provider \"random\" {\n}\n\nrun \"one\" {\n  module {\n    source = \"./helper\"\n  }\n}\n");
-    twins.write("helper/main.tf", "resource \"null_x\" \"y\" {\n}\n");
-    twins.assert_same("test file");
+
+    roots.write("main.tf", "");
+    roots.write("main.tf.json", r#"{"resource":{"local_file":{"x":{}}},"terraform":{"required_providers":{"n":{"source":"registry.example.test/acme/net"}}}}"#);
+    roots.assert_same("JSON");
+
+    roots.write("over_override.tf", "terraform {\n  required_providers {\n    n = {\n      source = \"registry.example.test/acme/dns\"\n    }\n  }\n}\n");
+    roots.assert_same("override");
+
+    roots.write("tests/a.tftest.hcl", "provider \"random\" {\n}\n\nrun \"one\" {\n  module {\n    source = \"./helper\"\n  }\n}\n");
+    roots.write("helper/main.tf", "resource \"null_x\" \"y\" {\n}\n");
+    roots.assert_same("test file");
 }
 
 #[test]
-fn configurations_that_are_easily_misread() {
-    let Some(twins) = RootPair::create() else {
+fn tricky_syntax_gives_the_same_lock_file() {
+    let Some(roots) = RootPair::create() else {
         return;
     };
+
     let requires = |ty: &str| {
         format!(
             "terraform {{\n  required_providers {{\n    {ty} = {{\n      source = \"{HOST}/acme/{ty}\"\n      configuration_aliases = [{ty}, {ty}.a]\n    }}\n  }}\n}}\n"
@@ -84,6 +93,7 @@ fn configurations_that_are_easily_misread() {
     };
     let planted = requires("dns");
     let real = requires("net");
+
     for (what, text) in [
         (
             "text in a heredoc",
@@ -101,30 +111,34 @@ fn configurations_that_are_easily_misread() {
         ),
         ("a key that occurs twice", format!("locals {{\n  a = {{ b = 1, b = 2 }}\n}}\n{real}")),
     ] {
-        twins.write("main.tf", &text);
-        let lock = twins.assert_same(what);
+        roots.write("main.tf", &text);
+        let lock = roots.assert_same(what);
         assert!(lock.contains("acme/net") && !lock.contains("acme/dns"), "{lock}");
     }
-    twins.write(
+
+    roots.write(
         "tests/a.tftest.hcl",
         "run \"r\" {\n  module {\n    source = \"./examples/basic\"\n  }\n}\n",
     );
-    twins.write("examples/basic/main.tf", "module \"this\" {\n  source = \"../../\"\n  providers = {\n    net = net\n    net.a = net\n  }\n}\nterraform {\n  required_providers {\n    net = {\n      source = \"registry.example.test/acme/net\"\n    }\n  }\n}\n");
-    twins.assert_same("tests that call an example of the module");
-    let manifests = TWINS.map(|dir| {
+    roots.write("examples/basic/main.tf", "module \"this\" {\n  source = \"../../\"\n  providers = {\n    net = net\n    net.a = net\n  }\n}\nterraform {\n  required_providers {\n    net = {\n      source = \"registry.example.test/acme/net\"\n    }\n  }\n}\n");
+    roots.assert_same("tests that call an example of the module");
+
+    let manifests = ROOT_DIRS.map(|dir| {
         let path = format!("{dir}/.terraform/modules/modules.json");
-        twins.fixture.context.read(&path)
+        roots.fixture.context.read(&path)
     });
     assert_eq!(manifests[0], manifests[1]);
 }
 
 #[test]
-fn every_spelling_of_an_address() {
-    let Some(mut twins) = RootPair::create() else {
+fn address_spellings_give_the_same_lock_file() {
+    let Some(mut roots) = RootPair::create() else {
         return;
     };
-    let hosts = [HOST, IDN_HOST].map(|host| twins.registry.host_block(host));
-    twins.fixture.context.config(&hosts.concat());
+
+    let hosts = [HOST, IDN_HOST].map(|host| roots.registry.host_block(host));
+    roots.fixture.context.config(&hosts.concat());
+
     let spellings = [
         "Registry.Example.TEST/Acme/NET",
         "registry.example.test:443/acme/net",
@@ -136,25 +150,30 @@ fn every_spelling_of_an_address() {
         "registry.example.test/acme/net/",
         "registry.example.test/ac_me/net",
     ];
+
     for spelling in spellings {
-        for dir in TWINS {
-            twins.fixture.root(dir, &[(spelling, "")]);
+        for dir in ROOT_DIRS {
+            roots.fixture.root(dir, &[(spelling, "")]);
         }
-        let theirs = twins.fixture.terraform(TWINS[0], USUAL[0]);
-        let ours = twins.fixture.context.run([&["-C", TWINS[1]], USUAL[1]].concat());
+
+        let theirs = roots.fixture.terraform(ROOT_DIRS[0], INSTALL[0]);
+        let ours = roots.fixture.context.run([&["-C", ROOT_DIRS[1]], INSTALL[1]].concat());
+
         let report = format!("{spelling}\n{theirs}\n{ours}");
         assert_eq!(theirs.code == 0, ours.code == 0, "{report}");
-        assert_eq!(twins.fixture.lock(TWINS[1]), twins.fixture.lock(TWINS[0]), "{report}");
+        assert_eq!(roots.fixture.lock(ROOT_DIRS[1]), roots.fixture.lock(ROOT_DIRS[0]), "{report}");
     }
 }
 
 #[test]
-fn version_that_the_registry_spells_otherwise() {
-    let Some(twins) = RootPair::create() else {
+fn abbreviated_version_is_locked_in_full() {
+    let Some(roots) = RootPair::create() else {
         return;
     };
-    twins.registry.publish(&provider("acme/net").version("3.0.0").listed_as("3"));
-    twins.require(&[("net", "~> 3")]);
-    let lock = twins.assert_same("listed as 3");
+
+    roots.registry.publish(&provider("acme/net").version("3.0.0").listed_as("3"));
+    roots.require(&[("net", "~> 3")]);
+
+    let lock = roots.assert_same("listed as 3");
     assert!(lock.contains("\"3.0.0\""), "{lock}");
 }

@@ -1,4 +1,4 @@
-//! A registry, a sealed home, and root modules in it that both programs work on.
+//! An isolated home directory with root modules, on which both `provender` and a real tool run.
 
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
@@ -11,7 +11,7 @@ use crate::support::{Outcome, ProviderSpec, TestContext, TestRegistry};
 /// The host name of the registry, without a port as network mirrors need it.
 pub(super) const HOST: &str = "registry.example.test";
 
-/// A host name that has another form in URLs.
+/// An internationalized hostname, which URLs spell in punycode.
 pub(super) const IDN_HOST: &str = "bücher.example";
 
 /// Platforms that no test runs on.
@@ -27,49 +27,49 @@ pub(super) fn provider(address: &str) -> ProviderSpec {
     ProviderSpec::new(address).platforms([&current_platform(), FOREIGN[0], FOREIGN[1]])
 }
 
-/// Both programs in one sealed home.
+/// `provender` and a real tool that share one isolated home directory.
 pub(super) struct Fixture {
     pub(super) context: TestContext,
     pub(super) tool: RealTool,
 }
 
 impl Fixture {
-    /// A scene whose programs find `registry` under its host names; `None` where there is no `terraform`.
+    /// A fixture that maps [`HOST`] and [`IDN_HOST`] to `registry`; `None` without `terraform`.
     pub(super) fn with_registry(registry: &TestRegistry) -> Option<Self> {
-        Some(Self::without_registry()?.finding(registry))
+        Some(Self::without_registry()?.with_host_blocks(registry))
     }
 
     /// As [`with_registry`](Self::with_registry), with one of [`terraform::all`].
     pub(super) fn with_tool(tool: &RealTool, registry: &TestRegistry) -> Self {
-        Self::with(tool.clone()).finding(registry)
+        Self::new(tool.clone()).with_host_blocks(registry)
     }
 
-    fn finding(mut self, registry: &TestRegistry) -> Self {
+    fn with_host_blocks(mut self, registry: &TestRegistry) -> Self {
         let hosts = [HOST, IDN_HOST].map(|host| registry.host_block(host));
         self.context.config(&hosts.concat());
         self
     }
 
-    /// A scene without any registry.
+    /// A fixture without any registry.
     pub(super) fn without_registry() -> Option<Self> {
         let program = terraform::find()?;
         let name = "terraform";
-        Some(Self::with(RealTool { name, program }))
+        Some(Self::new(RealTool { name, program }))
     }
 
-    fn with(tool: RealTool) -> Self {
+    fn new(tool: RealTool) -> Self {
         let mut context = TestContext::new(env!("CARGO_BIN_EXE_provender"));
         context.env("PROVENDER_TOOL", tool.name);
         Self { context, tool }
     }
 
-    /// Leaves one method of installation and nothing else, as on the far side of an air gap.
+    /// Replaces the CLI configuration by one installation method, as on an air-gapped machine.
     pub(super) fn use_only_method(&mut self, method: &str) {
         self.context.config(&format!("provider_installation {{\n{method}\n}}\n"));
     }
 
-    /// Writes a root module that requires these providers, `(HOST/NAMESPACE/TYPE, CONSTRAINTS)`; without
-    /// constraints where they are empty.
+    /// Writes a root module that requires these providers, each as `(SOURCE, CONSTRAINTS)`. Empty
+    /// constraints are omitted.
     pub(super) fn root(&self, dir: &str, requirements: &[(&str, &str)]) {
         self.context.write(&format!("{dir}/main.tf"), configuration(requirements));
     }
@@ -81,7 +81,7 @@ impl Fixture {
         self.context.run_program(&self.tool.program, arguments)
     }
 
-    /// Runs its `init`, which must succeed.
+    /// Runs the real tool's `init`, which must succeed.
     pub(super) fn init(&self, dir: &str) -> Outcome {
         self.terraform(dir, &["init", "-no-color", "-input=false"]).expect_code(0)
     }
@@ -119,10 +119,11 @@ pub(super) fn configuration(requirements: &[(&str, &str)]) -> String {
         writeln!(text, "    p{number} = {{ source = \"{source}\"{version} }}")
             .expect("text takes any text");
     }
+
     text + "  }\n}\n"
 }
 
-/// A lock file, written here by the rules of the format and not by the program.
+/// The text of a lock file, rendered independently of the code under test.
 pub(super) fn lock_text(
     address: &str,
     version: &str,
@@ -135,6 +136,7 @@ pub(super) fn lock_text(
     } else {
         format!("  version     = \"{version}\"\n  constraints = \"{constraints}\"\n")
     };
+
     format!(
         "# This file is maintained automatically by \"terraform init\".\n# Manual edits may be lost in future updates.\n\n\
          provider \"{address}\" {{\n{version}  hashes = [\n{lines}  ]\n}}\n"
@@ -151,8 +153,8 @@ pub(super) fn is_archive(path: &str) -> bool {
     Path::new(path).extension().is_some_and(|extension| extension == "zip")
 }
 
-/// Requests of packages and what leads to them, out of `lines` as `METHOD TARGET`.
+/// The requests for package metadata, checksums and archives, as `METHOD TARGET`.
 pub(super) fn package_requests(registry: &TestRegistry) -> Vec<String> {
-    let of_package = |line: &String| line.contains("/download/") || line.contains("/archives/");
-    registry.request_lines().into_iter().filter(of_package).collect()
+    let lines = registry.request_lines().into_iter();
+    lines.filter(|line| line.contains("/download/") || line.contains("/archives/")).collect()
 }

@@ -1,4 +1,4 @@
-//! `terraform init` finds what `provender install` placed: no package is asked for, no byte of the lock file changes.
+//! After `provender install`, `terraform init` requests no package and leaves the lock file as it is.
 
 use crate::support::{TestRegistry, terraform};
 
@@ -20,7 +20,9 @@ fn assert_init_has_nothing_to_do(fixture: &Fixture, registry: &TestRegistry, dir
     fixture.install(dir);
     let lock = fixture.lock(dir);
     registry.clear_requests();
+
     let outcome = fixture.init(dir);
+
     assert!(outcome.stdout.contains("Using previously-installed"), "{outcome}");
     assert_eq!(package_requests(registry), [""; 0], "{outcome}");
     assert_eq!(fixture.lock(dir), lock);
@@ -32,10 +34,13 @@ fn init_requests_no_package_after_install() {
     for tool in terraform::all() {
         let registry = registry();
         let fixture = Fixture::with_tool(&tool, &registry);
-        let (net, dns) = (format!("{HOST}/acme/net"), format!("{HOST}/acme/dns"));
+        let net = format!("{HOST}/acme/net");
+        let dns = format!("{HOST}/acme/dns");
         let idn = format!("{IDN_HOST}/acme/net");
+
         fixture.root("a", &[(&net, "~> 1.0"), (&dns, ""), (&idn, "1.3.0-Beta1")]);
         assert_init_has_nothing_to_do(&fixture, &registry, "a");
+
         fixture.root("b", &[(&net, "1.1.0+b1"), (&idn, "1.1.0+b1")]);
         assert_init_has_nothing_to_do(&fixture, &registry, "b");
     }
@@ -47,19 +52,23 @@ fn init_requests_no_package_after_install_with_a_lock_file_of_several_platforms(
     let Some(fixture) = Fixture::with_registry(&registry) else {
         return;
     };
+
     fixture.root("a", &[(&format!("{HOST}/acme/net"), "1.0.0")]);
     let foreign = FOREIGN.map(|platform| format!("-platform={platform}"));
     let platform = format!("-platform={}", current_platform());
+
     for platforms in [vec![&platform, &foreign[0], &foreign[1]], vec![&foreign[0]]] {
         let mut arguments = vec!["providers", "lock"];
         arguments.extend(platforms.iter().map(|platform| platform.as_str()));
         fixture.terraform("a", &arguments).expect_code(0);
-        // A later version must not matter to what is locked.
+
+        // Allowing a later version must not change the locked version.
         fixture.root("a", &[(&format!("{HOST}/acme/net"), ">= 1.0.0")]);
         let before = fixture.lock("a");
         assert_init_has_nothing_to_do(&fixture, &registry, "a");
         let has_current = platforms.contains(&&platform);
         assert_eq!(fixture.lock("a") == before, has_current, "{platforms:?}");
+
         std::fs::remove_dir_all(fixture.context.work_dir().join("a")).expect("it is there");
         fixture.root("a", &[(&format!("{HOST}/acme/net"), "1.0.0")]);
     }
@@ -71,6 +80,7 @@ fn init_requests_no_package_after_install_with_another_data_directory() {
     let Some(mut fixture) = Fixture::with_registry(&registry) else {
         return;
     };
+
     let absolute = fixture.context.path("elsewhere");
     for (dir, data) in [("a", "data/tf".into()), ("b", absolute)] {
         fixture.context.env("TF_DATA_DIR", data);

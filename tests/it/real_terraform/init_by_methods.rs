@@ -6,9 +6,9 @@ use std::path::PathBuf;
 use crate::support::{TestRegistry, TestServer, terraform};
 
 use super::fixture::{Fixture, HOST, current_platform, package_requests, provider};
-use super::root_pair::{RootPair, TWINS};
+use super::root_pair::{ROOT_DIRS, RootPair};
 
-/// What a case configures, requires, and how it must end: 0, or our exit code.
+/// Installation methods, a version constraint, and the exit code that `provender` must have.
 struct Case {
     methods: &'static str,
     constraint: &'static str,
@@ -23,8 +23,8 @@ const fn failing(methods: &'static str, constraint: &'static str, code: i32) -> 
     Case { methods, constraint, code }
 }
 
-/// `PACKED`, `UNPACKED` are directories with `acme/net` 1.0.0 and 1.2.0, and 1.0.0 alone; `MIRROR` is a network mirror of
-/// the first. The registry has 1.0.0, 1.2.0 and a prerelease.
+/// The directory `PACKED` has `acme/net` 1.0.0 and 1.2.0, and `UNPACKED` has only 1.0.0. `MIRROR`
+/// serves `PACKED` as a network mirror. The registry has 1.0.0, 1.2.0 and a prerelease.
 const CASES: [Case; 19] = [
     case("direct {}", ""),
     case("filesystem_mirror {\n path = \"PACKED\"\n}", ""),
@@ -67,12 +67,13 @@ struct Mirrors {
 }
 
 impl Mirrors {
-    fn create(twins: &RootPair) -> Self {
-        let work = twins.fixture.context.work_dir();
+    fn create(roots: &RootPair) -> Self {
+        let work = roots.fixture.context.work_dir();
         let address = format!("{HOST}/acme/net");
-        twins.fixture.provender(&["mirror", &address, "--all-versions", "--to", "packed"]);
+        roots.fixture.provender(&["mirror", &address, "--all-versions", "--to", "packed"]);
         let one = format!("{address}@1.0.0");
-        twins.fixture.provender(&["install", &one, "--dir", "unpacked"]);
+        roots.fixture.provender(&["install", &one, "--dir", "unpacked"]);
+
         let packed = work.join("packed");
         Self {
             server: TestServer::serve_directory(&packed),
@@ -89,61 +90,67 @@ impl Mirrors {
     }
 }
 
-/// Where the installed package of a root module is a link to, if it is one.
-fn link(twins: &RootPair, dir: &str) -> Option<PathBuf> {
-    let base = twins.fixture.context.work_dir().join(dir);
+/// The symlink target of a root module's installed package, if it is a symlink.
+fn link(roots: &RootPair, dir: &str) -> Option<PathBuf> {
+    let base = roots.fixture.context.work_dir().join(dir);
     let base = base.join(format!(".terraform/providers/{HOST}/acme/net"));
     let version = fs::read_dir(&base).ok()?.next()?.ok()?.path();
     fs::read_link(version.join(current_platform())).ok()
 }
 
-fn forget(twins: &RootPair) {
-    for dir in TWINS {
-        let root = twins.fixture.context.work_dir().join(dir);
+/// Deletes both root modules, and empties the cache.
+fn reset(roots: &RootPair) {
+    for dir in ROOT_DIRS {
+        let root = roots.fixture.context.work_dir().join(dir);
         if root.is_dir() {
             fs::remove_dir_all(root).expect("it is there");
         }
     }
-    twins.clear_cache();
-    fs::create_dir_all(twins.fixture.context.cache().join("v1")).expect("it was there");
+
+    roots.clear_cache();
+    fs::create_dir_all(roots.fixture.context.cache().join("v1")).expect("it was there");
 }
 
 #[test]
 fn both_choose_the_same_source() {
-    let Some(mut twins) = RootPair::create() else {
+    let Some(mut roots) = RootPair::create() else {
         return;
     };
-    let places = Mirrors::create(&twins);
-    let hosts = twins.registry.host_block(HOST);
+    let mirrors = Mirrors::create(&roots);
+    let hosts = roots.registry.host_block(HOST);
+
     for Case { methods, constraint, code } in CASES {
-        let methods = places.substitute(methods);
+        let methods = mirrors.substitute(methods);
         let config = format!("{hosts}\nprovider_installation {{\n{methods}\n}}\n");
-        twins.fixture.context.config(&config);
-        forget(&twins);
-        twins.require(&[("net", constraint)]);
-        twins.registry.clear_requests();
+        roots.fixture.context.config(&config);
+        reset(&roots);
+        roots.require(&[("net", constraint)]);
+        roots.registry.clear_requests();
+
         let what = format!("{methods} {constraint}");
         if code == 0 {
-            twins.assert_same(&what);
+            roots.assert_same(&what);
         } else {
-            twins.assert_both_fail(&what, code);
+            roots.assert_both_fail(&what, code);
         }
-        assert_eq!(link(&twins, TWINS[0]), link(&twins, TWINS[1]), "{what}");
-        let mut asked = package_requests(&twins.registry);
-        asked.retain(|line| line.starts_with("GET") && line.contains("/download/"));
-        asked.sort();
-        let once: Vec<_> = asked.chunks(2).map(|pair| pair[0].clone()).collect();
+        assert_eq!(link(&roots, ROOT_DIRS[0]), link(&roots, ROOT_DIRS[1]), "{what}");
+
+        let mut requests = package_requests(&roots.registry);
+        requests.retain(|line| line.starts_with("GET") && line.contains("/download/"));
+        requests.sort();
+        let once: Vec<_> = requests.chunks(2).map(|pair| pair[0].clone()).collect();
         let twice: Vec<_> = once.iter().flat_map(|line| [line.clone(), line.clone()]).collect();
-        assert_eq!(asked, twice, "{what}: one program asked the registry, the other did not");
+        assert_eq!(requests, twice, "{what}: one program asked the registry, the other did not");
     }
 }
 
 #[test]
 fn both_read_the_same_methods_from_json() {
-    let Some(mut twins) = RootPair::create() else {
+    let Some(mut roots) = RootPair::create() else {
         return;
     };
-    let places = Mirrors::create(&twins);
+    let mirrors = Mirrors::create(&roots);
+
     for (text, code) in [
         (
             "{\"provider_installation\": {\"filesystem_mirror\": [{\"path\": \"UNPACKED\"}], \"direct\": [{\"exclude\": [\"HOST/*/*\"]}]}}",
@@ -159,53 +166,59 @@ fn both_read_the_same_methods_from_json() {
             12,
         ),
     ] {
-        twins.fixture.context.config(&places.substitute(text));
-        forget(&twins);
-        twins.require(&[("net", "")]);
+        roots.fixture.context.config(&mirrors.substitute(text));
+        reset(&roots);
+        roots.require(&[("net", "")]);
+
         if code == 0 {
-            twins.assert_same(text);
+            roots.assert_same(text);
         } else {
-            twins.assert_both_fail(text, code);
+            roots.assert_both_fail(text, code);
         }
-        assert_eq!(link(&twins, TWINS[0]), link(&twins, TWINS[1]), "{text}");
+        assert_eq!(link(&roots, ROOT_DIRS[0]), link(&roots, ROOT_DIRS[1]), "{text}");
     }
 }
 
 #[test]
 fn both_look_into_the_same_implied_directories() {
-    let Some(mut twins) = RootPair::create() else {
+    let Some(mut roots) = RootPair::create() else {
         return;
     };
-    let places = Mirrors::create(&twins);
-    let hosts = twins.registry.host_block(HOST);
-    twins.fixture.context.config(&hosts);
-    twins.fixture.context.env("XDG_DATA_DIRS", twins.fixture.context.path("shared"));
-    for place in [
+
+    let mirrors = Mirrors::create(&roots);
+    let hosts = roots.registry.host_block(HOST);
+    roots.fixture.context.config(&hosts);
+    roots.fixture.context.env("XDG_DATA_DIRS", roots.fixture.context.path("shared"));
+
+    for implied_dir in [
         "home/.terraform.d/plugins",
         "home/.local/share/terraform/plugins",
         "shared/terraform/plugins",
     ] {
-        let plugins = twins.fixture.context.path(place);
+        let plugins = roots.fixture.context.path(implied_dir);
         fs::create_dir_all(plugins.parent().expect("it has one")).expect("it can be made");
-        fs::rename(&places.unpacked, &plugins).expect("one file system");
-        forget(&twins);
-        twins.require(&[("net", ""), ("dns", "")]);
-        let lock = twins.assert_same(place);
-        // Of `acme/net` there is a newer version, which the directory hides.
+        fs::rename(&mirrors.unpacked, &plugins).expect("one file system");
+        reset(&roots);
+        roots.require(&[("net", ""), ("dns", "")]);
+
+        let lock = roots.assert_same(implied_dir);
+        // The directory hides the registry's newer version of `acme/net`.
         assert!(lock.contains("version = \"1.0.0\""), "{lock}");
-        let links = TWINS.map(|dir| link(&twins, dir));
+        let links = ROOT_DIRS.map(|dir| link(&roots, dir));
         assert!(links[0].is_some() && links[0] == links[1], "{links:?}");
-        fs::rename(&plugins, &places.unpacked).expect("one file system");
+
+        fs::rename(&plugins, &mirrors.unpacked).expect("one file system");
     }
 }
 
 #[test]
-fn the_tools_fail_where_install_warns_of_that() {
+fn version_missing_from_a_mirror_fails_init_but_not_install() {
     for tool in terraform::all() {
         let registry = TestRegistry::new([provider("acme/net").version("1.0.0").version("1.2.0")]);
         let mut fixture = Fixture::with_tool(&tool, &registry);
         let source = format!("{HOST}/acme/net");
         fixture.provender(&["mirror", &format!("{source}@1.0.0"), "--to", "mirror"]);
+
         let server = TestServer::serve_directory(&fixture.context.work_dir().join("mirror"));
         fixture.context.config(&format!(
             "{}provider_installation {{\n  network_mirror {{\n    url = \"{}\"\n  }}\n  direct {{}}\n}}\n",
@@ -215,11 +228,13 @@ fn the_tools_fail_where_install_warns_of_that() {
         for dir in ["ours", "theirs"] {
             fixture.root(dir, &[(&source, "")]);
         }
+
         let theirs = fixture.terraform("theirs", &["init", "-no-color"]);
         assert_eq!(theirs.code, 1, "{theirs}");
+
         let ours = fixture.install("ours");
         assert!(ours.stderr.contains("cannot download"), "{ours}");
-        // They need not download what is installed.
+        // Once the package is installed, the tool need not download it, and succeeds.
         fixture.init("ours");
     }
 }

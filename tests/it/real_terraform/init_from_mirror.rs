@@ -1,4 +1,4 @@
-//! `terraform init` on the far side of an air gap, from mirrors that `provender mirror` filled.
+//! `terraform init` behind an air gap, from mirrors that `provender mirror` filled.
 
 use crate::support::signing::Signer;
 use crate::support::{TestRegistry, TestServer, terraform, tree};
@@ -7,7 +7,7 @@ use super::fixture::{
     FOREIGN, Fixture, HOST, IDN_HOST, current_platform, is_archive, lock_text, provider,
 };
 
-/// A provider to mirror, and what a configuration says to get this version.
+/// A provider version to mirror, and a constraint that selects it.
 struct Case {
     host: &'static str,
     version: &'static str,
@@ -51,6 +51,7 @@ fn with_filled_mirror(
     }
     let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
     fixture.provender(&arguments);
+
     let mut locks = Vec::new();
     for (number, case) in CASES.iter().enumerate() {
         let source = case.source();
@@ -60,6 +61,7 @@ fn with_filled_mirror(
         hashes.sort();
         locks.push(lock_text(&source, case.version, case.constraint, &hashes));
     }
+
     drop(registry);
     locks
 }
@@ -79,9 +81,11 @@ fn assert_init_gives(fixture: &Fixture, locks: &[String]) {
     let tool = fixture.tool.name;
     // OpenTofu also locks the archive that it compared with a network mirror's index.
     let is_expected = |line: &&str| tool != "tofu" || !line.contains("\"zh:");
+
     for (number, lock) in locks.iter().enumerate() {
         let dir = number.to_string();
         fixture.init(&dir);
+
         let written = fixture.lock(&dir);
         let written: String = written.split_inclusive('\n').filter(is_expected).collect();
         let expected = lock.replace("terraform init", &format!("{tool} init"));
@@ -124,6 +128,7 @@ fn host_blocks_serve_the_publishers_signatures() {
             hashes.sort();
             hashes
         });
+
         with_filled_mirror(&fixture, registry, &[]);
         let server = TestServer::serve_directory(&fixture.context.work_dir().join("mirror"));
         let block = |(host, dir): (&str, &str)| {
@@ -132,11 +137,13 @@ fn host_blocks_serve_the_publishers_signatures() {
         };
         let hosts = [(HOST, HOST), (IDN_HOST, "xn--bcher-kva.example")];
         fixture.context.config(&hosts.map(block).concat());
+
         for (number, case) in CASES.iter().enumerate() {
             let dir = number.to_string();
             let outcome = fixture.init(&dir);
             let signer = Signer::publisher().key_id();
             assert!(outcome.stdout.contains(signer), "{outcome}");
+
             let lock = lock_text(&case.source(), case.version, case.constraint, &hashes[number]);
             let expected = lock.replace("terraform init", &format!("{} init", tool.name));
             assert_eq!(fixture.lock(&dir), expected, "case {number}");
@@ -155,6 +162,7 @@ fn init_prints_what_is_held_back_and_denied() {
         let registry = TestRegistry::new([net]);
         let mut fixture = Fixture::with_tool(&tool, &registry);
         let source = format!("{HOST}/acme/net");
+
         fixture.provender(&[
             "mirror",
             "--to",
@@ -162,16 +170,19 @@ fn init_prints_what_is_held_back_and_denied() {
             "--all-versions",
             &format!("{source}@<1.2"),
         ]);
+
         let file = format!(
             "min_age = \"7d\"\ndeny \"{source}@1.1.0\" {{ reason = \"deletes buckets\" }}\n"
         );
         fixture.context.write("provender.hcl", file);
         fixture.provender(&["mirror", "--to", "mirror", &source]);
+
         let server = TestServer::serve_directory(&fixture.context.work_dir().join("mirror"));
         let url = server.url(&format!("/{HOST}/"));
         let services = format!("{{ \"providers.v1\" = \"{url}\" }}");
         fixture.context.config(&format!("host \"{HOST}\" {{\n  services = {services}\n}}\n"));
         fixture.root("root", &[(&source, "")]);
+
         let printed = fixture.init("root").stdout.split_whitespace().collect::<Vec<_>>().join(" ");
         assert!(printed.contains("1.1.0 is denied: deletes buckets"), "{printed}");
         assert!(printed.contains("1.2.0 is held back until 20"), "{printed}");
@@ -185,6 +196,7 @@ fn mirrors_serve_every_platform() {
     let Some(fixture) = Fixture::with_registry(&registry) else {
         return;
     };
+
     let platforms = [current_platform(), FOREIGN[0].to_owned(), FOREIGN[1].to_owned()];
     let locks = with_filled_mirror(&fixture, registry, &platforms);
     let server = TestServer::serve_directory(&fixture.context.work_dir().join("mirror"));
@@ -192,12 +204,14 @@ fn mirrors_serve_every_platform() {
         format!("-net-mirror={}", server.url("/")),
         format!("-fs-mirror={}", fixture.context.work_dir().join("mirror").display()),
     ];
+
     for mirror in mirrors {
         for (number, lock) in locks.iter().enumerate() {
             let dir = number.to_string();
             let mut arguments = vec!["providers".to_owned(), "lock".to_owned(), mirror.clone()];
             arguments.extend(platforms.iter().map(|platform| format!("-platform={platform}")));
             let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
+
             fixture.terraform(&dir, &arguments).expect_code(0);
             assert_eq!(&fixture.lock(&dir), lock, "case {number}, {mirror}");
             std::fs::remove_file(fixture.lock_path(&dir)).expect("it was just read");
@@ -211,6 +225,7 @@ fn mirror_of_all_versions_gives_the_version_that_the_registry_would() {
     let Some(mut fixture) = Fixture::with_registry(&registry) else {
         return;
     };
+
     let source = format!("{HOST}/acme/net");
     fixture.provender(&[
         "mirror",
@@ -220,6 +235,7 @@ fn mirror_of_all_versions_gives_the_version_that_the_registry_would() {
         "--to",
         "mirror",
     ]);
+
     let constraints = ["", "< 1.2", "~> 1.0", "1.1.0+b1", ">= 1.0, != 1.2"];
     for (number, constraint) in constraints.iter().enumerate() {
         for side in ["near", "far", "farther"] {
@@ -227,13 +243,16 @@ fn mirror_of_all_versions_gives_the_version_that_the_registry_would() {
         }
         fixture.init(&format!("near{number}"));
     }
+
     filesystem_mirror(&mut fixture);
     for number in 0..constraints.len() {
         fixture.init(&format!("far{number}"));
     }
+
     let _server = network_mirror(&mut fixture);
     for (number, constraint) in constraints.iter().enumerate() {
         fixture.init(&format!("farther{number}"));
+
         let version = |side: &str| {
             let lock = fixture.lock(&format!("{side}{number}"));
             let lines = lock.lines().filter(|line| !line.contains("\"zh:"));
@@ -249,16 +268,20 @@ fn lock_file_of_the_connected_side_holds_on_the_air_gapped_side() {
     for tool in terraform::all() {
         let registry = registry();
         let mut fixture = Fixture::with_tool(&tool, &registry);
+
         fixture.root("near", &[(&format!("{HOST}/acme/net"), "~> 1.0")]);
         fixture.init("near");
         let lock = fixture.lock("near");
+
         fixture.provender(&["mirror", "--lock", "near/.terraform.lock.hcl", "--to", "mirror"]);
         drop(registry);
+
         filesystem_mirror(&mut fixture);
         std::fs::remove_dir_all(fixture.context.work_dir().join("near/.terraform"))
             .expect("init made it");
         fixture.init("near");
         assert_eq!(fixture.lock("near"), lock);
+
         let _server = network_mirror(&mut fixture);
         std::fs::remove_dir_all(fixture.context.work_dir().join("near/.terraform"))
             .expect("init made it");
@@ -273,12 +296,15 @@ fn filesystem_mirror_serves_a_host_with_a_port() {
     let Some(mut fixture) = Fixture::with_registry(&registry) else {
         return;
     };
+
     let source = format!("{}/acme/net", registry.host());
     fixture.root("a", &[(&source, "~> 1.2")]);
     let outcome = fixture.provender(&["mirror", "--root", "a", "--to", "mirror"]);
     assert!(outcome.stderr.contains("port"), "{outcome}");
+
     let h1 = registry.h1("acme/net", "1.2.0", &current_platform());
     drop(registry);
+
     filesystem_mirror(&mut fixture);
     fixture.init("a");
     assert_eq!(fixture.lock("a"), lock_text(&source, "1.2.0", "~> 1.2", &[h1]));
@@ -290,6 +316,7 @@ fn leftovers_of_a_killed_run_are_harmless() {
     let Some(mut fixture) = Fixture::with_registry(&registry) else {
         return;
     };
+
     let locks = with_filled_mirror(&fixture, registry, &[current_platform()]);
     let names = tree::names(&fixture.context.work_dir().join("mirror"));
     for archive in names.iter().filter(|name| is_archive(name)) {
@@ -297,6 +324,7 @@ fn leftovers_of_a_killed_run_are_harmless() {
         fixture.context.write(&format!("mirror/{dir}/.provender-aB3dE6gH9j.tmp"), "half");
         fixture.context.write(&format!("mirror/{dir}/.provender-bB3dE6gH9j.tmp/half"), "half");
     }
+
     filesystem_mirror(&mut fixture);
     assert_init_gives(&fixture, &locks);
 }

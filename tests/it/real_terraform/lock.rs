@@ -6,7 +6,7 @@ use super::fixture::{
     FOREIGN, Fixture, HOST, IDN_HOST, configuration, current_platform, lock_text, provider,
 };
 
-/// What root modules ask of two providers.
+/// Pairs of constraints on `acme/net` and `acme/dns`.
 const CONSTRAINTS: [(&str, &str); 5] = [
     ("", "~> 2.0"),
     ("~> 1.0", ">= 1, != 2.1.0"),
@@ -15,7 +15,7 @@ const CONSTRAINTS: [(&str, &str); 5] = [
     ("1.2.0", "<= 2.1"),
 ];
 
-/// What may be locked before.
+/// The state of the lock file before the command.
 #[derive(Clone, Copy, Debug)]
 enum PriorLock {
     Nothing,
@@ -31,7 +31,7 @@ enum PriorLock {
     Everything,
 }
 
-const BEFORE: [PriorLock; 6] = [
+const PRIOR_LOCKS: [PriorLock; 6] = [
     PriorLock::Nothing,
     PriorLock::OnePlatform,
     PriorLock::OddHashes,
@@ -61,6 +61,7 @@ impl PriorLock {
                 text.replace("  hashes = [\n  ]\n", "")
             }
         };
+
         std::fs::write(fixture.lock_path(dir), text).unwrap();
     }
 }
@@ -95,41 +96,47 @@ fn our_lock(fixture: &Fixture, dir: &str, platforms: &[String]) -> crate::suppor
 
 fn registry() -> TestRegistry {
     let versions = ["1.0.0", "1.1.0", "1.2.0", "2.0.0", "2.1.0"];
-    let of = |address| {
+    let with_versions = |address| {
         let provider = provider(address);
-        versions.iter().fold(provider, |it, version| it.version(version))
+        versions.iter().fold(provider, |spec, version| spec.version(version))
     };
-    TestRegistry::new([of("acme/net"), of("acme/dns")])
+    TestRegistry::new([with_versions("acme/net"), with_versions("acme/dns")])
 }
 
 #[test]
-fn lock_files_are_those_of_terraform() {
+fn lock_files_match_terraform() {
     let registry = registry();
     let Some(fixture) = Fixture::with_registry(&registry) else {
         return;
     };
+
     let sources = [format!("{HOST}/acme/net"), format!("{IDN_HOST}/acme/dns")];
     let platforms = [all_platforms()[..1].to_vec(), all_platforms(), all_platforms()[1..].to_vec()];
+
     let mut written = 0;
     for number in 0..30 {
-        let (of_net, of_dns) = CONSTRAINTS[number % CONSTRAINTS.len()];
-        let before = BEFORE[number / CONSTRAINTS.len()];
+        let (net, dns) = CONSTRAINTS[number % CONSTRAINTS.len()];
+        let before = PRIOR_LOCKS[number / CONSTRAINTS.len()];
         let platforms = &platforms[number % platforms.len()];
+
         let dirs = ["ours", "theirs"].map(|whose| format!("{whose}{number}"));
         for dir in &dirs {
-            let requirements = [(sources[0].as_str(), of_net), (&sources[1], of_dns)];
+            let requirements = [(sources[0].as_str(), net), (&sources[1], dns)];
             fixture.context.write(&format!("{dir}/main.tf"), configuration(&requirements));
             before.arrange(&fixture, dir);
         }
         let [ours, theirs] = dirs;
         assert_eq!(fixture.lock(&ours), fixture.lock(&theirs), "before case {number}");
+
         let our = our_lock(&fixture, &ours, platforms);
         let their = terraform_lock(&fixture, &theirs, platforms);
-        let case = format!("case {number}: `{of_net}` and `{of_dns}`, {before:?}\n{our}\n{their}");
+
+        let case = format!("case {number}: `{net}` and `{dns}`, {before:?}\n{our}\n{their}");
         assert_eq!(our.code == 0, their.code == 0, "{case}");
         assert_eq!(fixture.lock(&ours), fixture.lock(&theirs), "{case}");
         written += usize::from(our.code == 0);
     }
+
     assert!(written >= 20, "only {written} of 30 cases write a file");
 }
 
@@ -140,8 +147,10 @@ fn init_accepts_what_was_locked() {
         let fixture = Fixture::with_tool(&tool, &registry);
         let sources = [format!("{HOST}/acme/net"), format!("{IDN_HOST}/acme/dns")];
         fixture.root("a", &[(&sources[0], "~> 1.0"), (&sources[1], "")]);
+
         our_lock(&fixture, "a", &all_platforms()).expect_code(0);
         let lock = fixture.lock("a");
+
         fixture.terraform("a", &["init", "-no-color", "-lockfile=readonly"]).expect_code(0);
         assert_eq!(fixture.lock("a"), lock);
     }

@@ -2,7 +2,7 @@
 
 use super::root_pair::{Requirements, RootPair};
 
-/// Steps through one configuration after the other.
+/// Successive states of one configuration, each with a description.
 const CONFIGURATIONS: [(&str, &Requirements); 13] = [
     ("first", &[("net", "~> 1.0")]),
     ("another constraint", &[("net", ">= 1.0.0")]),
@@ -20,57 +20,66 @@ const CONFIGURATIONS: [(&str, &Requirements); 13] = [
 ];
 
 #[test]
-fn steps_with_installed_packages() {
-    let Some(twins) = RootPair::create() else {
+fn lock_file_matches_terraform_with_installed_packages() {
+    let Some(roots) = RootPair::create() else {
         return;
     };
+
     for (what, requirements) in CONFIGURATIONS {
-        twins.require(requirements);
-        twins.assert_same(what);
+        roots.require(requirements);
+        roots.assert_same(what);
     }
 }
 
 #[test]
-fn steps_in_a_fresh_clone_each() {
-    let Some(twins) = RootPair::create() else {
+fn lock_file_matches_terraform_in_fresh_clones() {
+    let Some(roots) = RootPair::create() else {
         return;
     };
+
     for (what, requirements) in CONFIGURATIONS {
-        twins.require(requirements);
-        twins.assert_same(what);
+        roots.require(requirements);
+        roots.assert_same(what);
         if !requirements.is_empty() {
-            twins.remove_packages();
+            roots.remove_packages();
         }
     }
 }
 
 #[test]
-fn upgrade_steps() {
-    let Some(twins) = RootPair::create() else {
+fn lock_file_matches_terraform_after_upgrades() {
+    let Some(roots) = RootPair::create() else {
         return;
     };
+
     for (what, requirements) in CONFIGURATIONS {
-        twins.require(requirements);
-        twins.assert_same_on_upgrade(what);
+        roots.require(requirements);
+        roots.assert_same_on_upgrade(what);
     }
-    twins.require(&[("net", "1.0.0"), ("tls", "3.0.0")]);
-    twins.assert_same_on_upgrade("older versions");
-    twins.require(&[("net", ""), ("tls", "")]);
-    twins.assert_same("what is locked stays");
-    twins.assert_same_on_upgrade("newer versions");
-    twins.require(&[("net", "1.3.0-beta1"), ("tls", "")]);
-    twins.assert_same_on_upgrade("a prerelease");
-    twins.require(&[("net", ">= 1.0.0"), ("tls", "")]);
-    twins.assert_same_on_upgrade("away from a prerelease");
+
+    roots.require(&[("net", "1.0.0"), ("tls", "3.0.0")]);
+    roots.assert_same_on_upgrade("older versions");
+
+    roots.require(&[("net", ""), ("tls", "")]);
+    roots.assert_same("what is locked stays");
+    roots.assert_same_on_upgrade("newer versions");
+
+    roots.require(&[("net", "1.3.0-beta1"), ("tls", "")]);
+    roots.assert_same_on_upgrade("a prerelease");
+
+    roots.require(&[("net", ">= 1.0.0"), ("tls", "")]);
+    roots.assert_same_on_upgrade("away from a prerelease");
 }
 
 #[test]
 fn failures_leave_the_lock_file() {
-    let Some(twins) = RootPair::create() else {
+    let Some(roots) = RootPair::create() else {
         return;
     };
-    twins.require(&[("net", "1.0.0")]);
-    let lock = twins.assert_same("first");
+
+    roots.require(&[("net", "1.0.0")]);
+    let lock = roots.assert_same("first");
+
     let failures: [(&str, i32, &Requirements); 4] = [
         ("the locked version is refused", 11, &[("net", "> 1.0.0"), ("dns", "")]),
         ("no such provider", 12, &[("net", ""), ("none", "")]),
@@ -78,30 +87,35 @@ fn failures_leave_the_lock_file() {
         ("contradiction", 12, &[("net", ""), ("dns", "< 1.0.0, > 1.0.0")]),
     ];
     for (what, code, requirements) in failures {
-        twins.require(requirements);
-        assert_eq!(twins.assert_both_fail(what, code), lock, "{what}");
+        roots.require(requirements);
+        assert_eq!(roots.assert_both_fail(what, code), lock, "{what}");
     }
 }
 
 #[test]
 fn constraints_of_kept_entries_are_written_only_where_the_package_was_installed() {
-    let Some(twins) = RootPair::create() else {
+    let Some(roots) = RootPair::create() else {
         return;
     };
+
     let constraints = |lock: &str| {
         let lines = lock.lines().filter(|line| line.contains("constraints"));
         lines.map(|line| line.trim().to_owned()).collect::<Vec<_>>()
     };
-    twins.require(&[("net", "~> 1.0")]);
-    twins.assert_same("first");
-    twins.require(&[("net", ">= 1.0.0"), ("dns", "")]);
-    let lock = twins.assert_same("in place, and the file is written");
+
+    roots.require(&[("net", "~> 1.0")]);
+    roots.assert_same("first");
+
+    roots.require(&[("net", ">= 1.0.0"), ("dns", "")]);
+    let lock = roots.assert_same("in place, and the file is written");
     assert_eq!(constraints(&lock), ["constraints = \"~> 1.0\""]);
-    twins.remove_packages();
-    let lock = twins.assert_same("placed, and the file is not written");
+
+    roots.remove_packages();
+    let lock = roots.assert_same("placed, and the file is not written");
     assert_eq!(constraints(&lock), ["constraints = \"~> 1.0\""]);
-    twins.remove_packages();
-    twins.require(&[("net", ">= 1.0.0")]);
-    let lock = twins.assert_same("placed, and the file is written");
+
+    roots.remove_packages();
+    roots.require(&[("net", ">= 1.0.0")]);
+    let lock = roots.assert_same("placed, and the file is written");
     assert_eq!(constraints(&lock), ["constraints = \">= 1.0.0\""]);
 }

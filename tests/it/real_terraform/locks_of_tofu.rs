@@ -1,5 +1,5 @@
-//! `tofu init` finds what `provender install` placed, and would have locked the same, where it has rules of its own: what
-//! Terraform has left in a state or lock file, providers without a signature, mirrors that are trusted.
+//! `provender install` locks the same as `tofu init` where OpenTofu has its own rules: states and
+//! lock files from Terraform, unsigned providers, and mirrors with trusted hashes.
 
 use std::fs;
 
@@ -15,12 +15,12 @@ const TERRAFORM_HOST: &str = "registry.terraform.io";
 const TRANSLATION: &str = "OPENTOFU_STATEFILE_PROVIDER_ADDRESS_TRANSLATION";
 const ENFORCEMENT: &str = "OPENTOFU_ENFORCE_GPG_VALIDATION";
 
-/// The `host` blocks of a registry that answers for the hosts of both tools, and for another one.
+/// `host` blocks that map the default hosts of both tools, and [`HOST`], to `registry`.
 fn hosts(registry: &TestRegistry) -> String {
     [TOFU_HOST, TERRAFORM_HOST, HOST].map(|host| registry.host_block(host)).concat()
 }
 
-/// A scene with `tofu`; `None` where there is none.
+/// A fixture with `tofu`; `None` if it is not installed.
 fn fixture(registry: &TestRegistry) -> Option<Fixture> {
     let mut fixture = Fixture::with_tool(&terraform::tofu()?, registry);
     fixture.context.config(&hosts(registry));
@@ -31,8 +31,8 @@ fn net() -> ProviderSpec {
     provider("hashicorp/net").version("1.0.0").version("1.1.0")
 }
 
-/// Lets `provender install` and `tofu init` work on the same `files`, each in a root module of its own, with packages of
-/// `server`. Both must lock the same, which is returned, and `tofu` must ask for no package after `provender`.
+/// Runs `provender install` and `tofu init` on two copies of `files`, and returns the lock file,
+/// which must be the same. After `provender`, `tofu` must request no package from `server`.
 fn assert_same_locks(
     fixture: &Fixture,
     server: &TestServer,
@@ -48,17 +48,20 @@ fn assert_same_locks(
             fixture.context.write(&format!("{dir}/{name}"), text);
         }
     }
+
     let theirs = fixture.init("theirs");
     let ours = fixture.install("ours");
     let lock = fixture.lock("ours");
     assert_eq!(lock, fixture.lock("theirs"), "{what}\n{ours}\n{theirs}");
+
     server.clear_requests();
     let outcome =
         fixture.terraform("ours", &["init", "-no-color", "-lockfile=readonly"]).expect_code(0);
-    let mut asked = server.request_lines();
-    asked.retain(|line| line.contains("/download/") || line.contains(".zip"));
-    assert_eq!(asked, [""; 0], "{what}\n{outcome}");
+    let mut requests = server.request_lines();
+    requests.retain(|line| line.contains("/download/") || line.contains(".zip"));
+    assert_eq!(requests, [""; 0], "{what}\n{outcome}");
     assert_eq!(fixture.lock("ours"), lock, "{what}\n{outcome}");
+
     lock
 }
 
@@ -78,6 +81,7 @@ fn state(providers: &[&str]) -> String {
         })
     };
     let resources: Vec<_> = providers.iter().enumerate().map(resource).collect();
+
     json!({
         "version": 4,
         "terraform_version": "1.11.4",
@@ -90,26 +94,31 @@ fn state(providers: &[&str]) -> String {
 }
 
 #[test]
-fn state_made_by_terraform() {
-    let registry =
-        TestRegistry::new(["acme/net", "acme/old"].map(|it| provider(it).version("1.0.0")));
+fn addresses_in_a_terraform_state_are_translated() {
+    let registry = TestRegistry::new(
+        ["acme/net", "acme/old"].map(|address| provider(address).version("1.0.0")),
+    );
     let Some(mut fixture) = fixture(&registry) else {
         return;
     };
+
     let state = state(&["acme/net", "acme/old"]);
-    // Not `hashicorp`: with that on Terraform's host, `tofu` refuses even the lock file that it has written itself.
+    // Avoid the namespace `hashicorp` on Terraform's host: `tofu` then refuses its own lock file.
     let full = format!("{TERRAFORM_HOST}/acme/net");
+
     for value in [None, Some(""), Some("1"), Some("false"), Some("0")] {
         match value {
             Some(value) => fixture.context.env(TRANSLATION, value),
             None => fixture.context.env_remove(TRANSLATION),
         }
+
         for source in ["acme/net", full.as_str()] {
             let configuration = required(source);
             let files =
                 [("main.tf", configuration.as_str()), ("terraform.tfstate", state.as_str())];
             let what = format!("{value:?} {source}");
             let lock = assert_same_locks(&fixture, &registry, &what, &files);
+
             let is_locked = |host: &str, name: &str| lock.contains(&format!("\"{host}/{name}\""));
             let is_translated = value != Some("0");
             assert_eq!(is_locked(TOFU_HOST, "acme/old"), is_translated, "{lock}");
@@ -119,38 +128,43 @@ fn state_made_by_terraform() {
 }
 
 #[test]
-fn lock_file_made_by_terraform() {
+fn terraform_lock_file_is_migrated() {
     let registry = TestRegistry::new([net()]);
     let Some(fixture) = fixture(&registry) else {
         return;
     };
+
     let addr = format!("{TERRAFORM_HOST}/hashicorp/net");
     let old = lock_text(&addr, "1.0.0", "", &["h1:theirs".to_owned()]);
     let configuration = required("hashicorp/net");
     let files = [("main.tf", configuration.as_str()), (".terraform.lock.hcl", old.as_str())];
+
     let lock = assert_same_locks(&fixture, &registry, "lock file", &files);
     assert!(lock.contains("version = \"1.0.0\""), "{lock}");
     assert!(!lock.contains(TERRAFORM_HOST), "{lock}");
 }
 
 #[test]
-fn provider_without_signature() {
+fn unsigned_provider_is_locked_for_all_platforms() {
     let registry = TestRegistry::new([net().signing(Signing::NoKeys)]);
     let Some(fixture) = fixture(&registry) else {
         return;
     };
+
     let configuration = required("hashicorp/net");
     let files = [("main.tf", configuration.as_str())];
+
     let lock = assert_same_locks(&fixture, &registry, "unsigned", &files);
     assert_eq!(lock.matches("\"zh:").count(), 3, "{lock}");
 }
 
 #[test]
-fn network_mirror_whose_hashes_are_trusted() {
+fn trust_all_hashes_locks_the_same_hashes_as_tofu() {
     let registry = TestRegistry::new([net()]);
     let Some(mut fixture) = fixture(&registry) else {
         return;
     };
+
     let sources = [TOFU_HOST, HOST].map(|host| format!("{host}/hashicorp/net"));
     let mut arguments = vec!["mirror", "--to", "mirror", &sources[0], &sources[1]];
     let platform = current_platform();
@@ -158,8 +172,10 @@ fn network_mirror_whose_hashes_are_trusted() {
         arguments.extend(["--platform", platform]);
     }
     fixture.provender(&arguments);
+
     let server = TestServer::serve_directory(&fixture.context.work_dir().join("mirror"));
     let url = server.url("/");
+
     let mut cases = vec![("false", "false"), ("true", "true")];
     // Older versions ignore `trust_all_hashes`.
     if fixture.tool.version() >= (1, 12) {
@@ -167,18 +183,22 @@ fn network_mirror_whose_hashes_are_trusted() {
     } else {
         programs::report_skipped("`tofu` 1.12 or newer");
     }
+
     for (trust, enforced) in cases {
         fixture.context.env(ENFORCEMENT, enforced);
         fixture.use_only_method(&format!(
             "network_mirror {{\n  url = \"{url}\"\n  trust_all_hashes = {trust}\n}}"
         ));
+
         for source in &sources {
             let configuration = required(source);
             let files = [("main.tf", configuration.as_str())];
             let what = format!("{source}, trusted {trust}, enforced {enforced}");
             let lock = assert_same_locks(&fixture, &server, &what, &files);
-            let is_whole = source.starts_with(TOFU_HOST) && (trust, enforced) == ("true", "false");
-            let count = if is_whole { 3 } else { 1 };
+
+            let locks_all_platforms =
+                source.starts_with(TOFU_HOST) && (trust, enforced) == ("true", "false");
+            let count = if locks_all_platforms { 3 } else { 1 };
             assert_eq!(lock.matches("\"zh:").count(), count, "{what}\n{lock}");
         }
     }

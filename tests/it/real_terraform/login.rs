@@ -13,13 +13,14 @@ use crate::support::{OAuthServer, Outcome, TestRegistry, keyring_session, oauth,
 
 const TOKEN: &str = "correct-horse-battery-staple";
 
-/// A registry that demands a token, what gives it, and a root module that needs the registry.
+/// A root module, its registry that requires a token, and the OAuth server that issues the token.
 fn setup() -> Option<(Fixture, TestRegistry, OAuthServer)> {
     let fixture = Fixture::without_registry()?;
     let net = provider("acme/net").version("1.0.0");
     let registry = TestRegistry::builder().provider(net).bearer_token(TOKEN).start();
     let server = OAuthServer::new(TOKEN);
     server.serve_at(&registry, &json!({ "providers.v1": paths::PROVIDERS }));
+
     let source = format!("{}/acme/net", registry.host());
     fixture.root("a", &[(&source, "")]);
     server.confirm_origins(&registry, &fixture.context.home());
@@ -32,12 +33,13 @@ fn log_in(fixture: &Fixture, registry: &TestRegistry) {
     login.wait().expect_code(0);
 }
 
-/// Runs `terraform init` from nothing.
+/// Runs `terraform init` after removing the results of earlier runs.
 fn init(fixture: &Fixture) -> Outcome {
     for left in ["a/.terraform", "a/.terraform.lock.hcl"] {
         let left = fixture.context.work_dir().join(left);
         let _absent = fs::remove_dir_all(&left).or_else(|_| fs::remove_file(&left));
     }
+
     fixture.terraform("a", &["init", "-no-color", "-input=false"])
 }
 
@@ -46,36 +48,44 @@ fn terraform_can_use_the_registry_after_login_until_logout() {
     let Some((fixture, registry, _oauth)) = setup() else {
         return;
     };
+
     let refused = init(&fixture).expect_code(1);
     assert!(refused.stderr.contains("requires authentication"), "{refused}");
+
     log_in(&fixture, &registry);
     init(&fixture).expect_code(0);
+
     fixture.provender(&["logout", &registry.host()]);
     let refused = init(&fixture).expect_code(1);
     assert!(refused.stderr.contains("requires authentication"), "{refused}");
 }
 
 #[test]
-fn terraforms_own_logout_forgets_what_our_login_kept() {
+fn terraform_logout_removes_our_token() {
     let Some((fixture, registry, _oauth)) = setup() else {
         return;
     };
     log_in(&fixture, &registry);
+
     let outcome = fixture.context.terraform(["logout", &registry.host()]);
-    outcome.expect("the scene made sure of it").expect_code(0);
+    outcome.expect("the fixture has found it").expect_code(0);
+
     let file = fixture.context.home().join(".terraform.d/credentials.tfrc.json");
     assert_eq!(fs::read_to_string(file).unwrap(), "{\n  \"credentials\": {}\n}");
 }
 
 #[test]
-fn terraform_takes_tokens_from_the_keyring_by_this_program() {
+fn terraform_reads_the_keyring_through_our_helper() {
     let Some((fixture, registry, _oauth)) = setup() else {
         return;
     };
+
     let outcome = fixture.provender(&["auth", "install-helper"]);
     fs::write(fixture.context.home().join(".terraformrc"), outcome.stdout).unwrap();
-    let (host, provender) = (registry.host(), Path::new(env!("CARGO_BIN_EXE_provender")));
-    let terraform = terraform::find().expect("the scene made sure of it");
+
+    let host = registry.host();
+    let provender = Path::new(env!("CARGO_BIN_EXE_provender"));
+    let terraform = terraform::find().expect("the fixture has found it");
     let script = format!(
         "provender='{}'; terraform='{}'
          echo {TOKEN} | $provender login {host} --token-stdin
@@ -93,8 +103,10 @@ fn terraform_takes_tokens_from_the_keyring_by_this_program() {
     let Some(session) = keyring_session::session(&fixture.context, &script) else {
         return;
     };
+
     let outcome = RunningProcess::start(session, Filters::default()).wait();
     let outcome = outcome.expect_code(0);
+
     assert!(outcome.stdout.ends_with("done\n"), "{outcome}");
     assert!(outcome.stdout.contains("the credentials helper `provender`"), "{outcome}");
     assert!(outcome.stderr.contains("requires authentication"), "{outcome}");
@@ -103,12 +115,13 @@ fn terraform_takes_tokens_from_the_keyring_by_this_program() {
     assert!(!file.exists(), "no token lies in a plain file");
 }
 
-/// With this program as its credentials helper, and no keyring.
+/// The tools use `provender` as their credentials helper on a machine without a keyring.
 #[test]
 fn tools_reach_public_registries_without_a_keyring() {
     let net = provider("acme/net").version("1.0.0");
     let registry = TestRegistry::new([net]);
     let host = registry.host();
+
     for tool in terraform::all() {
         let mut fixture = Fixture::with_tool(&tool, &registry);
         let context = &mut fixture.context;
@@ -117,12 +130,15 @@ fn tools_reach_public_registries_without_a_keyring() {
         context.env("XDG_DATA_HOME", &data);
         let outcome = context.run(["auth", "install-helper"]).expect_code(0);
         context.config(&outcome.stdout);
+
         fixture.root("a", &[(&format!("{host}/acme/net"), "")]);
         fixture.init("a");
+
         fs::create_dir_all(data.join("provender")).unwrap();
         fs::write(data.join("provender/keyring-hosts.txt"), &host).unwrap();
         fs::remove_dir_all(fixture.context.work_dir().join("a/.terraform")).unwrap();
         let init = ["init", "-no-color", "-input=false"];
+
         let refused = fixture.terraform("a", &init).expect_code(1);
         let words: Vec<_> = refused.stderr.split_whitespace().collect();
         assert!(words.join(" ").contains("no keyring is available"), "{refused}");
@@ -134,6 +150,7 @@ fn tofu_still_sees_its_tokens_after_the_helper_is_installed() {
     let Some(tofu) = terraform::tofu() else {
         return;
     };
+
     let net = provider("acme/net").version("1.0.0");
     let registry = TestRegistry::builder().provider(net).bearer_token(TOKEN).start();
     let mut fixture = Fixture::with_tool(&tofu, &registry);
@@ -142,17 +159,20 @@ fn tofu_still_sees_its_tokens_after_the_helper_is_installed() {
         let dir = fixture.context.path(dir);
         fixture.context.env(name, dir);
     }
+
     let host = registry.host();
     let mut login =
         fixture.context.spawn_interactive(["login", &host, "--token-stdin", "--offline"]);
     login.send_line(TOKEN);
     login.wait().expect_code(0);
+
     fixture.root("a", &[(&format!("{host}/acme/net"), "")]);
     let outcome = fixture.provender(&["auth", "install-helper"]);
     let settings = fixture.context.path("config/opentofu/tofurc");
     fs::write(settings, outcome.stdout).unwrap();
     fixture.init("a");
     assert!(!fixture.context.home().join(".terraform.d").exists());
+
     let script = format!(
         "provender='{}'; tofu='{}'
          $provender logout {host}
@@ -166,6 +186,7 @@ fn tofu_still_sees_its_tokens_after_the_helper_is_installed() {
     let Some(session) = keyring_session::session(&fixture.context, &script) else {
         return;
     };
+
     let outcome = RunningProcess::start(session, Filters::default()).wait();
     let outcome = outcome.expect_code(0);
     let row = "yes    the credentials helper `provender`\n";

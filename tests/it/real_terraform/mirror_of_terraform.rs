@@ -1,4 +1,4 @@
-//! Mirrors that `terraform providers mirror` began and `provender mirror` goes on with.
+//! `provender mirror` and `terraform providers mirror` can add to each other's mirrors.
 
 use crate::support::{TestRegistry, TestServer};
 
@@ -15,17 +15,20 @@ fn mirror_of_terraform_can_be_continued() {
     let Some(mut fixture) = Fixture::with_registry(&registry) else {
         return;
     };
-    let (net, dns, idn) =
-        (format!("{HOST}/acme/net"), format!("{HOST}/acme/dns"), format!("{IDN_HOST}/acme/net"));
+
+    let net = format!("{HOST}/acme/net");
+    let dns = format!("{HOST}/acme/dns");
+    let idn = format!("{IDN_HOST}/acme/net");
     fixture.root("a", &[(&net, "1.0.0"), (&dns, ""), (&idn, "1.0.0")]);
     fixture.terraform("a", &["providers", "mirror", "../mirror"]).expect_code(0);
 
     registry.clear_requests();
     let old = format!("{net}@1.0.0");
     fixture.provender(&["mirror", &net, &old, &idn, "--to", "mirror"]);
-    // The package that has no record is what the registry has, and needs no other bytes.
+    // The archive without a catalog entry matches the registry's, so it is not downloaded again.
     let archives = package_requests(&registry);
     assert_eq!(archives.iter().filter(|line| is_archive(line)).count(), 2, "{archives:?}");
+
     registry.clear_requests();
     fixture.provender(&["mirror", &net, &old, &idn, "--to", "mirror"]);
     assert_eq!(package_requests(&registry), [""; 0]);
@@ -39,12 +42,14 @@ fn mirror_of_terraform_can_be_continued() {
         (&idn, "1.0.0", h1("acme/net", "1.0.0")),
     ];
     drop(registry);
+
     let mirror = fixture.context.work_dir().join("mirror");
     let server = TestServer::serve_directory(&mirror);
     let methods = [
         format!("filesystem_mirror {{ path = \"{}\" }}", mirror.display()),
         format!("network_mirror {{ url = \"{}\" }}", server.url("/")),
     ];
+
     for (kind, method) in methods.iter().enumerate() {
         fixture.use_only_method(method);
         for (number, (source, version, h1)) in cases.iter().enumerate() {
@@ -52,6 +57,7 @@ fn mirror_of_terraform_can_be_continued() {
                 // `terraform` put the archive of the Unicode host under a name that its own client does not ask for.
                 continue;
             }
+
             let dir = format!("far{kind}{number}");
             fixture.root(&dir, &[(source, version)]);
             fixture.init(&dir);
@@ -70,6 +76,7 @@ fn mirror_can_be_continued_by_terraform_and_back() {
     let Some(mut fixture) = Fixture::with_registry(&registry) else {
         return;
     };
+
     let sources = [HOST, IDN_HOST].map(|host| format!("{host}/acme/net"));
     let ours: Vec<String> = sources
         .iter()
@@ -78,14 +85,17 @@ fn mirror_can_be_continued_by_terraform_and_back() {
     let mut arguments = vec!["mirror", "--to", "mirror"];
     arguments.extend(ours.iter().map(String::as_str));
     fixture.provender(&arguments);
+
     fixture.root("a", &[(&sources[0], "1.1.0"), (&sources[1], "1.1.0")]);
     fixture.terraform("a", &["providers", "mirror", "../mirror"]).expect_code(0);
-    // Its indexes forget what is not laid out its way; ours name everything again.
+
+    // Terraform's index files omit archives outside its own layout. Our next run lists them again.
     registry.clear_requests();
     fixture.provender(&arguments);
-    let asked = package_requests(&registry);
-    assert!(!asked.iter().any(|line| is_archive(line)), "{asked:?}");
+    let requests = package_requests(&registry);
+    assert!(!requests.iter().any(|line| is_archive(line)), "{requests:?}");
     drop(registry);
+
     let server = TestServer::serve_directory(&fixture.context.work_dir().join("mirror"));
     fixture.use_only_method(&format!("network_mirror {{ url = \"{}\" }}", server.url("/")));
     for (number, address) in ours.iter().enumerate() {
@@ -94,6 +104,7 @@ fn mirror_can_be_continued_by_terraform_and_back() {
         fixture.root(&dir, &[(source, version)]);
         fixture.init(&dir);
     }
+
     fixture.root("b", &[(&sources[0], "1.1.0")]);
     fixture.init("b");
 }

@@ -1,5 +1,5 @@
-//! Modules: `provender install` and the tool itself make the same of one tree, and `init` accepts what was installed
-//! when no registry answers for modules.
+//! `provender install` and the tools install the same module tree, and `init` accepts our modules
+//! without a module registry.
 
 use std::path::Path;
 
@@ -20,7 +20,7 @@ pub(super) fn call(name: &str, source: &str, version: &str) -> String {
     format!("module \"{name}\" {{\n  source = \"{source}\"\n{version}}}\n")
 }
 
-/// Publishes a module in one version, whose archive lies beside.
+/// Publishes one version of a module, with its archive on the registry's own server.
 pub(super) fn publish(
     registry: &TestRegistry,
     address: &str,
@@ -32,6 +32,7 @@ pub(super) fn publish(
         "{{\"modules\":[{{\"versions\":[{{\"version\":\"{version}\"}},{{\"version\":\"0.1.0\"}}]}}]}}"
     );
     registry.route(&format!("{base}/versions"), Reply::body(versions));
+
     let location = Reply::status(204).header("X-Terraform-Get", "./module.zip");
     registry.route(&format!("{base}/{version}/download"), location);
     registry.route(&format!("{base}/{version}/module.zip"), Reply::body(zip(members)));
@@ -53,6 +54,7 @@ pub(super) fn repository(dir: &Path, files: &[(&str, &str)]) {
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
         std::fs::write(path, content).unwrap();
     }
+
     let steps: [&[&str]; 4] = [
         &["init", "--quiet", "--initial-branch=main"],
         &["add", "."],
@@ -78,13 +80,16 @@ fn arrange(fixture: &mut Fixture, registry: &TestRegistry) {
         file("modules/x/near/main.tf", ""),
     ];
     publish(registry, "acme/outer/any", "2.1.0", &members);
+
     registry.route(
         "/plain/mod.zip",
         Reply::body(zip(&[file("sub/main.tf", ""), file(".hidden", "x")])),
     );
+
     let git = fixture.context.path("git");
     repository(&git, &[("main.tf", ""), ("a/main.tf", &call("up", "../", "")), ("run.sh", "x")]);
     fixture.context.config(&services(registry));
+
     let archive = registry.url("/plain/mod.zip");
     let git = format!("git::file://{}", git.display());
     let root = call("outer", &format!("{HOST}/acme/outer/any//modules/x"), ">= 2.0, < 3.0")
@@ -95,6 +100,7 @@ fn arrange(fixture: &mut Fixture, registry: &TestRegistry) {
         + &call("git", &format!("{git}//a?ref=v1"), "")
         + &call("whole-git", &git, "")
         + &call("local", "./local", "");
+
     for dir in ["mine", "theirs"] {
         fixture.context.write(&format!("{dir}/main.tf"), &root);
         fixture.context.write(&format!("{dir}/local/main.tf"), call("deep", &git, ""));
@@ -111,7 +117,7 @@ fn manifest(fixture: &Fixture, dir: &str) -> String {
     fixture.context.read(&format!("{dir}/.terraform/modules/modules.json"))
 }
 
-/// Names in the directory of modules without those of version control, whose presence differs in copies.
+/// The files in `.terraform/modules`, without hidden ones such as `.git`, which not every copy has.
 fn module_files(fixture: &Fixture, dir: &str) -> Vec<String> {
     let mut names = tree::names(&fixture.context.work_dir().join(dir).join(".terraform/modules"));
     names.retain(|name| !name.split('/').any(|part| part.starts_with('.')));
@@ -119,17 +125,19 @@ fn module_files(fixture: &Fixture, dir: &str) -> Vec<String> {
 }
 
 #[test]
-fn the_record_and_the_files_are_those_of_terraform() {
+fn manifest_and_files_match_terraform() {
     let registry = registry();
     let Some(mut fixture) = Fixture::with_registry(&registry) else {
         return;
     };
     arrange(&mut fixture, &registry);
+
     fixture.terraform("theirs", &["get", "-no-color"]).expect_code(0);
     fixture.provender(&["-C", "mine", "install", "--modules-only"]);
     assert_eq!(manifest(&fixture, "mine"), manifest(&fixture, "theirs"));
     assert_eq!(module_files(&fixture, "mine"), module_files(&fixture, "theirs"));
-    // Either goes on with what the other installed.
+
+    // Each program accepts the modules that the other installed.
     registry.clear_requests();
     fixture.terraform("mine", &["get", "-no-color"]).expect_code(0);
     fixture.provender(&["-C", "theirs", "install", "--modules-only"]);
@@ -145,18 +153,21 @@ fn init_accepts_the_modules_without_a_reachable_registry() {
         arrange(&mut fixture, &registry);
         fixture.install("mine");
         let before = manifest(&fixture, "mine");
-        // Modules have no service any more, and the repository is gone.
+
+        // Make the module registry, the repository and the archive unavailable.
         fixture.context.config(&registry.host_block(HOST));
         std::fs::remove_dir_all(fixture.context.path("git")).unwrap();
         registry.route("/plain/mod.zip", Reply::status(404));
         registry.clear_requests();
+
         let outcome = fixture.init("mine");
         assert!(outcome.stdout.contains("acme/deep"), "{outcome}");
         fixture.terraform("mine", &["providers", "-no-color"]).expect_code(0);
         assert_eq!(manifest(&fixture, "mine"), before);
-        let of_modules = |line: &String| line.contains("/modules/") || line.contains("/plain/");
-        let asked: Vec<String> = registry.request_lines().into_iter().filter(of_modules).collect();
-        assert_eq!(asked, [""; 0]);
+
+        let mut requests = registry.request_lines();
+        requests.retain(|line| line.contains("/modules/") || line.contains("/plain/"));
+        assert_eq!(requests, [""; 0]);
     }
 }
 
@@ -166,6 +177,7 @@ fn sixty_calls_of_one_repository_are_one_fetch() {
     let Some(mut fixture) = Fixture::with_registry(&registry) else {
         return;
     };
+
     arrange(&mut fixture, &registry);
     let archive = registry.url("/plain/mod.zip");
     let calls: String =
@@ -173,9 +185,11 @@ fn sixty_calls_of_one_repository_are_one_fetch() {
     for dir in ["mine", "theirs"] {
         fixture.context.write(&format!("{dir}/main.tf"), &calls);
     }
+
     registry.clear_requests();
     fixture.provender(&["-C", "mine", "install", "--modules-only"]);
     assert_eq!(registry.request_lines(), ["GET /plain/mod.zip"]);
+
     fixture.terraform("theirs", &["get", "-no-color"]).expect_code(0);
     assert_eq!(manifest(&fixture, "mine"), manifest(&fixture, "theirs"));
     assert_eq!(module_files(&fixture, "mine"), module_files(&fixture, "theirs"));
@@ -191,9 +205,12 @@ fn sources_may_have_variables_where_the_tool_allows_them() {
             "variable \"name\" {\n  type    = string\n  const   = true\n  default = \"near\"\n}\n";
         fixture.context.write("a/near/main.tf", provider);
         fixture.context.write("a/main.tf", variable.to_owned() + &call("m", "./${var.name}", ""));
+
         fixture.install("a");
-        let (before, lock) = (manifest(&fixture, "a"), fixture.lock("a"));
+        let before = manifest(&fixture, "a");
+        let lock = fixture.lock("a");
         assert!(lock.contains("acme/deep"), "{lock}");
+
         registry.clear_requests();
         let outcome = fixture.terraform("a", &["init", "-no-color", "-input=false"]);
         if outcome.code != 0 {
@@ -201,6 +218,7 @@ fn sources_may_have_variables_where_the_tool_allows_them() {
             assert!(outcome.stderr.contains("\"const\""), "{outcome}");
             continue;
         }
+
         assert_eq!(package_requests(&registry), [""; 0], "{outcome}");
         assert_eq!((manifest(&fixture, "a"), fixture.lock("a")), (before, lock));
     }

@@ -19,7 +19,9 @@ fn fixture(registry: &TestRegistry) -> Option<Fixture> {
     let plugins = fixture.context.path("plugins");
     fs::create_dir(&plugins).unwrap();
     fixture.context.env("TF_PLUGIN_CACHE_DIR", plugins);
-    let (net, idn) = (format!("{HOST}/acme/net"), format!("{IDN_HOST}/acme/net"));
+
+    let net = format!("{HOST}/acme/net");
+    let idn = format!("{IDN_HOST}/acme/net");
     for dir in ["a", "b"] {
         fixture.root(dir, &[(&net, "1.0.0"), (&idn, "1.1.0-Beta1")]);
     }
@@ -51,11 +53,14 @@ fn init_takes_what_install_put_into_the_plugin_cache() {
     let Some(fixture) = fixture(&registry) else {
         return;
     };
+
     fixture.install("a");
     share_lock_file(&fixture);
     registry.clear_requests();
+
     assert_output_contains(&fixture.init("a"), "Using previously-installed");
     assert_output_contains(&fixture.init("b"), "from the shared cache directory");
+
     assert_eq!(package_requests(&registry), [""; 0]);
     assert_eq!(installed(&fixture, "a"), installed(&fixture, "b"));
     assert!(installed(&fixture, "a").iter().all(|line| line.contains(" -> ")));
@@ -68,14 +73,17 @@ fn install_takes_what_init_put_into_the_plugin_cache() {
     let Some(fixture) = fixture(&registry) else {
         return;
     };
+
     fixture.init("a");
     share_lock_file(&fixture);
     let plugins = fixture.context.path("plugins");
     let before = tree::tree_with_digests(&plugins);
     registry.clear_requests();
+
     let outcome = fixture.install("a");
     assert!(outcome.stdout.contains("kept 2 providers"), "{outcome}");
     fixture.install("b");
+
     assert_eq!(registry.request_lines(), [""; 0]);
     assert_eq!(installed(&fixture, "a"), installed(&fixture, "b"));
     assert_eq!(fixture.lock("a"), fixture.lock("b"));
@@ -84,19 +92,22 @@ fn install_takes_what_init_put_into_the_plugin_cache() {
 }
 
 #[test]
-fn each_repairs_what_the_other_left_damaged() {
+fn install_and_init_repair_a_damaged_entry() {
     let registry = registry();
     let Some(fixture) = fixture(&registry) else {
         return;
     };
+
     fixture.init("a");
     share_lock_file(&fixture);
     let license = entry(&fixture).join("LICENSE.txt");
-    let whole = fs::read(&license).unwrap();
-    for mends in [Fixture::install, Fixture::init] {
+    let original = fs::read(&license).unwrap();
+
+    for repair in [Fixture::install, Fixture::init] {
         fs::write(&license, "damaged").unwrap();
-        mends(&fixture, "b");
-        assert_eq!(fs::read(&license).unwrap(), whole);
+        repair(&fixture, "b");
+
+        assert_eq!(fs::read(&license).unwrap(), original);
         assert_output_contains(&fixture.init("a"), "Using previously-installed");
         let outcome = fixture.install("a");
         assert!(outcome.stdout.contains("kept 2 providers"), "{outcome}");
@@ -109,9 +120,11 @@ fn without_a_lock_file_both_write_the_same_one() {
     let Some(mut fixture) = fixture(&registry) else {
         return;
     };
+
     fixture.install("a");
     fixture.init("b");
     assert_eq!(fixture.lock("a"), fixture.lock("b"));
+
     let name = "TF_PLUGIN_CACHE_MAY_BREAK_DEPENDENCY_LOCK_FILE";
     fixture.context.env(name, "1");
     for dir in ["a", "b"] {
@@ -119,9 +132,11 @@ fn without_a_lock_file_both_write_the_same_one() {
         fs::remove_dir_all(fixture.context.work_dir().join(dir).join(".terraform")).unwrap();
     }
     registry.clear_requests();
+
     let outcome = fixture.install("a");
     assert_eq!(outcome.stderr.matches("warning: ").count(), 2, "{outcome}");
     assert_output_contains(&fixture.init("b"), "from the shared cache directory");
+
     assert_eq!(package_requests(&registry), [""; 0]);
     assert_eq!(fixture.lock("a"), fixture.lock("b"));
     assert_eq!(fixture.lock("a").matches("h1:").count(), 2);
@@ -135,9 +150,11 @@ fn relative_path_resolves_to_the_same_directory_for_both() {
         return;
     };
     fixture.context.env("TF_PLUGIN_CACHE_DIR", "own");
-    let named = |dir: &str| tree::names(&fixture.context.work_dir().join(dir).join("own"));
+    let cached_files = |dir: &str| tree::names(&fixture.context.work_dir().join(dir).join("own"));
+
     fixture.install("a");
     fixture.init("b");
-    assert_eq!(named("a"), named("b"));
-    assert!(!named("a").is_empty());
+
+    assert_eq!(cached_files("a"), cached_files("b"));
+    assert!(!cached_files("a").is_empty());
 }

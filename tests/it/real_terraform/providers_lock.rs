@@ -36,31 +36,34 @@ fn lock_file_is_the_one_that_terraform_writes() {
     let Some(fixture) = Fixture::with_registry(&registry) else {
         return;
     };
+
     let source = format!("{HOST}/acme/net");
-    for (number, (of_root, of_module)) in CONSTRAINTS.iter().enumerate() {
+    for (number, (in_root, in_module)) in CONSTRAINTS.iter().enumerate() {
         let dirs = ["install", "init", "lock"].map(|verb| format!("{verb}{number}"));
         for dir in &dirs {
             let call = "module \"m\" {\n  source = \"./m\"\n}\n";
             fixture
                 .context
-                .write(&format!("{dir}/main.tf"), configuration(&[(&source, of_root)]) + call);
+                .write(&format!("{dir}/main.tf"), configuration(&[(&source, in_root)]) + call);
             fixture
                 .context
-                .write(&format!("{dir}/m/main.tf"), configuration(&[(&source, of_module)]));
+                .write(&format!("{dir}/m/main.tf"), configuration(&[(&source, in_module)]));
         }
+
         let [ours, theirs, locked] = dirs;
         fixture.install(&ours);
         fixture.terraform(&theirs, &["init", "-no-color"]).expect_code(0);
         // Local modules must be known before providers can be locked.
         fixture.terraform(&locked, &["get"]).expect_code(0);
         fixture.terraform(&locked, &["providers", "lock"]).expect_code(0);
-        let case = format!("`{of_root}` and `{of_module}`");
+
+        let case = format!("`{in_root}` and `{in_module}`");
         assert_eq!(fixture.lock(&ours), fixture.lock(&theirs), "{case}: init");
         assert_eq!(fixture.lock(&ours), fixture.lock(&locked), "{case}: providers lock");
     }
 }
 
-/// Texts at the edge of the language: what matters is that both programs take or refuse them.
+/// Edge cases of the constraint syntax. Both programs must agree on whether each is valid.
 const EDGES: [&str; 15] = [
     ">=1.0,<2,",
     ",>= 1",
@@ -80,20 +83,23 @@ const EDGES: [&str; 15] = [
 ];
 
 #[test]
-fn constraints_at_the_edge_are_taken_or_refused_as_by_terraform() {
+fn constraint_edge_cases_match_terraform() {
     let registry = registry();
     let Some(fixture) = Fixture::with_registry(&registry) else {
         return;
     };
+
     let source = format!("{HOST}/acme/net");
     for (number, constraints) in EDGES.iter().enumerate() {
         let dirs = ["install", "init"].map(|verb| format!("{verb}{number}"));
         for dir in &dirs {
             fixture.root(dir, &[(&source, constraints)]);
         }
+
         let [ours, theirs] = dirs;
         let install = fixture.context.run(["-C", &ours, "install"]);
         let init = fixture.terraform(&theirs, &["init", "-no-color"]);
+
         let report = format!("`{constraints}`\n{install}\n{init}");
         assert_eq!(install.code == 0, init.code == 0, "{report}");
         assert_eq!(fixture.lock(&ours), fixture.lock(&theirs), "{report}");
@@ -106,6 +112,7 @@ fn several_providers_are_locked_in_the_same_order() {
     let Some(fixture) = Fixture::with_registry(&registry) else {
         return;
     };
+
     let sources = [(IDN_HOST, "net"), (HOST, "net"), (IDN_HOST, "dns"), (HOST, "dns")];
     let sources = sources.map(|(host, ty)| format!("{host}/acme/{ty}"));
     let requirements: Vec<(&str, &str)> =
@@ -113,6 +120,7 @@ fn several_providers_are_locked_in_the_same_order() {
     for dir in ["install", "lock"] {
         fixture.root(dir, &requirements);
     }
+
     fixture.install("install");
     fixture.terraform("lock", &["providers", "lock"]).expect_code(0);
     assert_eq!(fixture.lock("install"), fixture.lock("lock"));

@@ -22,6 +22,7 @@ fn context() -> TestContext {
 fn init(client: &TestContext, tool: &RealTool, root: &str) -> String {
     client.write("main.tf", root);
     let init = client.run_program(&tool.program, ["init", "-no-color"]).expect_code(0);
+
     assert!(init.stdout.contains("signed, key ID"), "{init}");
     assert_eq!(client.read(".terraform/modules/net/sub/main.tf"), "# sub");
     assert_eq!(client.read(".terraform/modules/app/sub/main.tf"), "# sub");
@@ -37,19 +38,22 @@ fn init_through(server: &MirrorServer, tool: &RealTool, root: &str) -> String {
 }
 
 fn assert_pulls_through(tool: &RealTool) {
-    let megabytes = env::var(SLOW_MEGABYTES).ok().map(|it| it.parse::<usize>().unwrap());
+    let megabytes = env::var(SLOW_MEGABYTES).ok().map(|value| value.parse::<usize>().unwrap());
     let mut host = context();
+
     repository(&host.path("net"), &[("main.tf", ""), ("sub/main.tf", "# sub")]);
     let mut publish_refs = crate::support::programs::git();
     publish_refs.arg("update-server-info").current_dir(host.path("net"));
     assert!(publish_refs.status().unwrap().success());
     let git = TestServer::serve_directory(&host.path(""));
     let source = format!("git::{}//sub?ref=v1", git.url("/net/.git"));
+
     let net = provider("acme/net").payload_size(megabytes.unwrap_or(1) * 1_000_000);
     let registry = TestRegistry::new([net.version("1.0.0")]);
     publish(&registry, "acme/app/any", "1.0.0", &[]);
     let location = Reply::status(204).header("X-Terraform-Get", &source);
     registry.route("/v1/modules/acme/app/any/1.0.0/download", location);
+
     host.config(&services(&registry));
     host.env("GIT_SSL_CAINFO", git.ca_file());
     let root = configuration(&[(&format!("{HOST}/acme/net"), "~> 1.0")])
@@ -62,22 +66,26 @@ fn assert_pulls_through(tool: &RealTool) {
         registry.fault(&package, Fault::Slow { chunk: 200_000, pause: Duration::from_millis(50) });
     }
     registry.clear_requests();
+
     let git_host = git.host();
     let serve = ["serve", "mirror", "--pull-through", "--upstream", HOST, "--upstream", &git_host];
     let server = MirrorServer::from_command(host.command(serve));
     assert_eq!(init_through(&server, tool, &root), direct);
-    // A slow download goes on in ranges.
+
+    // A slow download continues with range requests, which do not count as further downloads.
     let downloads = || {
-        let is_first =
-            |it: &&Request| it.header("range").is_none_or(|it| it.starts_with("bytes=0-"));
+        let is_first = |request: &&Request| {
+            request.header("range").is_none_or(|range| range.starts_with("bytes=0-"))
+        };
         registry.requests_for(&package).iter().filter(is_first).count()
     };
     assert_eq!(downloads(), 1);
 
     if megabytes.is_some() {
         // The download takes longer than `provender` waits for one response.
-        let empty =
-            MirrorServer::from_command(host.command(serve.map(|it| it.replace("mirror", "empty"))));
+        let empty = MirrorServer::from_command(
+            host.command(serve.map(|argument| argument.replace("mirror", "empty"))),
+        );
         let client = context();
         client.write("main.tf", &root);
         client.run(["--tool", tool.name, "install", "--mirror", &empty.url]).expect_code(0);

@@ -11,10 +11,10 @@ use provender::lockfile::{Locks, parse_header_tool};
 use super::fixture::Fixture;
 use crate::support::vectors::data_dir;
 
-/// So many files are enough: each costs a run of `terraform`.
-const ENOUGH: usize = 20;
+/// About how many files are tested. Each costs a run of `terraform`.
+const SAMPLE_SIZE: usize = 20;
 
-/// The lock files of Terraform, evenly chosen from all.
+/// An evenly spaced sample of the lock files in `directory`, without those that `tofu` wrote.
 fn sample(directory: &Path) -> Vec<(PathBuf, String)> {
     let entries = fs::read_dir(directory).expect("the directory is there");
     let mut files: Vec<(PathBuf, String)> = entries
@@ -24,7 +24,8 @@ fn sample(directory: &Path) -> Vec<(PathBuf, String)> {
         .filter(|(_, text)| parse_header_tool(text) != Some(Tool::Tofu))
         .collect();
     files.sort();
-    let every = (files.len() / ENOUGH).max(1);
+
+    let every = (files.len() / SAMPLE_SIZE).max(1);
     files.into_iter().step_by(every).collect()
 }
 
@@ -34,13 +35,16 @@ fn real_lock_files_are_rewritten_alike() {
     let Some(fixture) = Fixture::without_registry() else {
         return;
     };
+
     let directory = data_dir().join("locks");
     fixture.root("a", &[]);
+
     let mut accepted = 0;
     for (path, text) in sample(&directory) {
         fs::write(fixture.lock_path("a"), &text).expect("the directory is there");
         let outcome = fixture.terraform("a", &["providers", "lock", "-no-color"]);
         let locks = Locks::parse(&text, Tool::Terraform);
+
         assert_eq!(locks.is_ok(), outcome.code == 0, "{}: {outcome}", path.display());
         if let Ok(locks) = locks {
             accepted += 1;
@@ -48,6 +52,7 @@ fn real_lock_files_are_rewritten_alike() {
             assert_eq!(rendered, fixture.lock("a"), "{}", path.display());
         }
     }
+
     assert!(accepted > 0, "no file was accepted");
     println!("{accepted} lock files are rewritten alike");
 }

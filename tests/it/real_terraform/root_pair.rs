@@ -9,8 +9,8 @@ use super::fixture::{Fixture, HOST, provider};
 /// Types of providers and constraints on them.
 pub(super) type Requirements = [(&'static str, &'static str)];
 
-/// The programs and their verbs: usual, and for newer versions.
-pub(super) const USUAL: [&[&str]; 2] = [&["init", "-no-color"], &["install"]];
+/// The arguments for `terraform` and for `provender`.
+pub(super) const INSTALL: [&[&str]; 2] = [&["init", "-no-color"], &["install"]];
 const UPGRADE: [&[&str]; 2] = [&["init", "-no-color", "-upgrade"], &["install", "--upgrade"]];
 
 /// The two root modules.
@@ -19,7 +19,8 @@ pub(super) struct RootPair {
     pub(super) registry: TestRegistry,
 }
 
-pub(super) const TWINS: [&str; 2] = ["theirs", "ours"];
+/// The directories of the root modules for `terraform` and for `provender`.
+pub(super) const ROOT_DIRS: [&str; 2] = ["theirs", "ours"];
 
 impl RootPair {
     /// Empty root modules, and providers to require in them; `None` where there is no `terraform`.
@@ -28,13 +29,14 @@ impl RootPair {
         let dns = provider("acme/dns").version("2.0.0");
         let tls = provider("acme/tls").version("3.0.0").version("3.1.0");
         let registry = TestRegistry::new([net, dns, tls]);
+
         let fixture = Fixture::with_registry(&registry)?;
         Some(Self { fixture, registry })
     }
 
-    /// Writes a file into both.
+    /// Writes a file into both root modules.
     pub(super) fn write(&self, file: &str, text: &str) {
-        for dir in TWINS {
+        for dir in ROOT_DIRS {
             self.fixture.context.write(&format!("{dir}/{file}"), text);
         }
     }
@@ -47,14 +49,15 @@ impl RootPair {
             .collect();
         let requirements: Vec<(&str, &str)> =
             sources.iter().map(|(source, constraints)| (source.as_str(), *constraints)).collect();
-        for dir in TWINS {
+
+        for dir in ROOT_DIRS {
             self.fixture.root(dir, &requirements);
         }
     }
 
     /// Changes both lock files.
     pub(super) fn edit_lock(&self, edit: impl Fn(String) -> String) {
-        for dir in TWINS {
+        for dir in ROOT_DIRS {
             let text = edit(self.fixture.lock(dir));
             fs::write(self.fixture.lock_path(dir), text).expect("the directory is there");
         }
@@ -62,42 +65,44 @@ impl RootPair {
 
     /// Removes what is installed in both, as in a fresh clone.
     pub(super) fn remove_packages(&self) {
-        for dir in TWINS {
+        for dir in ROOT_DIRS {
             let data = self.fixture.context.work_dir().join(dir).join(".terraform");
             fs::remove_dir_all(data).expect("something was installed");
         }
     }
 
-    /// Empties the package cache and the list of signers: with the cache and a fitting lock file nobody is asked, and so no
-    /// further hashes are told; and where the signers are known, mirrors without signatures are refused.
+    /// Empties the package cache and the list of known signers. With a cache hit, `provender` gets
+    /// no further hashes from the registry. With a known signer, it refuses unsigned mirrors.
     pub(super) fn clear_cache(&self) {
         let cache = self.fixture.context.cache();
         fs::remove_dir_all(cache.join("v1")).expect("something was cached");
         _ = fs::remove_dir_all(self.fixture.context.home().join(".local/share/provender"));
     }
 
-    /// Runs both programs. Both must succeed or fail, and leave the same lock file, which is returned.
+    /// Runs both programs. Both must succeed and leave the same lock file, which is returned.
     pub(super) fn assert_same(&self, what: &str) -> String {
-        self.compare(what, USUAL, 0)
+        self.compare(what, INSTALL, 0)
     }
 
-    /// As [`assert_same`](Self::assert_same), for newer versions.
+    /// As [`assert_same`](Self::assert_same), with the upgrade flag.
     pub(super) fn assert_same_on_upgrade(&self, what: &str) -> String {
         self.compare(what, UPGRADE, 0)
     }
 
     /// As [`assert_same`](Self::assert_same), where both must fail, `provender` with this code.
     pub(super) fn assert_both_fail(&self, what: &str, code: i32) -> String {
-        self.compare(what, USUAL, code)
+        self.compare(what, INSTALL, code)
     }
 
     fn compare(&self, what: &str, verbs: [&[&str]; 2], code: i32) -> String {
-        let theirs = self.fixture.terraform(TWINS[0], verbs[0]);
-        let ours = self.fixture.context.run([&["-C", TWINS[1]], verbs[1]].concat());
+        let theirs = self.fixture.terraform(ROOT_DIRS[0], verbs[0]);
+        let ours = self.fixture.context.run([&["-C", ROOT_DIRS[1]], verbs[1]].concat());
+
         let report = format!("{what}\n=== terraform\n{theirs}\n=== provender\n{ours}");
         assert_eq!(ours.code, code, "{report}");
         assert_eq!(theirs.code == 0, code == 0, "{report}");
-        let [theirs, ours] = TWINS.map(|dir| self.fixture.lock(dir));
+
+        let [theirs, ours] = ROOT_DIRS.map(|dir| self.fixture.lock(dir));
         assert_eq!(ours, theirs, "{report}");
         ours
     }

@@ -8,13 +8,14 @@ use super::modules::{call, file, publish};
 /// Root modules `ours` and `theirs`, each with a provider, an installed module and its provider.
 fn fixture(registry: &TestRegistry) -> Option<Fixture> {
     let mut fixture = Fixture::without_registry()?;
-    let of_module = configuration(&[(&format!("{HOST}/acme/dns"), "~> 1.0")]);
-    publish(registry, "acme/site/any", "1.2.0", &[file("main.tf", &of_module)]);
+    let module = configuration(&[(&format!("{HOST}/acme/dns"), "~> 1.0")]);
+    publish(registry, "acme/site/any", "1.2.0", &[file("main.tf", &module)]);
     fixture.context.config(&format!(
         "host \"{HOST}\" {{\n  services = {{\n    \"modules.v1\" = \"{}\"\n    \"providers.v1\" = \"{}\"\n  }}\n}}\n",
         registry.url("/v1/modules/"),
         registry.url("/v1/providers/"),
     ));
+
     let root = configuration(&[(&format!("{HOST}/acme/net"), ">= 1.0")])
         + &call("site", &format!("{HOST}/acme/site/any"), "1.2.0")
         + &call("local", "./local", "");
@@ -23,6 +24,7 @@ fn fixture(registry: &TestRegistry) -> Option<Fixture> {
         fixture.context.write(&format!("{dir}/local/main.tf"), "");
         fixture.terraform(dir, &["get"]).expect_code(0);
     }
+
     Some(fixture)
 }
 
@@ -43,11 +45,15 @@ fn providers_lock_writes_the_same_bytes_and_no_module_lock() {
     let Some(fixture) = fixture(&registry) else {
         return;
     };
-    let platforms = [current_platform(), FOREIGN[0].to_owned()].map(|it| format!("-platform={it}"));
+
+    let platforms =
+        [current_platform(), FOREIGN[0].to_owned()].map(|platform| format!("-platform={platform}"));
     run(&fixture, &["providers", "lock", &platforms[0], &platforms[1]]);
+
     assert_eq!(fixture.lock("ours"), fixture.lock("theirs"));
     assert!(fixture.lock("ours").contains("acme/dns"));
     assert!(!fixture.context.work_dir().join("ours/.provender.lock.hcl").exists());
+
     let one = format!("{HOST}/acme/net");
     run(&fixture, &["providers", "lock", &format!("-platform={}", FOREIGN[1]), &one]);
     assert_eq!(fixture.lock("ours"), fixture.lock("theirs"));
@@ -59,8 +65,11 @@ fn providers_mirror_gets_the_same_archives() {
     let Some(fixture) = fixture(&registry) else {
         return;
     };
-    let platforms = [current_platform(), FOREIGN[0].to_owned()].map(|it| format!("-platform={it}"));
+
+    let platforms =
+        [current_platform(), FOREIGN[0].to_owned()].map(|platform| format!("-platform={platform}"));
     run(&fixture, &["providers", "mirror", &platforms[0], &platforms[1], "mirror"]);
+
     let archives = |dir: &str| {
         let mut files =
             tree::tree_with_digests(&fixture.context.work_dir().join(dir).join("mirror"));

@@ -22,12 +22,15 @@ fn filled_mirror() -> Option<Fixture> {
     let location = Reply::status(204).header("X-Terraform-Get", "./module.zip//sub");
     registry.route("/v1/modules/acme/deep/any/1.0.0/download", location);
     fixture.context.config(&services(&registry));
+
     let mirror = |name: &str| {
         fixture.provender(&["mirror", &format!("{HOST}/acme/{name}"), "--to", "mirror"]);
     };
     let denied = ["net@1.0.0", "old/any"];
     denied.into_iter().for_each(mirror);
-    let rules = denied.map(|it| format!("deny \"{HOST}/acme/{it}\" {{ reason = \"leaks\" }}\n"));
+
+    let rules =
+        denied.map(|name| format!("deny \"{HOST}/acme/{name}\" {{ reason = \"leaks\" }}\n"));
     fixture.context.write("provender.hcl", rules.concat());
     ["app/any", "deep/any", "net"].into_iter().for_each(mirror);
     Some(fixture)
@@ -43,6 +46,7 @@ fn init_prints_why_the_server_refuses() {
     let server = MirrorServer::start(&fixture.context, "mirror");
     let mut client = TestContext::new(env!("CARGO_BIN_EXE_provender"));
     server.configure(&mut client);
+
     for root in [module("old"), configuration(&[(&format!("{HOST}/acme/net"), "1.0.0")])] {
         client.write("main.tf", root);
         for tool in terraform::all() {
@@ -63,16 +67,21 @@ fn tools_install_with_a_token_and_signed_urls() {
 
 #[test]
 fn nginx_serves_a_directory_with_the_printed_settings() {
-    let (Some(fixture), Some(program)) = (filled_mirror(), programs::find("nginx")) else { return };
+    let Some(fixture) = filled_mirror() else { return };
+    let Some(program) = programs::find("nginx") else { return };
+
     for scheme in ["https", "http"] {
         let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
         let url = format!("{scheme}://127.0.0.1:{port}/tf");
         let settings = |more: &[&str]| {
             let arguments = [&["mirror", "settings", &url, "--mirror", "mirror"], more].concat();
-            let place = fixture.context.path("");
+            let temp_dir = fixture.context.path("");
             let printed = fixture.provender(&arguments).stdout;
-            printed.replace("[TEMP]/", place.to_str().unwrap()).replace("[PORT]", &port.to_string())
+            printed
+                .replace("[TEMP]/", temp_dir.to_str().unwrap())
+                .replace("[PORT]", &port.to_string())
         };
+
         let dir = fixture.context.path(scheme);
         let _nginx = Nginx::start(&program, &settings(&["--nginx"]), &[], port, &dir);
         match scheme {
@@ -88,6 +97,7 @@ fn assert_tools_install(settings: &str) {
         fs::create_dir(client.home().join(".terraform.d")).unwrap();
         fs::write(client.home().join(".terraform.d/provender.tfrc"), settings).unwrap();
         client.write("main.tf", module("app") + &module("deep"));
+
         let init = client.run_program(&tool.program, ["init", "-no-color"]).expect_code(0);
         assert!(init.stdout.contains("acme/net v1.1.0 ("), "{init}");
     }
@@ -98,10 +108,12 @@ fn assert_private_files_are_hidden(fixture: &Fixture, port: u16) {
     let mut names = crate::support::tree::names(&root);
     names.retain(|name| root.join(name).is_file());
     assert_eq!(names.iter().filter(|name| name.contains("/unlisted/")).count(), 2, "{names:?}");
+
     for name in names {
         let mut socket = std::net::TcpStream::connect(("127.0.0.1", port)).unwrap();
         let request = format!("GET /tf/{name} HTTP/1.0\r\n\r\n");
         std::io::Write::write_all(&mut socket, request.as_bytes()).unwrap();
+
         let is_private =
             name.starts_with("catalogs/") || name.starts_with('.') || name.contains("/unlisted/");
         assert_eq!(

@@ -10,11 +10,9 @@ use super::fixture::{Fixture, HOST, configuration, provider};
 fn lock_file_of_a_unit_is_the_one_that_terragrunt_writes() {
     let net = provider("acme/net").version("1.0.0").version("2.0.0");
     let registry = TestRegistry::new([net, provider("acme/dns").version("2.0.0")]);
-    let (Some(mut fixture), Some(terragrunt)) =
-        (Fixture::with_registry(&registry), programs::find("terragrunt"))
-    else {
-        return;
-    };
+    let Some(mut fixture) = Fixture::with_registry(&registry) else { return };
+    let Some(terragrunt) = programs::find("terragrunt") else { return };
+
     fixture.context.env("TG_TF_PATH", &fixture.tool.program);
     let context = &fixture.context;
     fs::create_dir(context.work_dir().join(".git")).unwrap();

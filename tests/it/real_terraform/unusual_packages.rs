@@ -1,4 +1,4 @@
-//! Packages that are odd but legal look the same, whoever installs them.
+//! `provender` and `terraform` install the same files from unusual but valid packages.
 
 use std::fs;
 use std::io::{Cursor, Write};
@@ -17,9 +17,11 @@ fn odd_archive() -> Vec<u8> {
     let mut writer = ZipWriter::new(Cursor::new(Vec::new()));
     let mode = |mode| SimpleFileOptions::default().unix_permissions(mode);
     let wrote = "a vector takes any bytes";
+
     for directory in ["docs/", "docs/empty/"] {
         writer.add_directory(directory, mode(0o755)).expect(wrote);
     }
+
     let files = [
         ("terraform-provider-odd_v1.0.0", 0o755),
         ("docs/read me.md", 0o644),
@@ -36,6 +38,7 @@ fn odd_archive() -> Vec<u8> {
         writer.start_file(name, mode(bits)).expect(wrote);
         writer.write_all(name.as_bytes()).expect(wrote);
     }
+
     writer.add_symlink("link", "helper.sh", mode(0o777)).expect(wrote);
     writer.finish().expect(wrote).into_inner()
 }
@@ -62,16 +65,20 @@ fn odd_package_is_installed_alike() {
     let Some(fixture) = Fixture::with_registry(&registry) else {
         return;
     };
+
     for dir in ["ours", "theirs"] {
         fixture.root(dir, &[(&format!("{HOST}/acme/odd"), "")]);
     }
+
     fixture.install("ours");
     fixture.init("theirs");
+
     assert_eq!(fixture.lock("ours"), fixture.lock("theirs"));
     let [ours, theirs] = ["ours", "theirs"]
         .map(|dir| fixture.context.work_dir().join(dir).join(".terraform/providers"));
     assert_eq!(tree::tree_with_digests(&ours), tree::tree_with_digests(&theirs));
     assert_eq!(executables(&ours), executables(&theirs));
+
     let lock = fixture.lock("ours");
     fixture.init("ours");
     assert_eq!(fixture.lock("ours"), lock);
@@ -83,14 +90,17 @@ fn odd_package_passes_through_a_mirror() {
     let Some(mut fixture) = Fixture::with_registry(&registry) else {
         return;
     };
+
     let source = format!("{HOST}/acme/odd");
     for dir in ["near", "far"] {
         fixture.root(dir, &[(&source, "")]);
         fixture.install(dir);
     }
     fs::remove_file(fixture.lock_path("far")).expect("install wrote it");
+
     fixture.provender(&["mirror", "--root", "near", "--to", "mirror"]);
     drop(registry);
+
     let mirror = fixture.context.work_dir().join("mirror");
     let server = TestServer::serve_directory(&mirror);
     let methods = [
@@ -98,6 +108,7 @@ fn odd_package_passes_through_a_mirror() {
         format!("network_mirror {{ url = \"{}\" }}", server.url("/")),
     ];
     let lock = fixture.lock("near");
+
     for method in methods {
         fixture.use_only_method(&method);
         for dir in ["near", "far"] {
@@ -106,8 +117,8 @@ fn odd_package_passes_through_a_mirror() {
             fixture.init(dir);
         }
         assert_eq!(fixture.lock("near"), lock, "{method}");
-        // Where directories have entries, the hash of the directory is not that of the archive: `terraform` refuses
-        // its own lock file then, if that holds nothing else.
+        // An archive with directory entries has another `h1:` than its unpacked directory.
+        // `terraform` then refuses its own lock file, if that has no other hash.
         fs::remove_file(fixture.lock_path("far")).expect("init wrote it");
     }
 }

@@ -1,4 +1,4 @@
-//! Releases that are odd or broken are taken or refused alike, and locked alike.
+//! `provender` and `terraform` accept, refuse and lock unusual or broken releases the same way.
 
 use crate::support::{Outcome, ProviderSpec, Signing, TestRegistry};
 
@@ -11,11 +11,14 @@ fn assert_same_outcome(what: &str, release: ProviderSpec) -> Option<Outcome> {
     for dir in ["ours", "theirs"] {
         fixture.root(dir, &[(&format!("{HOST}/acme/odd"), "")]);
     }
+
     let ours = fixture.context.run(["-C", "ours", "install"]);
     let theirs = fixture.terraform("theirs", &["init", "-no-color"]);
+
     let report = format!("{what}\n{ours}\n{theirs}");
     assert_eq!(ours.code == 0, theirs.code == 0, "{report}");
     assert_eq!(fixture.lock("ours"), fixture.lock("theirs"), "{report}");
+
     if ours.code == 0 {
         fixture.init("ours");
         assert_eq!(fixture.lock("ours"), fixture.lock("theirs"), "{report}");
@@ -27,7 +30,7 @@ fn odd() -> ProviderSpec {
     provider("acme/odd").version("1.0.0")
 }
 
-/// What becomes of SHA256SUMS before it is signed.
+/// A change to SHA256SUMS before it is signed.
 type Edit = fn(String) -> String;
 
 const EDITS: [(&str, Edit); 12] = [
@@ -46,7 +49,7 @@ const EDITS: [(&str, Edit); 12] = [
 ];
 
 #[test]
-fn documents_of_checksums() {
+fn unusual_shasums_give_the_same_outcome() {
     for (what, edit) in EDITS {
         if assert_same_outcome(what, odd().edit_sums(edit)).is_none() {
             return;
@@ -55,7 +58,7 @@ fn documents_of_checksums() {
 }
 
 #[test]
-fn signatures() {
+fn only_the_publishers_signature_is_accepted() {
     let kinds = [
         Signing::Publisher,
         Signing::NoKeys,
@@ -64,6 +67,7 @@ fn signatures() {
         Signing::Armored,
         Signing::Garbage,
     ];
+
     for kind in kinds {
         let Some(outcome) = assert_same_outcome(&format!("{kind:?}"), odd().signing(kind)) else {
             return;
@@ -74,7 +78,7 @@ fn signatures() {
 }
 
 #[test]
-fn contents_and_metadata() {
+fn unusual_contents_and_metadata_give_the_same_outcome() {
     let cases = [
         ("wrong checksum", odd().wrong_shasum()),
         ("tampered", odd().tampered()),
@@ -121,6 +125,7 @@ fn contents_and_metadata() {
             }),
         ),
     ];
+
     for (what, release) in cases {
         if assert_same_outcome(what, release).is_none() {
             return;

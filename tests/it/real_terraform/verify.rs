@@ -1,4 +1,4 @@
-//! What `terraform` has installed, locked and mirrored is verified without a finding, but for what it does wrong.
+//! `verify` accepts the installations, lock files and mirrors of `terraform`, but reports real defects.
 
 use serde_json::Value;
 
@@ -14,8 +14,10 @@ fn problems(fixture: &Fixture, arguments: &[&str]) -> Vec<String> {
 
     let findings = document["findings"].as_array().unwrap();
     let word = |finding: &Value, name: &str| finding[name].as_str().unwrap_or("-").to_owned();
-    let told = findings.iter().map(|it| format!("{} {}", word(it, "kind"), word(it, "version")));
-    told.collect()
+    findings
+        .iter()
+        .map(|finding| format!("{} {}", word(finding, "kind"), word(finding, "version")))
+        .collect()
 }
 
 #[test]
@@ -27,47 +29,58 @@ fn installs_locks_and_mirrors_of_terraform_are_healthy() {
     let Some(fixture) = Fixture::with_registry(&registry) else {
         return;
     };
-    let (net, dns, idn) =
-        (format!("{HOST}/acme/net"), format!("{HOST}/acme/dns"), format!("{IDN_HOST}/acme/net"));
+
+    let net = format!("{HOST}/acme/net");
+    let dns = format!("{HOST}/acme/dns");
+    let idn = format!("{IDN_HOST}/acme/net");
     fixture.root("a", &[(&net, "1.0.0"), (&dns, "2.0.0-beta1"), (&idn, "1.0.0")]);
     fixture.init("a");
+
     let platforms = [current_platform(), FOREIGN[0].to_owned()];
-    let options: Vec<String> = platforms.iter().map(|it| format!("-platform={it}")).collect();
+    let options: Vec<String> =
+        platforms.iter().map(|platform| format!("-platform={platform}")).collect();
     let lock =
         [&["providers", "lock"], &options.iter().map(String::as_str).collect::<Vec<_>>()[..]];
     fixture.terraform("a", &lock.concat()).expect_code(0);
+
     let mirror = [
         &["providers", "mirror"],
         &options.iter().map(String::as_str).collect::<Vec<_>>()[..],
         &["../mirror"],
     ];
     fixture.terraform("a", &mirror.concat()).expect_code(0);
-    let of_both: Vec<&str> = platforms.iter().flat_map(|it| ["--platform", it]).collect();
+
+    let platform_args: Vec<&str> =
+        platforms.iter().flat_map(|platform| ["--platform", platform]).collect();
     let lock = "a/.terraform.lock.hcl";
     for arguments in [
         &["--chdir", "a"][..],
         &["--mirror", "mirror"],
-        &[&["--lock", lock, "--mirror", "mirror"], &of_both[..]].concat(),
-        &[&["--lock", lock, "--registry"], &of_both[..]].concat(),
+        &[&["--lock", lock, "--mirror", "mirror"], &platform_args[..]].concat(),
+        &[&["--lock", lock, "--registry"], &platform_args[..]].concat(),
     ] {
         assert_eq!(problems(&fixture, arguments), [""; 0], "{arguments:?}");
     }
-    // Nothing is signed there.
+
+    // Terraform's mirror has no signatures.
     let arguments = ["--mirror", "mirror", "--require-signature"];
-    assert!(problems(&fixture, &arguments).iter().all(|it| it.starts_with("unsigned ")));
-    // Both programs may go on with one mirror.
+    assert!(problems(&fixture, &arguments).iter().all(|problem| problem.starts_with("unsigned ")));
+
+    // Both programs can add to the same mirror.
     fixture.provender(&["mirror", &net, "--to", "mirror"]);
     assert_eq!(problems(&fixture, &["--mirror", "mirror"]), [""; 0]);
+
     fixture.terraform("a", &mirror.concat()).expect_code(0);
-    // It writes its own documents, with fewer hashes.
+    // Terraform overwrites our index files with its own, which have fewer hashes.
     let changed = problems(&fixture, &["--mirror", "mirror"]);
-    assert!(changed.iter().all(|it| it.starts_with("wrong-index ")), "{changed:?}");
+    assert!(changed.iter().all(|problem| problem.starts_with("wrong-index ")), "{changed:?}");
+
     fixture.provender(&["mirror", "verify", "--mirror", "mirror", "--fix"]);
     assert_eq!(problems(&fixture, &["--mirror", "mirror"]), [""; 0]);
 }
 
 #[test]
-fn what_terraform_does_wrong_to_a_mirror_is_named() {
+fn verify_reports_defects_in_terraform_mirrors() {
     let registry = TestRegistry::new([
         provider("acme/net").version("1.3.0-Beta1"),
         provider("acme/dns").version("1.0.0").tampered(),
@@ -75,11 +88,13 @@ fn what_terraform_does_wrong_to_a_mirror_is_named() {
     let Some(fixture) = Fixture::with_registry(&registry) else {
         return;
     };
+
     let [net, dns] = ["net", "dns"].map(|ty| format!("{HOST}/acme/{ty}"));
     fixture.root("a", &[(&net, "1.3.0-Beta1")]);
     fixture.terraform("a", &["providers", "mirror", "../mirror"]);
-    // Its index has the version in lower case, so no client finds the archive.
+    // Terraform's index has the version in lower case, so no client finds the archive.
     assert_eq!(problems(&fixture, &["--mirror", "mirror"]), ["stray -", "missing 1.3.0-beta1"]);
+
     fixture.root("b", &[(&dns, "1.0.0")]);
     fixture.terraform("b", &["providers", "mirror", "../poisoned"]).expect_code(1);
     assert_eq!(problems(&fixture, &["--mirror", "poisoned"]), ["leftover -"]);

@@ -65,6 +65,7 @@ impl Checkout {
         for root in Root::ALL {
             fs::create_dir_all(checkout.path(root, STARTED_DIR)).unwrap();
         }
+
         checkout
     }
 
@@ -80,7 +81,7 @@ impl Checkout {
         fs::read_to_string(self.path(root, relative)).ok()
     }
 
-    /// Takes those of these files that `other` has.
+    /// Copies `files` from `other`, and skips files that it lacks.
     pub(super) fn copy_from(&self, other: &Self, root: Root, files: &[&str]) {
         for relative in files {
             if let Some(content) = other.read(root, relative) {
@@ -140,6 +141,7 @@ impl Checkout {
             let version = block.body.get_attribute("version").unwrap().value.as_str().unwrap();
             versions.insert(name.to_owned(), version.to_owned());
         }
+
         versions
     }
 
@@ -164,6 +166,7 @@ impl Checkout {
                 modules.insert(field("Key").unwrap(), module);
             }
         }
+
         modules
     }
 
@@ -177,6 +180,7 @@ impl Checkout {
                 snapshot.insert(name, (modified, fs::read(path).unwrap()));
             }
         }
+
         snapshot
     }
 }
@@ -232,5 +236,6 @@ fn read_files(dir: &Path) -> BTreeMap<String, String> {
             files.insert(name, fs::read_to_string(entry.path()).unwrap());
         }
     }
+
     files
 }

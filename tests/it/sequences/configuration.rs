@@ -14,7 +14,7 @@ pub(super) const REGISTRY_CALLS: [(&str, &str); 2] =
 pub(super) type Dependencies = BTreeMap<Dependency, Constraint>;
 
 impl Constraint {
-    /// In a syntax that means the same to the tools and to `semver`.
+    /// The constraint, in a syntax that means the same to the tools and to `semver`.
     pub(super) fn text(self) -> &'static str {
         match self {
             Self::Any => ">= 1.0.0",
@@ -26,7 +26,8 @@ impl Constraint {
         }
     }
 
-    /// What `upgrade` may make of it, beginning with itself. Ranges stay as they are.
+    /// The constraints that `upgrade` may turn this one into, beginning with itself. Ranges stay as
+    /// they are.
     pub(super) fn upgrades(self) -> Vec<Self> {
         let mut upgrades = vec![self];
         if matches!(self, Self::Oldest | Self::Upgraded(_)) {
@@ -39,7 +40,7 @@ impl Constraint {
         semver::VersionReq::parse(self.text()).unwrap().matches(&version.parse().unwrap())
     }
 
-    /// The tag that takes its place in a git source.
+    /// The tag that represents this constraint in a git source.
     pub(super) fn tag(self) -> &'static str {
         TAGS[usize::from(self != Self::Oldest)]
     }
@@ -55,7 +56,7 @@ pub(super) fn initial_dependencies(root: Root) -> Dependencies {
     all.map(|dependency| (dependency, Constraint::Any)).collect()
 }
 
-/// Everything that `upgrade` may make of `dependencies`.
+/// All combinations of constraints that `upgrade` may produce from `dependencies`.
 pub(super) fn possible_upgrades(dependencies: &Dependencies) -> Vec<Dependencies> {
     let mut combinations = vec![Dependencies::new()];
     for (&dependency, constraint) in dependencies {
@@ -67,6 +68,7 @@ pub(super) fn possible_upgrades(dependencies: &Dependencies) -> Vec<Dependencies
             }
         }
     }
+
     combinations
 }
 

@@ -51,6 +51,7 @@ impl ModuleLock {
                 lock.tag = TAGS.into_iter().find(|tag| field("source").unwrap().ends_with(tag));
             }
         }
+
         lock
     }
 
@@ -60,7 +61,7 @@ impl ModuleLock {
         self.version.as_deref().filter(|version| constraint.allows(version))
     }
 
-    /// Difference 4: whether it has exactly the remote calls among `dependencies`.
+    /// Difference 4: whether the lock has exactly the remote calls among `dependencies`.
     pub(super) fn is_current(&self, dependencies: &Dependencies) -> bool {
         let has_registry_calls = dependencies.contains_key(&Dependency::RegistryModule);
 
@@ -74,7 +75,8 @@ fn git_tag(dependencies: &Dependencies) -> Option<&'static str> {
     dependencies.get(&Dependency::GitModule).map(|constraint| constraint.tag())
 }
 
-/// Difference 2, given the reference's root module before the upgrade.
+/// Difference 2: restores the files that a plan wrote into modules. `before` is the reference's
+/// root module before the upgrade.
 pub(super) fn restore_written_files(
     reference: &Checkout,
     root: Root,
@@ -91,7 +93,8 @@ pub(super) fn restore_written_files(
     }
 }
 
-/// Difference 3, after the registry module was locked at `version`.
+/// Difference 3: reverts the reference's change to the registry module, which was just locked at
+/// `version`.
 pub(super) fn revert_moved_change(
     reference: &Checkout,
     ours: &Checkout,
@@ -116,7 +119,8 @@ pub(super) fn lacks_a_module(reference: &Transcript) -> bool {
     reference.stderr_contains("Error: Module ")
 }
 
-/// Difference 6, given the output of `providers lock`, which names all required providers.
+/// Difference 6: removes the lock entries that `output` does not mention. The output of `providers
+/// lock` names all required providers.
 pub(super) fn remove_unused_providers(reference: &Checkout, root: Root, output: &Transcript) {
     let Some(text) = reference.read(root, LOCK_FILE) else { return };
 
@@ -126,5 +130,6 @@ pub(super) fn remove_unused_providers(reference: &Checkout, root: Root, output: 
             body.push(block);
         }
     }
+
     reference.write(root, LOCK_FILE, &body.to_string());
 }

@@ -57,6 +57,7 @@ impl<'a> Fixture<'a> {
         for (root, platform) in [Root::Prod, Root::Stage].into_iter().zip(platforms()) {
             fixture.write_lock_file(root, &platform);
         }
+
         fixture
     }
 
@@ -216,7 +217,7 @@ impl<'a> Fixture<'a> {
     fn upgrade(&mut self, root: Root, runs: &mut Runs) {
         runs.upgrade = Some(UpgradeRun::new(&self.ours, root));
 
-        // Even if one dependency fails, the others move.
+        // Even if one dependency fails, the others are upgraded.
         let was_locked = self.held_version(root).is_some();
         self.merge_upgrade(root);
 
@@ -276,7 +277,8 @@ impl<'a> Fixture<'a> {
         }
     }
 
-    /// Keeps the locked versions, if there are any.
+    /// Writes a lock file as `init` would on `platform`. Keeps the locked versions, if there are
+    /// any.
     fn write_lock_file(&self, root: Root, platform: &str) {
         let mut versions = self.reference.state(root).locked_providers;
         if versions.is_empty() {

@@ -95,6 +95,7 @@ impl Registry {
         for package in Package::ALL {
             registry.publish(package, INITIAL_RELEASES);
         }
+
         registry
     }
 
@@ -133,7 +134,7 @@ impl Registry {
                 entry("main.tf", 0o644, REGISTRY_MODULE),
                 entry("shipped.txt", 0o644, &format!("{version}\n")),
             ];
-            // The module's version has a say in the providers' versions.
+            // From 2.0.0 on, the module also constrains the version of a provider.
             if !Constraint::FirstMajor.allows(version) {
                 let providers = required_providers(&[("net", Constraint::NotOldest)]);
                 files.push(entry("versions.tf", 0o644, &providers));

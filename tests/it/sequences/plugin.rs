@@ -29,7 +29,7 @@ const EMPTY_SCHEMA: &[u8] = &[0, 0, 0, 0, 4, 0x0a, 2, 0x12, 0];
 const STATUS_OK: u16 = 0;
 const STATUS_UNIMPLEMENTED: u16 = 12;
 
-/// Answers for all started providers, until it is dropped.
+/// Serves the gRPC calls for all started providers, until it is dropped.
 pub(super) struct PluginServer {
     port: u16,
     _runtime: Runtime,

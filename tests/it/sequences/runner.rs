@@ -80,6 +80,7 @@ pub(super) fn run(settings: &Settings) -> Vec<usize> {
             println!("seed {seed} with {program} passed");
         }
     }
+
     failed_seeds
 }
 

@@ -82,7 +82,7 @@ pub(super) enum Constraint {
     NotOldest,
     /// Matches nothing until a release is published.
     Unreleased,
-    /// The text that `upgrade` has made of `Oldest`.
+    /// The constraint to which `upgrade` has changed `Oldest`.
     Upgraded(&'static str),
 }
 

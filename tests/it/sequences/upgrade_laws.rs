@@ -90,5 +90,6 @@ fn changes(rows: &[Value], old: &str, new: &str) -> BTreeSet<(String, String, St
             changes.insert((field("address").unwrap(), old, new));
         }
     }
+
     changes
 }

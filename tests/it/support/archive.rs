@@ -45,6 +45,7 @@ pub fn zip(entries: &[ArchiveEntry]) -> Bytes {
             writer.raw_copy_file(file).expect("names of members differ");
         }
     }
+
     Bytes::from(writer.finish().expect("a vector takes any bytes").into_inner())
 }
 
@@ -92,14 +93,17 @@ pub fn release_entries(
 fn executable(name: &str, payload: usize) -> Vec<u8> {
     let mut content = b"#!/bin/sh\nexit 1\n".to_vec();
     let end = content.len() + payload;
+
     let mut block = Sha256::digest(name);
     while content.len() < end.min(PADDING_PERIOD) {
         content.extend_from_slice(&block);
         block = Sha256::digest(block);
     }
+
     while content.len() < end {
         content.extend_from_within(..PADDING_PERIOD);
     }
+
     content.truncate(end);
     content
 }
@@ -122,6 +126,7 @@ pub fn h1(archive: &[u8]) -> Option<String> {
         file.read_to_end(&mut content).ok()?;
         files.insert(file.name_raw().to_vec(), hex(&Sha256::digest(&content)));
     }
+
     let mut list = Vec::new();
     for (name, digest) in files {
         list.extend_from_slice(digest.as_bytes());
@@ -129,5 +134,6 @@ pub fn h1(archive: &[u8]) -> Option<String> {
         list.extend_from_slice(&name);
         list.push(b'\n');
     }
+
     Some(format!("h1:{}", STANDARD.encode(Sha256::digest(&list))))
 }

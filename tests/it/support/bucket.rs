@@ -22,7 +22,7 @@ const PAGE_SIZE: usize = 50;
 /// Which requests are refused.
 struct Rejection {
     method: &'static str,
-    /// How many are still served.
+    /// The number of requests that are still served before the rejection starts.
     remaining: usize,
     reply: Reply,
 }
@@ -48,7 +48,7 @@ pub struct Object {
 }
 
 impl Object {
-    /// What Google compares instead of the entity tag.
+    /// The generation, which Google Cloud Storage compares instead of the entity tag.
     fn generation(&self) -> String {
         hex(self.etag.as_bytes())
     }
@@ -60,7 +60,7 @@ struct Objects {
     /// Unfinished uploads: the key and headers, and the parts by number.
     uploads: BTreeMap<String, (String, Object, BTreeMap<usize, Bytes>)>,
     rejection: Option<Rejection>,
-    /// Whether a header with the location of its archive is sent for a module.
+    /// Whether a module's `download` response has the `X-Terraform-Get` header.
     sends_location_header: bool,
     ignores_conditions: bool,
 }
@@ -68,15 +68,18 @@ struct Objects {
 impl TestBucket {
     /// Starts an empty store, and sets the environment variables that point the context to it.
     pub fn start(cx: &mut TestContext) -> Self {
-        let (server, objects) = (TestServer::empty(), Arc::<Mutex<Objects>>::default());
+        let server = TestServer::empty();
+        let objects = Arc::<Mutex<Objects>>::default();
         let shared = Arc::clone(&objects);
         server.intercept(move |request| Some(lock(&shared).respond(request)));
+
         cx.env("AWS_ENDPOINT_URL", server.base_url());
         cx.env("AWS_REGION", "eu-central-1");
         cx.env("AWS_ACCESS_KEY_ID", "test");
         cx.env("AWS_SECRET_ACCESS_KEY", "test");
         cx.env("GOOGLE_BASE_URL", server.base_url());
         cx.env("GOOGLE_OAUTH_ACCESS_TOKEN", "test");
+
         Self { server, objects }
     }
 
@@ -141,18 +144,23 @@ fn lock(objects: &Mutex<Objects>) -> MutexGuard<'_, Objects> {
 
 impl Objects {
     fn respond(&mut self, request: &Request) -> Reply {
-        if let Some(rejection) = self.rejection.as_mut().filter(|it| it.method == request.method) {
+        if let Some(rejection) = &mut self.rejection
+            && rejection.method == request.method
+        {
             match rejection.remaining.checked_sub(1) {
                 Some(remaining) => rejection.remaining = remaining,
                 None => return rejection.reply.clone(),
             }
         }
+
         let path = url_decode(request.path());
         let rest = path.strip_prefix('/').and_then(|path| path.strip_prefix(NAME));
         let Some(rest) = rest.filter(|rest| rest.is_empty() || rest.starts_with('/')) else {
             return error(404, "NoSuchBucket");
         };
-        let (key, query) = (rest.trim_start_matches('/'), query(&request.target));
+
+        let key = rest.trim_start_matches('/');
+        let query = query(&request.target);
         let upload = query.get("uploadId").cloned();
         match (request.method.as_str(), upload) {
             ("GET", _) if query.contains_key("list-type") => self.list(&query),
@@ -178,6 +186,7 @@ impl Objects {
         let Some(object) = self.by_key.get(key) else {
             return error(404, "NoSuchKey");
         };
+
         let reply = Reply::file(&object.content_type, object.body.clone());
         let reply = reply.header("ETag", &object.etag).header("Last-Modified", DATE);
         let reply = reply.header("Cache-Control", &object.cache_control);
@@ -194,17 +203,20 @@ impl Objects {
             if !self.ignores_conditions && !meets_conditions(self.by_key.get(key), request) {
                 return error(412, "PreconditionFailed");
             }
+
             let object = object_from_request(request);
             let reply = Reply::status(200).header("ETag", &object.etag);
             let reply = reply.header("x-goog-generation", &object.generation());
             self.by_key.insert(key.to_owned(), object);
             return reply;
         };
+
         let source = url_decode(&source.replace('+', "%2B"));
         let source = source.trim_start_matches('/').strip_prefix(NAME).unwrap_or_default();
         let Some(object) = self.by_key.get(source.trim_start_matches('/')).cloned() else {
             return error(404, "NoSuchKey");
         };
+
         let etag = xml_escape(&object.etag);
         self.by_key.insert(key.to_owned(), object);
         xml(&format!("<CopyObjectResult><ETag>{etag}</ETag></CopyObjectResult>"))
@@ -214,6 +226,7 @@ impl Objects {
         let id = format!("upload-{}", request.number);
         let upload = (key.to_owned(), object_from_request(request), BTreeMap::new());
         self.uploads.insert(id.clone(), upload);
+
         xml(&format!(
             "<InitiateMultipartUploadResult><UploadId>{id}</UploadId></InitiateMultipartUploadResult>"
         ))
@@ -239,9 +252,11 @@ impl Objects {
         let Some((key, object, parts)) = self.uploads.remove(upload) else {
             return error(404, "NoSuchUpload");
         };
+
         let body: Bytes = parts.into_values().flatten().collect();
         let etag = format!("\"{upload}\"");
         self.by_key.insert(key, Object { body, etag: etag.clone(), ..object });
+
         let etag = xml_escape(&etag);
         xml(&format!(
             "<CompleteMultipartUploadResult><ETag>{etag}</ETag></CompleteMultipartUploadResult>"
@@ -251,6 +266,7 @@ impl Objects {
     fn delete(&mut self, request: &Request) -> Reply {
         let text = String::from_utf8_lossy(&request.body).into_owned();
         let keys = text.split("<Key>").skip(1).filter_map(|rest| rest.split("</Key>").next());
+
         let mut deleted = String::new();
         for key in keys {
             let key = xml_unescape(key);
@@ -259,25 +275,32 @@ impl Objects {
             write!(deleted, "<Deleted><Key>{key}</Key></Deleted>")
                 .expect("a string takes any text");
         }
+
         xml(&format!("<DeleteResult>{deleted}</DeleteResult>"))
     }
 
     fn list(&self, query: &BTreeMap<String, String>) -> Reply {
         let get = |name: &str| query.get(name).map(String::as_str).unwrap_or_default();
-        let (prefix, delimiter) = (get("prefix"), get("delimiter"));
+        let prefix = get("prefix");
+        let delimiter = get("delimiter");
         let after = get("continuation-token").max(get("start-after"));
+
         let keys = self.by_key.iter().filter(|(key, _)| key.starts_with(prefix));
         let mut entries = BTreeMap::new();
         for (key, object) in keys {
             let rest = &key[prefix.len()..];
-            match rest.split_once('/').filter(|_| !delimiter.is_empty()) {
-                Some((dir, _)) => entries.insert(format!("{prefix}{dir}/"), None),
-                None => entries.insert(key.clone(), Some(object)),
+            match rest.split_once('/') {
+                Some((dir, _)) if !delimiter.is_empty() => {
+                    entries.insert(format!("{prefix}{dir}/"), None)
+                }
+                _ => entries.insert(key.clone(), Some(object)),
             };
         }
+
         let mut rest =
             entries.into_iter().filter(|(name, _)| after.is_empty() || name.as_str() > after);
-        let (mut body, mut last) = (Vec::new(), String::new());
+        let mut body = Vec::new();
+        let mut last = String::new();
         for (name, object) in rest.by_ref().take(PAGE_SIZE) {
             let key = xml_escape(&name);
             body.push(match object {
@@ -290,9 +313,11 @@ impl Objects {
             });
             last = key;
         }
+
         if rest.next().is_some() {
             body.push(format!("<NextContinuationToken>{last}</NextContinuationToken>"));
         }
+
         xml(&format!("<ListBucketResult>{}</ListBucketResult>", body.concat()))
     }
 }
@@ -300,11 +325,15 @@ impl Objects {
 fn meets_conditions(existing: Option<&Object>, request: &Request) -> bool {
     let generation = existing.map_or_else(|| "0".to_owned(), Object::generation);
     request.header("if-none-match").is_none_or(|_| existing.is_none())
-        && request.header("if-match").is_none_or(|tag| existing.is_some_and(|it| it.etag == tag))
-        && request.header("x-goog-if-generation-match").is_none_or(|it| it == generation)
+        && request
+            .header("if-match")
+            .is_none_or(|tag| existing.is_some_and(|object| object.etag == tag))
+        && request
+            .header("x-goog-if-generation-match")
+            .is_none_or(|expected| expected == generation)
 }
 
-/// The store's entity tags are digests, as those of S3 are.
+/// The MD5 digest of `body` in quotes, as in S3.
 fn entity_tag(body: &[u8]) -> String {
     format!("\"{}\"", hex(&Md5::digest(body)))
 }
@@ -346,7 +375,8 @@ fn query(target: &str) -> BTreeMap<String, String> {
 
 /// Reads `%XX`, and `+` as a space.
 fn url_decode(text: &str) -> String {
-    let (mut bytes, mut rest) = (Vec::new(), text.as_bytes());
+    let mut bytes = Vec::new();
+    let mut rest = text.as_bytes();
     while let Some((first, after)) = rest.split_first() {
         let code = after.get(..2).and_then(|code| std::str::from_utf8(code).ok());
         let code = code.and_then(|code| u8::from_str_radix(code, 16).ok());
@@ -355,8 +385,10 @@ fn url_decode(text: &str) -> String {
             (b'+', _) => (b' ', 0),
             (byte, _) => (*byte, 0),
         };
+
         bytes.push(byte);
         rest = &after[length..];
     }
+
     String::from_utf8_lossy(&bytes).into_owned()
 }

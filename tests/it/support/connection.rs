@@ -19,7 +19,7 @@ const RESET_DELAY: Duration = Duration::from_millis(20);
 
 /// A stream that gives access to its socket, so that it can be reset.
 pub(super) trait SocketStream: AsyncRead + AsyncWrite + Unpin + Send {
-    /// The socket below.
+    /// The underlying TCP socket.
     fn socket(&self) -> &TcpStream;
 }
 
@@ -45,7 +45,9 @@ pub(super) async fn accept(
         // Head and body are separate writes; without this, each response waits for the client's
         // delayed ACK. If it fails, the socket is only slower.
         let _only_slower = stream.set_nodelay(true);
-        let (acceptor, state) = (acceptor.clone(), Arc::clone(&state));
+
+        let acceptor = acceptor.clone();
+        let state = Arc::clone(&state);
         tokio::spawn(async move {
             let connection = state.connection_opened();
             // Errors are ignored: the tests check how the client reacts to them.
@@ -69,6 +71,7 @@ async fn serve<S: SocketStream>(mut stream: S, state: &State, connection: usize)
             break;
         }
     }
+
     stream.shutdown().await
 }
 
@@ -98,6 +101,7 @@ async fn run_script<S: SocketStream>(
             }
         }
     }
+
     stream.flush().await?;
     Ok(Disposition::KeepAlive)
 }

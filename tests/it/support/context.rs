@@ -40,19 +40,25 @@ impl TestContext {
     /// examples. `PROVENDER_TEST_BINARY` names another binary to test, such as a release build.
     pub fn new(binary: impl Into<PathBuf>) -> Self {
         let binary: PathBuf = binary.into();
-        let is_ours = binary.file_stem().is_some_and(|it| it == "provender");
-        let other = env::var_os("PROVENDER_TEST_BINARY").filter(|_| is_ours);
-        let binary = other.map_or(binary, PathBuf::from);
+        let is_ours = binary.file_stem().is_some_and(|stem| stem == "provender");
+        let binary = match env::var_os("PROVENDER_TEST_BINARY") {
+            Some(other) if is_ours => PathBuf::from(other),
+            _ => binary,
+        };
+
         let root =
             TempDir::with_prefix("provender-test-").expect("a temporary directory can be made");
         let ca = CaFile::write();
+
         let mut filters = Filters::default();
         filters.add_path(root.path(), "[TEMP]");
         filters.add_path(ca.path(), "[CA]");
+
         let mut context = Self { root, binary, environment: BTreeMap::new(), filters, ca };
         for directory in ["home", "place", "cache", "tmp", "bin"] {
             fs::create_dir(context.path(directory)).expect("the temporary directory can be filled");
         }
+
         context.isolate_environment();
         context
     }
@@ -66,17 +72,18 @@ impl TestContext {
         self.env("SSL_CERT_DIR", self.path("no-certificates"));
         self.env("GIT_CONFIG_NOSYSTEM", "1");
         self.env("CHECKPOINT_DISABLE", "1");
-        // A busy machine may take longer than the ten seconds of the tools.
+        // A busy machine may exceed the tools' default timeout of ten seconds.
         self.env("TF_REGISTRY_CLIENT_TIMEOUT", "60");
         self.env("PATH", self.search_path());
     }
 
-    /// `bin`, and then all programs except `terraform` and `tofu`, which would affect the tool
-    /// choice.
+    /// The value of `PATH`: the context's `bin`, then all installed programs except `terraform` and
+    /// `tofu`, which would affect the tool choice.
     fn search_path(&self) -> OsString {
-        let has = |dir: &Path, name: &str| {
+        let has_program = |dir: &Path, name: &str| {
             dir.join(name).with_extension(env::consts::EXE_EXTENSION).is_file()
         };
+
         let linked = self.path("linked");
         let mut dirs = vec![self.path("bin")];
         let mut seen = BTreeSet::new();
@@ -84,14 +91,16 @@ impl TestContext {
             if !seen.insert(dir.canonicalize().ok()) {
                 continue;
             }
-            if !TOOLS.iter().any(|tool| has(&dir, tool)) {
+
+            if !TOOLS.iter().any(|tool| has_program(&dir, tool)) {
                 dirs.push(dir);
-            } else if has(&dir, "git") || has(&dir, "sh") {
+            } else if has_program(&dir, "git") || has_program(&dir, "sh") {
                 // System packages put the tools beside everything else.
                 link_other_programs(&dir, &linked);
                 dirs.push(linked.clone());
             }
         }
+
         env::join_paths(dirs).expect("they come from such a list")
     }
 

@@ -11,10 +11,12 @@ pub(super) fn reply(root: &Path, path: &str) -> Option<Reply> {
     if relative.components().any(|component| !matches!(component, Component::Normal(_))) {
         return None;
     }
+
     let file = root.join(&relative);
     if !file.is_file() {
         return None;
     }
+
     let body = fs::read(&file).expect("a file of the served directory can be read");
     Some(Reply::file(content_type(&relative), body))
 }
@@ -48,5 +50,6 @@ pub fn percent_decode(path: &str) -> String {
             }
         }
     }
+
     String::from_utf8_lossy(&decoded).into_owned()
 }

@@ -22,7 +22,7 @@ pub const ACCESS_KEY: &str = "test";
 /// The secret of [`ACCESS_KEY`].
 pub const SECRET_KEY: &str = "test-secret";
 
-/// Lets everybody create a container in the emulator, whose key is public.
+/// A shared access signature for creating containers, made with the emulator's public account key.
 const SIGNATURE: &str = "se=2099-01-01T00%3A00%3A00Z&sp=c&sv=2026-10-06&ss=b&srt=c&sig=cdFu4/Q7ioUTa46QRjLTU8lpvJS9Ci/6ExWR1%2B0Z/8s%3D";
 
 /// A running server that ends on drop. S3 and Azure have one bucket, `mirrors`.
@@ -44,8 +44,10 @@ impl ExternalStore {
             ("MINIO_BROWSER", "off"),
             ("MINIO_UPDATE", "off"),
         ]);
+
         let store = Self::start(minio, "http://");
         store.put("", b"");
+
         cx.env("AWS_ENDPOINT_URL", format!("http://{}", store.address));
         for (name, value) in [
             ("AWS_REGION", "us-east-1"),
@@ -54,6 +56,7 @@ impl ExternalStore {
         ] {
             cx.env(name, value);
         }
+
         Some(store)
     }
 
@@ -62,8 +65,10 @@ impl ExternalStore {
         let mut azurite = Command::new(programs::from_variable("PROVENDER_AZURITE")?);
         azurite.args(["--inMemoryPersistence", "--skipApiVersionCheck", "--disableTelemetry"]);
         azurite.args(["--blobHost", "127.0.0.1", "--blobPort", "0"]);
+
         let store = Self::start(azurite, "http://");
         store.send(&format!("/devstoreaccount1/mirrors?restype=container&{SIGNATURE}"), "", b"");
+
         cx.env("AZURE_STORAGE_USE_EMULATOR", "true");
         cx.env("AZURITE_BLOB_STORAGE_URL", format!("http://{}", store.address));
         Some(store)
@@ -101,8 +106,9 @@ impl ExternalStore {
             .stderr(errors)
             .spawn()
             .expect("the store can be started");
-        // It holds the writing ends of the pipe, which would hide an early exit.
+        // The command holds the writing ends of the pipe, which would hide an early exit.
         drop(command);
+
         let mut store = Self { child, address: String::new() };
         let mut log = BufReader::new(log).lines();
         let address = log
@@ -110,30 +116,35 @@ impl ExternalStore {
             .map_while(Result::ok)
             .find_map(|line| Some(line.split_once(marker)?.1.split(',').next()?.trim().to_owned()));
         store.address = address.expect("the store prints its address");
-        // It would block if nobody read its output.
+
+        // The server would block if nobody read its output.
         thread::spawn(move || log.for_each(drop));
         store
     }
 
-    /// Writes an object of S3 with this path in URLs, or creates the bucket if it is empty.
+    /// Writes the S3 object at the URL-encoded `path`. An empty path creates the bucket.
     pub fn put(&self, path: &str, body: &[u8]) {
         let target = format!("/mirrors{path}");
+
         // Version 2 of the signatures of S3, which is much shorter than version 4.
         let date = httpdate::fmt_http_date(SystemTime::now());
         let key = hmac::Key::new(hmac::HMAC_SHA1_FOR_LEGACY_USE_ONLY, SECRET_KEY.as_bytes());
         let signature = hmac::sign(&key, format!("PUT\n\n\n{date}\n{target}").as_bytes());
         let signature = STANDARD.encode(signature);
+
         let headers = format!("Date: {date}\r\nAuthorization: AWS {ACCESS_KEY}:{signature}\r\n");
         self.send(&target, &headers, body);
     }
 
     fn send(&self, target: &str, headers: &str, body: &[u8]) {
-        let (address, length) = (&self.address, body.len());
+        let address = &self.address;
+        let length = body.len();
         let mut stream = TcpStream::connect(address).expect("the store listens");
         let head = format!(
             "PUT {target} HTTP/1.1\r\nHost: {address}\r\n{headers}Content-Length: {length}\r\nConnection: close\r\n\r\n"
         );
         stream.write_all(&[head.as_bytes(), body].concat()).expect("the store reads");
+
         let mut response = String::new();
         stream.read_to_string(&mut response).expect("the store answers");
         assert!(response.starts_with("HTTP/1.1 20"), "{response}");
@@ -142,7 +153,7 @@ impl ExternalStore {
 
 impl Drop for ExternalStore {
     fn drop(&mut self) {
-        // It may have ended by itself.
+        // The server may have exited already.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }

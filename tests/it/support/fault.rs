@@ -14,13 +14,13 @@ use super::script::{self, BodyLength, Script, Step};
 /// Which requests to a route get the fault, counted from 1 since it was set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum When {
-    /// All.
+    /// Every request.
     Always,
-    /// The first N.
+    /// The first N requests.
     First(usize),
-    /// Only that one.
+    /// Only the Nth request.
     Nth(usize),
-    /// That one and all later ones.
+    /// The Nth request and all later ones.
     From(usize),
 }
 
@@ -272,6 +272,7 @@ fn wrong_range(reply: Reply, request: &Request) -> Reply {
     if part.status != 206 {
         return part;
     }
+
     let start = size.saturating_sub(part.body.len() + 1);
     let label = format!("bytes {start}-{}/{size}", size - 1);
     Reply { body: whole.slice(start..), ..part.header("Content-Range", &label) }
@@ -286,5 +287,6 @@ fn deflated_zeros(size: usize) -> Bytes {
         encoder.write_all(&block[..piece]).expect("a vector takes any bytes");
         left -= piece;
     }
+
     Bytes::from(encoder.finish().expect("a vector takes any bytes"))
 }

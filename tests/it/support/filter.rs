@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-/// Names in front of a port of the test servers.
+/// The hosts of the test servers, as they appear before a port.
 const LOOPBACK: [&str; 2] = ["localhost:", "127.0.0.1:"];
 
 /// Replacements, applied in the order added, before ports become `[PORT]`.
@@ -38,13 +38,15 @@ fn without_durations(text: &str) -> String {
     for piece in pieces {
         let rest =
             piece.trim_start_matches(|letter: char| letter.is_ascii_digit() || letter == '.');
-        let is_duration = rest.len() < piece.len() && rest.starts_with(" s");
+        let has_number = rest.len() < piece.len();
+
         filtered.push_str(" in ");
-        match rest.strip_prefix(" s").filter(|_| is_duration) {
-            Some(rest) => filtered.extend(["[TIME]", rest]),
-            None => filtered.push_str(piece),
+        match rest.strip_prefix(" s") {
+            Some(rest) if has_number => filtered.extend(["[TIME]", rest]),
+            _ => filtered.push_str(piece),
         }
     }
+
     filtered
 }
 
@@ -58,5 +60,6 @@ fn without_ports(text: &str, name: &str) -> String {
         filtered.push_str(if rest.len() == piece.len() { "" } else { "[PORT]" });
         filtered.push_str(rest);
     }
+
     filtered
 }

@@ -26,9 +26,11 @@ impl InteractiveProcess {
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut child =
             command.spawn().unwrap_or_else(|error| panic!("cannot start {command:?}: {error}"));
+
         let (sender, lines) = mpsc::channel();
         let stderr = BufReader::new(child.stderr.take().expect("stderr is piped"));
         let mut stdout = child.stdout.take().expect("stdout is piped");
+
         let stderr = thread::spawn(move || {
             let mut all = String::new();
             for line in stderr.lines().map_while(Result::ok) {
@@ -39,11 +41,13 @@ impl InteractiveProcess {
             }
             all
         });
+
         let stdout = thread::spawn(move || {
             let mut all = String::new();
             let _until_error = stdout.read_to_string(&mut all);
             all
         });
+
         Self { stdin: child.stdin.take(), child, lines, stderr: Some(stderr), stdout: Some(stdout) }
     }
 
@@ -63,7 +67,7 @@ impl InteractiveProcess {
         self.wait_for_line(|line| line.starts_with("http"))
     }
 
-    /// Writes a line to its standard input, unless it has ended.
+    /// Writes a line to the program's standard input, unless the program has exited.
     pub fn send_line(&mut self, line: &str) {
         let stdin = self.stdin.as_mut().expect("standard input is open");
         match writeln!(stdin, "{line}") {
@@ -72,7 +76,7 @@ impl InteractiveProcess {
         }
     }
 
-    /// Ends its standard input.
+    /// Closes the program's standard input.
     pub fn close_stdin(&mut self) {
         self.stdin = None;
     }
@@ -82,12 +86,14 @@ impl InteractiveProcess {
         super::process::send_signal(&self.child, "INT");
     }
 
-    /// Waits for its end; standard input stays as it is.
+    /// Waits for the program to exit, without closing its standard input.
     pub fn wait(mut self) -> Outcome {
         let text = |thread: Option<JoinHandle<String>>| {
             thread.expect("it is waited for once").join().expect("a reader ends")
         };
-        let (stdout, stderr) = (text(self.stdout.take()), text(self.stderr.take()));
+        let stdout = text(self.stdout.take());
+        let stderr = text(self.stderr.take());
+
         let status = self.child.wait().expect("a child can be waited for");
         Outcome { code: status.code().unwrap_or(-1), stdout, stderr }
     }

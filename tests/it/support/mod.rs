@@ -79,6 +79,10 @@ pub use request::Request;
 pub use server::TestServer;
 
 /// Creates a symbolic link. On Windows, that needs the developer mode.
+///
+/// # Errors
+///
+/// Fails if `link` exists or its parent does not, or if the user may not create symlinks.
 pub fn symlink(
     target: impl AsRef<std::path::Path>,
     link: impl AsRef<std::path::Path>,

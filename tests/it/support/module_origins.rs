@@ -30,29 +30,33 @@ impl ModuleOrigins {
         registry.route("/v1/modules/acme/app/any/1.0.0/download", location);
         registry.route(MODULE_PACKAGE, Reply::body(package("# app\n")));
         registry.route(ARCHIVE, Reply::body(package("# network\n")));
+
         let host_block = format!(
             "host \"{host}\" {{\n  services = {{\n    \"modules.v1\" = \"{}\"\n    \"providers.v1\" = \"{}\"\n  }}\n}}\n",
             registry.url("/v1/modules/"),
             registry.url("/v1/providers/"),
         );
+
         let calls = [
             ("app", format!("{host}/acme/app/any")),
             ("network", registry.url(ARCHIVE)),
             ("vpc", "git::https://git.example.test/vpc?ref=v1".to_owned()),
         ]
         .map(|(name, source)| format!("module \"{name}\" {{\n  source = \"{source}\"\n}}\n"));
+
         Self { repositories: create_repository(), host_block, calls: calls.concat() }
     }
 
     /// Points the context to the registry and to the repository.
     pub fn configure(&self, cx: &mut TestContext) {
         cx.config(&self.host_block);
+
         let dir = self.repositories.path().display();
         let rule = format!("[url \"file://{dir}/\"]\n\tinsteadOf = https://git.example.test/\n");
         fs::write(cx.home().join(".gitconfig"), rule).expect("the home directory exists");
     }
 
-    /// A root module that calls all of them.
+    /// The text of a root module that calls all three modules.
     pub fn calls(&self) -> &str {
         &self.calls
     }
@@ -68,11 +72,13 @@ fn create_repository() -> TempDir {
     let dir = repositories.path().join("vpc");
     fs::create_dir(&dir).expect("the temporary directory can be filled");
     fs::write(dir.join("main.tf"), "# vpc\n").expect("the temporary directory can be filled");
+
     for arguments in ["init --quiet", "add .", "commit --quiet -m all", "tag v1"] {
         let mut git = super::programs::git();
         git.args(["-c", "user.name=t", "-c", "user.email=t@example.test"]);
         let status = git.args(arguments.split(' ')).current_dir(&dir).status();
         assert!(status.expect("git is installed").success(), "{arguments}");
     }
+
     repositories
 }

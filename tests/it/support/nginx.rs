@@ -14,9 +14,10 @@ pub struct Nginx {
 }
 
 impl Nginx {
-    /// Starts `program` with `include` in its `http` block, in which `/etc/nginx/mirror.pem` and
-    /// `.key` stand for a certificate of the test authority for `names`; waits until it listens on
-    /// `port`. Its files lie in `dir`.
+    /// Starts `program` with `include` in its `http` block, and waits until it listens on `port`.
+    ///
+    /// `/etc/nginx/mirror.pem` and `.key` in `include` are replaced by a certificate of the test CA
+    /// for `names`. All files are written to `dir`.
     pub fn start(program: &Path, include: &str, names: &[String], port: u16, dir: &Path) -> Self {
         let (certificate, key) = Authority::shared().server_pem(names);
         let write = |name: &str, text: &str| {
@@ -24,13 +25,16 @@ impl Nginx {
             fs::write(&path, text).expect("the directory can be written");
             path
         };
+
         fs::create_dir_all(dir).expect("the directory can be made");
         let certificate = write("mirror.pem", &certificate);
         let key = write("mirror.key", &key);
+
         let include = include
             .replace("/etc/nginx/mirror.pem", &certificate.to_string_lossy())
             .replace("/etc/nginx/mirror.key", &key.to_string_lossy());
         write("included.conf", &include);
+
         let at = dir.display();
         let temporary: String = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"]
             .map(|kind| format!("  {kind}_temp_path {at}/temporary;\n"))
@@ -39,6 +43,7 @@ impl Nginx {
             "daemon off;\nmaster_process off;\npid {at}/pid;\nerror_log {at}/error.log;\nevents {{}}\nhttp {{\n  access_log {at}/access.log;\n{temporary}  include {at}/included.conf;\n}}\n"
         );
         let config = write("nginx.conf", &config);
+
         let log = dir.join("error.log");
         let child = Command::new(program)
             .arg("-c")
@@ -51,6 +56,7 @@ impl Nginx {
             .stderr(Stdio::null())
             .spawn()
             .expect("nginx can be started");
+
         let mut nginx = Self { child, log };
         nginx.wait_for(port);
         nginx
@@ -65,7 +71,7 @@ impl Nginx {
         }
     }
 
-    /// Its error log.
+    /// The text of the error log.
     pub fn errors(&self) -> String {
         fs::read_to_string(&self.log).unwrap_or_default()
     }
@@ -73,7 +79,7 @@ impl Nginx {
 
 impl Drop for Nginx {
     fn drop(&mut self) {
-        // It may have ended by itself.
+        // nginx may have exited already.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }

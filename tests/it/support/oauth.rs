@@ -49,6 +49,7 @@ impl OAuthServer {
             token_response: json!({ "access_token": token, "token_type": "bearer" }),
             ..OAuthState::default()
         }));
+
         let page = TestServer::builder().transport(Transport::Plain).start();
         let shared = Arc::clone(&oauth);
         page.route_fn("/authz", move |request| authorize(&mut lock(&shared), request));
@@ -91,6 +92,7 @@ impl OAuthServer {
             "token endpoint": host.url("").trim_end_matches('/'),
         });
         let record = json!({ host.host(): origins });
+
         let dir = home.join(".local/share/provender");
         fs::create_dir_all(&dir).expect("the temporary directory can be filled");
         fs::write(dir.join("login-hosts.json"), record.to_string())
@@ -102,6 +104,7 @@ impl OAuthServer {
         let mut document = services.clone();
         document["login.v1"] = self.login_service();
         host.route(paths::DISCOVERY, Reply::json(&document));
+
         let oauth = Arc::clone(&self.oauth);
         host.route_fn(&format!("POST {TOKEN_PATH}"), move |request| {
             token(&mut lock(&oauth), request)
@@ -121,6 +124,7 @@ fn parse_form(text: &[u8]) -> BTreeMap<String, String> {
 fn authorize(oauth: &mut OAuthState, request: &Request) -> Reply {
     let query = request.target.split_once('?').map_or("", |(_, query)| query);
     let params = parse_form(query.as_bytes());
+
     let expected = [
         ("tenant", "a b"),
         ("client_id", CLIENT_ID),
@@ -129,23 +133,31 @@ fn authorize(oauth: &mut OAuthState, request: &Request) -> Reply {
         ("scope", "one two"),
     ];
     let has_expected_params =
-        expected.iter().all(|(name, value)| params.get(*name).is_some_and(|it| it == value));
-    let long = |name: &str| params.get(name).is_some_and(|value| value.len() == 43);
+        expected.iter().all(|(name, value)| params.get(*name).is_some_and(|sent| sent == value));
+    // 32 bytes are 43 characters in base64url.
+    let has_32_bytes = |name: &str| params.get(name).is_some_and(|value| value.len() == 43);
     let uri = params.get("redirect_uri").cloned().unwrap_or_default();
     let is_local = uri.starts_with("http://localhost:") && uri.ends_with("/login");
-    if !has_expected_params || !is_local || !long("state") || !long("code_challenge") {
+    if !has_expected_params
+        || !is_local
+        || !has_32_bytes("state")
+        || !has_32_bytes("code_challenge")
+    {
         return Reply::status(400);
     }
+
     let state = &params["state"];
     if let Some(error) = &oauth.error_code {
         return Reply::redirect(&format!(
             "{uri}?state={state}&error={error}&error_description=not+today%1B%5B2J"
         ));
     }
+
     oauth.issued += 1;
     let code = format!("code+/{}", oauth.issued);
     let challenge = params["code_challenge"].clone();
     oauth.codes.insert(code.clone(), (challenge, uri.clone()));
+
     let code: String = form_urlencoded::byte_serialize(code.as_bytes()).collect();
     Reply::redirect(&format!("{uri}?state={state}&code={code}"))
 }
@@ -154,6 +166,7 @@ fn authorize(oauth: &mut OAuthState, request: &Request) -> Reply {
 fn token(oauth: &mut OAuthState, request: &Request) -> Reply {
     let params = parse_form(&request.body);
     let get = |name: &str| params.get(name).cloned().unwrap_or_default();
+
     let is_valid = match get("grant_type").as_str() {
         "authorization_code" => {
             let issued = oauth.codes.remove(&get("code"));
@@ -166,10 +179,12 @@ fn token(oauth: &mut OAuthState, request: &Request) -> Reply {
         }
         _ => false,
     };
+
     let has_no_authorization = request.header("authorization").is_none();
     if get("client_id") == CLIENT_ID && is_valid && has_no_authorization {
         return Reply::json(&oauth.token_response);
     }
+
     Reply::json(&json!({ "error": "invalid_grant" })).with_status(400)
 }
 
@@ -178,10 +193,7 @@ pub fn browse(url: &str) -> String {
     let mut url: Url = url.parse().expect("a URL to open");
     loop {
         let response = get(&url);
-        let location = response.lines().find_map(|line| {
-            line.to_ascii_lowercase().starts_with("location: ").then(|| &line[10..])
-        });
-        match location {
+        match location_header(&response) {
             Some(location) => url = url.join(location).expect("a URL to follow"),
             None => return response,
         }
@@ -191,18 +203,26 @@ pub fn browse(url: &str) -> String {
 /// Where the authorization page sends a browser.
 pub fn redirect_target(url: &str) -> String {
     let response = get(&url.parse().expect("a URL to open"));
-    let location = response.lines().find_map(|line| {
-        line.to_ascii_lowercase().starts_with("location: ").then(|| line[10..].to_owned())
-    });
-    location.unwrap_or_else(|| panic!("no redirect\n{response}"))
+    let location = location_header(&response).unwrap_or_else(|| panic!("no redirect\n{response}"));
+    location.to_owned()
+}
+
+fn location_header(response: &str) -> Option<&str> {
+    const PREFIX: &str = "location: ";
+
+    let line = response.lines().find(|line| line.to_ascii_lowercase().starts_with(PREFIX))?;
+    Some(&line[PREFIX.len()..])
 }
 
 fn get(url: &Url) -> String {
-    let (host, port) = (url.host_str().expect("a host"), url.port().expect("a port"));
+    let host = url.host_str().expect("a host");
+    let port = url.port().expect("a port");
     let target = &url[url::Position::BeforePath..url::Position::AfterQuery];
+
     let mut stream = TcpStream::connect((host, port)).expect("somebody listens");
     write!(stream, "GET {target} HTTP/1.1\r\nHost: {host}:{port}\r\nConnection: close\r\n\r\n")
         .expect("the request is read");
+
     let mut response = Vec::new();
     // A browser keeps what it has received if the connection breaks.
     let _until_error = stream.read_to_end(&mut response);

@@ -30,16 +30,16 @@ pub enum OciAuth {
     /// Everybody may do everything.
     #[default]
     None,
-    /// With each request.
+    /// Clients send the login with each request.
     Basic(String),
-    /// At the registry's own token server.
+    /// Clients exchange the login for a token at the registry's own token server.
     Token(String),
 }
 
 #[derive(Default)]
 struct State {
     repositories: BTreeMap<String, Repository>,
-    /// What has arrived of unfinished uploads.
+    /// The bytes received so far, by upload id.
     uploads: BTreeMap<String, Vec<u8>>,
     auth: OciAuth,
     base: String,
@@ -60,14 +60,16 @@ struct Repository {
 impl TestOciRegistry {
     /// Starts an empty registry.
     pub fn start(auth: OciAuth) -> Self {
-        let (server, state) = (TestServer::empty(), Arc::<Mutex<State>>::default());
-        (lock(&state).auth, lock(&state).base) = (auth, server.base_url());
+        let server = TestServer::empty();
+        let state = State { auth, base: server.base_url(), ..State::default() };
+        let state = Arc::new(Mutex::new(state));
+
         let shared = Arc::clone(&state);
         server.intercept(move |request| Some(lock(&shared).respond(request)));
         Self { server, state }
     }
 
-    /// The URL of a mirror in it.
+    /// The URL of the mirror at `prefix` in this registry.
     pub fn url(&self, prefix: &str) -> String {
         format!("oci://{}/{prefix}", self.server.host())
     }
@@ -78,7 +80,7 @@ impl TestOciRegistry {
         state
             .repositories
             .get(repository)
-            .map(|it| it.tags.keys().cloned().collect())
+            .map(|repository| repository.tags.keys().cloned().collect())
             .unwrap_or_default()
     }
 
@@ -114,6 +116,7 @@ impl TestOciRegistry {
         lock(&self.state).forbids_delete = true;
     }
 
+    /// Undoes [`Self::forbid_deleting`].
     pub fn allow_deleting(&self) {
         lock(&self.state).forbids_delete = false;
     }
@@ -136,10 +139,12 @@ impl TestOciRegistry {
         let mut state = lock(&self.state);
         let target = state.repositories.entry(repository.to_owned()).or_default();
         let mut describe = |media_type: &str, bytes: Vec<u8>| {
-            let (digest, size) = (digest(&bytes), bytes.len());
+            let digest = digest(&bytes);
+            let size = bytes.len();
             target.blobs.insert(digest.clone(), bytes.into());
             json!({ "mediaType": media_type, "digest": digest, "size": size })
         };
+
         let image = "application/vnd.oci.image.manifest.v1+json";
         let kind = "application/vnd.opentofu.provider-target";
         let manifest = json!({
@@ -152,18 +157,22 @@ impl TestOciRegistry {
         let mut entry = describe(image, manifest.to_string().into_bytes());
         entry["artifactType"] = json!(kind);
         entry["platform"] = json!({ "os": os, "architecture": architecture });
+
         let index = json!({
             "schemaVersion": 2,
             "mediaType": "application/vnd.oci.image.index.v1+json",
             "artifactType": "application/vnd.opentofu.provider",
             "manifests": [entry],
         });
+
         for (document, tag) in [(manifest, None), (index, Some(version))] {
             let bytes = document.to_string();
             let digest = digest(bytes.as_bytes());
             let media_type = document["mediaType"].as_str().unwrap_or_default().to_owned();
             target.manifests.insert(digest.clone(), (media_type, bytes.into()));
-            tag.map(|tag| target.tags.insert(tag.to_owned(), digest));
+            if let Some(tag) = tag {
+                target.tags.insert(tag.to_owned(), digest);
+            }
         }
     }
 
@@ -176,8 +185,10 @@ impl TestOciRegistry {
     ) {
         let mut manifest = self.manifest(repository, tag);
         edit_manifest(&mut manifest);
-        let (bytes, media_type) = (manifest.to_string(), manifest["mediaType"].as_str());
-        let media_type = media_type.unwrap_or_default().to_owned();
+
+        let bytes = manifest.to_string();
+        let media_type = manifest["mediaType"].as_str().unwrap_or_default().to_owned();
+
         let mut state = lock(&self.state);
         let target = state.repositories.get_mut(repository).expect(repository);
         target.tags.insert(tag.to_owned(), digest(bytes.as_bytes()));
@@ -198,6 +209,7 @@ impl TestOciRegistry {
     pub fn push_unrelated_image(&self, repository: &str, tag: &str) {
         let mut state = lock(&self.state);
         let target = state.repositories.entry(repository.to_owned()).or_default();
+
         let image = "application/vnd.oci.image.manifest.v1+json";
         let bytes = json!({ "schemaVersion": 2, "mediaType": image, "layers": [] }).to_string();
         target.tags.insert(tag.to_owned(), digest(bytes.as_bytes()));
@@ -209,6 +221,7 @@ impl TestOciRegistry {
         let from = lock(&self.state).repositories[repository].clone();
         let mut state = lock(&to.state);
         let target = state.repositories.entry(name.to_owned()).or_default();
+
         let mut pending = vec![from.tags[tag].clone()];
         target.tags.insert(tag.to_owned(), pending[0].clone());
         while let Some(digest) = pending.pop() {
@@ -241,6 +254,7 @@ impl State {
         if let Some(rejection) = self.check_auth(request) {
             return rejection;
         }
+
         let Some(rest) = path.strip_prefix("/v2/") else {
             return error(404, "NOT_FOUND");
         };
@@ -251,6 +265,7 @@ impl State {
             let names: Vec<&String> = self.repositories.keys().collect();
             return Reply::json(&json!({ "repositories": names }));
         }
+
         for (route, handler) in [
             ("/blobs/uploads/", Self::upload as fn(&mut Self, &str, &str, &Request) -> Reply),
             ("/blobs/", Self::blob),
@@ -261,6 +276,7 @@ impl State {
                 return handler(self, name, reference, request);
             }
         }
+
         error(404, "NOT_FOUND")
     }
 
@@ -271,8 +287,9 @@ impl State {
             OciAuth::Basic(login) => (basic(login), "Basic realm=\"test\"".to_owned()),
             OciAuth::Token(_) => {
                 let rest = request.path().trim_start_matches("/v2/");
-                let name =
-                    ["/blobs/", "/manifests/", "/tags/"].iter().find_map(|it| rest.split_once(it));
+                let name = ["/blobs/", "/manifests/", "/tags/"]
+                    .iter()
+                    .find_map(|route| rest.split_once(route));
                 let name = name.map(|(name, _)| name).unwrap_or_default();
                 let actions =
                     if ["GET", "HEAD"].contains(&&*request.method) { "pull" } else { "pull,push" };
@@ -280,6 +297,7 @@ impl State {
                 if sent == format!("Bearer repository:{name}:pull,push") {
                     return None;
                 }
+
                 let realm = format!("{}/token", self.base);
                 (
                     format!("Bearer {scope}"),
@@ -287,11 +305,14 @@ impl State {
                 )
             }
         };
-        let rejection = || error(401, "UNAUTHORIZED").header("WWW-Authenticate", &challenge);
-        (sent != expected).then(rejection)
+
+        if sent == expected {
+            return None;
+        }
+        Some(error(401, "UNAUTHORIZED").header("WWW-Authenticate", &challenge))
     }
 
-    /// The token contains its scope.
+    /// The token endpoint. It issues the requested scope as the token.
     fn token(&self, request: &Request) -> Reply {
         let OciAuth::Token(login) = &self.auth else {
             return error(404, "NOT_FOUND");
@@ -299,6 +320,7 @@ impl State {
         if request.header("authorization") != Some(&basic(login)) {
             return error(401, "UNAUTHORIZED");
         }
+
         Reply::json(&json!({ "token": query(request, "scope") }))
     }
 
@@ -313,10 +335,12 @@ impl State {
                 self.repositories.entry(name.to_owned()).or_default().blobs.insert(digest, blob);
                 return Reply::status(201);
             }
+
             let id = format!("u{}", request.number);
             self.uploads.insert(id.clone(), Vec::new());
             return Reply::status(202).header("Location", &upload_url(&id));
         }
+
         let Some(upload) = self.uploads.get_mut(id) else {
             return error(404, "BLOB_UPLOAD_UNKNOWN");
         };
@@ -338,30 +362,33 @@ impl State {
         if query(request, "digest") != Some(digest.clone()) {
             return error(400, "DIGEST_INVALID");
         }
+
         self.repositories.entry(name.to_owned()).or_default().blobs.insert(digest, blob.into());
         Reply::status(201)
     }
 
     fn blob(&mut self, name: &str, digest: &str, _: &Request) -> Reply {
-        let blob = self.repositories.get(name).and_then(|it| it.blobs.get(digest));
-        blob.map_or_else(
-            || error(404, "BLOB_UNKNOWN"),
-            |it| Reply::file("application/octet-stream", it.clone()),
-        )
+        match self.repositories.get(name).and_then(|repository| repository.blobs.get(digest)) {
+            Some(blob) => Reply::file("application/octet-stream", blob.clone()),
+            None => error(404, "BLOB_UNKNOWN"),
+        }
     }
 
     fn manifest(&mut self, name: &str, reference: &str, request: &Request) -> Reply {
         let Some(repository) = self.repositories.get_mut(name) else {
             return error(404, "NAME_UNKNOWN");
         };
+
         match request.method.as_str() {
             "PUT" => {
-                let is_known = |it: &String| {
-                    repository.blobs.contains_key(it) || repository.manifests.contains_key(it)
+                let is_known = |digest: &String| {
+                    repository.blobs.contains_key(digest)
+                        || repository.manifests.contains_key(digest)
                 };
                 if !references(&request.body).iter().all(is_known) {
                     return error(400, "MANIFEST_BLOB_UNKNOWN");
                 }
+
                 let digest = digest(&request.body);
                 let media_type = request.header("content-type").unwrap_or_default().to_owned();
                 repository.manifests.insert(digest.clone(), (media_type, request.body.clone()));
@@ -389,9 +416,11 @@ impl State {
         let Some(repository) = self.repositories.get(name) else {
             return error(404, "NAME_UNKNOWN");
         };
+
         let last = query(request, "last").unwrap_or_default();
         let mut rest = repository.tags.keys().filter(|tag| **tag > last);
         let tags: Vec<&String> = rest.by_ref().take(PAGE_SIZE).collect();
+
         let reply = Reply::json(&json!({ "name": name, "tags": tags }));
         match (rest.next(), tags.last()) {
             (Some(_), Some(last)) => reply.header(
@@ -408,7 +437,7 @@ fn references(manifest: &[u8]) -> Vec<String> {
     let manifest: Value = serde_json::from_slice(manifest).expect("a manifest is JSON");
     let lists = ["layers", "manifests"].iter().filter_map(|name| manifest[*name].as_array());
     let all = lists.flatten().chain(manifest.get("config"));
-    all.filter_map(|it| Some(it["digest"].as_str()?.to_owned())).collect()
+    all.filter_map(|descriptor| Some(descriptor["digest"].as_str()?.to_owned())).collect()
 }
 
 fn digest(bytes: &[u8]) -> String {

@@ -14,7 +14,7 @@ use super::reply::Reply;
 use super::request::Request;
 use super::server::{TestServer, Transport};
 
-/// Has characters that need escaping.
+/// The client secret. It has characters that need escaping.
 pub const CLIENT_SECRET: &str = "client+secret/0123456789";
 /// The signing secret that [`configure`] sets.
 pub const SIGNING_SECRET: &str = "signing-secret-0123456789-0123456789";

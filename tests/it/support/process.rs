@@ -31,13 +31,6 @@ impl Outcome {
         self
     }
 
-    /// Asserts that the command ran and failed: no usage error, signal or panic satisfies this.
-    #[track_caller]
-    pub fn assert_failed(&self) {
-        assert!(matches!(self.code, 1 | 4 | 10..=13), "unexpected exit code\n{self}");
-        assert!(!self.stderr.contains("this is a bug"), "{self}");
-    }
-
     /// Standard output as JSON.
     pub fn json(&self) -> serde_json::Value {
         serde_json::from_str(&self.stdout)
@@ -87,6 +80,7 @@ fn with_sorted_events(text: &str) -> String {
         ];
         words.iter().any(|word| line.starts_with(word))
     };
+
     let mut lines: Vec<&str> = text.split_inclusive('\n').collect();
     lines
         .chunk_by_mut(|one, other| is_event(one) && is_event(other))
@@ -108,6 +102,7 @@ impl RunningProcess {
         command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut child =
             command.spawn().unwrap_or_else(|error| panic!("cannot start {command:?}: {error}"));
+
         let stdout = drain(child.stdout.take().expect("stdout is piped"));
         let stderr = drain(child.stderr.take().expect("stderr is piped"));
         Self { child, stdout, stderr, filters }
@@ -123,12 +118,12 @@ impl RunningProcess {
         send_signal(&self.child, signal);
     }
 
-    /// Ends it at once, as a power cut would.
+    /// Kills the program, which gets no chance to clean up.
     pub fn kill(&mut self) {
         self.child.kill().expect("a running child can be killed");
     }
 
-    /// Whether it has ended.
+    /// Whether the program has exited.
     pub fn has_exited(&mut self) -> bool {
         let status = self.child.try_wait().expect("a child can be asked");
         status.is_some()
@@ -140,10 +135,11 @@ impl RunningProcess {
         peak_memory(&self.child)
     }
 
-    /// Waits for its end.
+    /// Waits for the program to exit.
     pub fn wait(mut self) -> Outcome {
         let stdout = self.collect(|running| &running.stdout);
         let stderr = self.collect(|running| &running.stderr);
+
         let status = self.child.wait().expect("a child can be waited for");
         let code = status.code().unwrap_or_else(|| 128 + signal(status));
         Outcome { code, stdout: self.filters.apply(&stdout), stderr: self.filters.apply(&stderr) }

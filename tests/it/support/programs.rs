@@ -29,6 +29,7 @@ pub fn find(name: &str) -> Option<PathBuf> {
         .into_iter()
         .map(|directory| directory.join(format!("{name}{}", env::consts::EXE_SUFFIX)))
         .find(|file| file.is_file());
+
     if found.is_none() {
         report_missing(name, &format!("`{name}` on PATH"));
     }

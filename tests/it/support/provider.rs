@@ -77,10 +77,12 @@ impl VersionSpec {
         if let Some(custom) = self.archives.get(platform) {
             return custom.clone();
         }
+
         let protocol =
             self.protocols.first().map_or("5", |text| text.split('.').next().unwrap_or("5"));
         let mut members = archive::release_entries(ty, &self.version, protocol, self.payload);
         members.retain(|member| self.executable || member.mode != 0o755);
+
         let platform = ArchiveEntry {
             name: "PLATFORM".into(),
             mode: 0o644,
@@ -88,6 +90,7 @@ impl VersionSpec {
         };
         members.push(platform);
         members.extend(self.extra_files.iter().cloned());
+
         archive::zip(&members)
     }
 }

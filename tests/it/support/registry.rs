@@ -20,7 +20,7 @@ use super::release::{Release, split_platform};
 use super::reply::Reply;
 use super::server::{TestServer, Transport};
 
-/// Which public registry it imitates.
+/// The public registry that the test registry imitates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Dialect {
     /// The published protocol.
@@ -73,7 +73,7 @@ pub mod paths {
         format!("/archives/{address}/{version}/terraform-provider-{ty}_{version}_SHA256SUMS")
     }
 
-    /// Its signature.
+    /// The signature of SHA256SUMS.
     pub fn signature(address: &str, version: &str) -> String {
         sums(address, version) + ".sig"
     }
@@ -136,9 +136,10 @@ impl RegistryBuilder {
         self
     }
 
-    /// Starts it.
+    /// Starts the registry, and publishes its providers.
     pub fn start(mut self) -> TestRegistry {
         self.services.insert("providers.v1".to_owned(), json!(paths::PROVIDERS));
+
         let start = |names: &[String]| {
             let builder = TestServer::builder().transport(self.transport);
             names.iter().fold(builder, |builder, name| builder.name(name)).start()
@@ -151,15 +152,18 @@ impl RegistryBuilder {
             services: self.services,
             archives: Mutex::default(),
         };
+
         registry
             .server
             .route(paths::DISCOVERY, Reply::json(&Value::Object(registry.services.clone())));
         if let Some(token) = self.token {
             require_token(&registry.server, &token);
         }
+
         for provider in &self.providers {
             registry.publish(provider);
         }
+
         registry
     }
 }
@@ -223,15 +227,18 @@ impl TestRegistry {
             &paths::versions(&provider.address()),
             Reply::json(&versions_response(provider)),
         );
+
         for spec in &provider.versions {
             self.publish_version(provider, spec);
         }
     }
 
     fn publish_version(&self, provider: &ProviderSpec, spec: &VersionSpec) {
-        let (address, version) = (provider.address(), &spec.version);
+        let address = provider.address();
+        let version = &spec.version;
         let release = Release::new(provider, spec);
         let files = self.downloads();
+
         for (platform, archive) in &release.archives {
             let path = paths::archive(&address, version, platform);
             files.route(&path, Reply::file("application/zip", release.served(platform)));
@@ -239,10 +246,12 @@ impl TestRegistry {
                 .lock()
                 .unwrap_or_else(PoisonError::into_inner)
                 .insert(path, archive.clone());
+
             let metadata = release.metadata(platform, self.dialect, |path| self.download_url(path));
             self.server
                 .route(&paths::download(&address, version, platform), Reply::json(&metadata));
         }
+
         files.route(&paths::sums(&address, version), Reply::file("text/plain", release.sums));
         files.route(
             &paths::signature(&address, version),
@@ -266,6 +275,7 @@ impl TestRegistry {
             let url = if url.starts_with('/') { self.server.url(url) } else { url.to_owned() };
             format!("    \"{id}\" = \"{url}\"\n")
         };
+
         let services: String = self.services.iter().map(line).collect();
         format!("host \"{hostname}\" {{\n  services = {{\n{services}  }}\n}}\n")
     }
@@ -303,12 +313,14 @@ fn versions_response(provider: &ProviderSpec) -> Value {
         })
     };
     let bare = |text: &String| json!({ "version": text, "protocols": ["5.0"], "platforms": [] });
+
     let versions: Vec<Value> = provider
         .versions
         .iter()
         .map(version)
         .chain(provider.only_listed.iter().map(bare))
         .collect();
+
     let mut document = json!({ "id": provider.address(), "versions": versions });
     if !provider.warnings.is_empty() {
         document["warnings"] = json!(provider.warnings);

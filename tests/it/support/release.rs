@@ -19,18 +19,19 @@ pub(super) struct Release<'a> {
     pub(super) archives: BTreeMap<String, Bytes>,
     /// SHA256SUMS.
     pub(super) sums: String,
-    /// Its signature.
+    /// The signature of SHA256SUMS.
     pub(super) signature: Vec<u8>,
 }
 
 impl<'a> Release<'a> {
-    /// Builds and signs.
+    /// Builds the archives and SHA256SUMS, and signs SHA256SUMS.
     pub(super) fn new(provider: &'a ProviderSpec, spec: &'a VersionSpec) -> Self {
         let published =
             spec.platforms.iter().filter(|platform| !spec.unpublished.contains(platform));
         let archives: BTreeMap<String, Bytes> = published
             .map(|platform| (platform.clone(), spec.archive(&provider.ty, platform)))
             .collect();
+
         let sums = sums(provider, spec, &archives);
         let signature = signature(spec, sums.as_bytes());
         Self { provider, spec, archives, sums, signature }
@@ -50,8 +51,10 @@ impl<'a> Release<'a> {
         dialect: Dialect,
         url: impl Fn(String) -> String,
     ) -> Value {
-        let (address, version) = (self.provider.address(), &self.spec.version);
+        let address = self.provider.address();
+        let version = &self.spec.version;
         let (os, arch) = split_platform(platform);
+
         let mut document = json!({
             "protocols": self.spec.protocols,
             "os": os,
@@ -63,12 +66,14 @@ impl<'a> Release<'a> {
             "shasum": self.shasum(platform),
             "signing_keys": { "gpg_public_keys": self.keys() },
         });
+
         if dialect == Dialect::OpenTofu {
             document["packages"] = self.packages();
         }
         if let Some(edit) = &self.spec.edit_download {
             edit(&mut document);
         }
+
         document
     }
 
@@ -119,6 +124,7 @@ fn sums(provider: &ProviderSpec, spec: &VersionSpec, archives: &BTreeMap<String,
             paths::filename(&provider.address(), &spec.version, platform)
         )
     };
+
     let sums: String = archives.iter().map(line).collect();
     match &spec.edit_sums {
         Some(edit) => edit(sums),

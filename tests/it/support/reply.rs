@@ -46,8 +46,13 @@ pub struct Reply {
 impl Reply {
     /// Bare status with an empty body.
     pub fn status(status: u16) -> Self {
-        let (headers, body) = (Vec::new(), Bytes::new());
-        Self { status, headers, body, ranges: Ranges::Ignored, framing: Framing::Length }
+        Self {
+            status,
+            headers: Vec::new(),
+            body: Bytes::new(),
+            ranges: Ranges::Ignored,
+            framing: Framing::Length,
+        }
     }
 
     /// 200 with exactly these bytes and no content type.
@@ -109,14 +114,17 @@ impl Reply {
         if self.ranges == Ranges::Ignored || self.status != 200 {
             return self;
         }
+
         let etag = self.etag();
         let reply = self.header("Accept-Ranges", "bytes").header("ETag", &etag);
+
         let Some(range) = request.header("range") else {
             return reply;
         };
         if request.header("if-range").is_some_and(|known| known != etag) {
             return reply;
         }
+
         let size = reply.body.len();
         match parse_range(range, size) {
             RangeHeader::Part(part) => reply.part(part),
@@ -159,6 +167,7 @@ fn parse_range(value: &str, size: usize) -> RangeHeader {
     else {
         return RangeHeader::Invalid;
     };
+
     let part = match (first.parse::<usize>(), last.parse::<usize>()) {
         (Ok(first), Ok(last)) => first..size.min(last + 1),
         (Ok(first), Err(_)) if last.is_empty() => first..size,

@@ -60,15 +60,18 @@ pub(super) async fn read<S: AsyncRead + Unpin>(
     let Some(end) = read_head(stream, buffer).await? else {
         return Ok(None);
     };
+
     let head: Vec<u8> = buffer.drain(..end).collect();
     let mut request = parse_head(&String::from_utf8_lossy(&head), connection)
         .ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, "malformed request head"))?;
+
     let length = request.header("content-length").and_then(|value| value.parse().ok()).unwrap_or(0);
     while buffer.len() < length {
         if stream.read_buf(buffer).await? == 0 {
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
     }
+
     let rest = buffer.split_off(length);
     request.body = std::mem::replace(buffer, rest).into();
     Ok(Some(request))
@@ -86,6 +89,7 @@ async fn read_head<S: AsyncRead + Unpin>(
         if buffer.len() > MAX_HEAD {
             return Err(io::Error::new(io::ErrorKind::InvalidData, "request head too large"));
         }
+
         if stream.read_buf(buffer).await? == 0 {
             return Ok(None);
         }
@@ -95,12 +99,15 @@ async fn read_head<S: AsyncRead + Unpin>(
 fn parse_head(head: &str, connection: usize) -> Option<Request> {
     let mut lines = head.trim_end().split("\r\n");
     let mut words = lines.next()?.split(' ');
-    let (method, target) = (words.next()?, words.next()?);
+    let method = words.next()?;
+    let target = words.next()?;
+
     let headers = lines
         .map(|line| {
             line.split_once(':').map(|(name, value)| (name.to_owned(), value.trim().to_owned()))
         })
         .collect::<Option<Vec<_>>>()?;
+
     Some(Request {
         number: 0,
         concurrent: 0,

@@ -14,7 +14,7 @@ pub enum Step {
     Send(Bytes),
     /// Send these bytes again and again until the client goes away.
     Repeat(Bytes),
-    /// Wait that long.
+    /// Wait for this duration.
     Pause(Duration),
     /// Wait until `TestServer::resume_stalled`, or until the client goes away.
     Hold,
@@ -50,6 +50,7 @@ pub fn head(reply: &Reply, body_length: BodyLength) -> Bytes {
         BodyLength::Unspecified => {}
         BodyLength::Chunked => lines.push("Transfer-Encoding: chunked".to_owned()),
     }
+
     Bytes::from(lines.join("\r\n") + "\r\n\r\n")
 }
 

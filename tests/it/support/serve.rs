@@ -11,14 +11,14 @@ use super::tls::Authority;
 /// Longer than the server takes for anything.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// What [`MirrorServer::start_with_token`] requires.
+/// The token that [`MirrorServer::start_with_token`] requires.
 pub const TOKEN: &str = "test-token-0123456789";
 
 /// A server on a free port; killed when dropped.
 pub struct MirrorServer {
     child: Child,
     stdout: BufReader<ChildStdout>,
-    /// Ends with `/`.
+    /// The server's base URL, which ends with `/`.
     pub url: String,
 }
 
@@ -42,6 +42,7 @@ impl MirrorServer {
         let (certificate, key) = Authority::shared().server_pem(&[]);
         cx.write("server.pem", certificate);
         cx.write("server.key", key);
+
         let tls = ["--tls-cert", "server.pem", "--tls-key", "server.key"];
         Self::from_command(cx.command(["serve", mirror].into_iter().chain(tls)))
     }
@@ -62,7 +63,7 @@ impl MirrorServer {
 
         let mut line = String::new();
         if command.get_args().any(|arg| arg == "--access-log=json") {
-            // A larger buffer would take later lines away.
+            // A larger buffer would consume later lines, which the test still needs.
             let stderr = server.child.stderr.as_mut().expect("stderr is piped");
             let mut lines = BufReader::with_capacity(1, stderr).lines().map_while(Result::ok);
             line = lines.find(|line| line.starts_with("Serving ")).unwrap_or_default();
@@ -72,7 +73,7 @@ impl MirrorServer {
 
         match line.trim_end().rsplit_once(" at ") {
             Some((_, url)) => url.clone_into(&mut server.url),
-            None => panic!("the server did not start: {line}{}", server.wait().2),
+            None => panic!("the server did not start: {line}{}", server.wait_and_read_stderr()),
         }
         server
     }
@@ -97,6 +98,7 @@ impl MirrorServer {
             vec![format!("{request} HTTP/1.0"), format!("Content-Length: {}", body.len())];
         lines.extend(headers.iter().map(ToString::to_string));
         lines.push(format!("Host: {}\r\n\r\n", self.address()));
+
         self.connect([lines.join("\r\n").as_bytes(), body].concat())
     }
 
@@ -115,15 +117,17 @@ impl MirrorServer {
         self.send("GET /", &["Accept: text/html"]).text()
     }
 
-    /// Makes `client` use the server's settings. Those for git apply in every directory.
+    /// Makes `client` use the server's settings. The git settings apply in every directory.
     pub fn configure(&self, client: &mut TestContext) {
         let dir = client.home().join(".terraform.d");
         std::fs::create_dir_all(&dir).expect("the home can be written");
+
         for name in ["provender.tfrc", "gitconfig"] {
             let login = format!("Authorization: Bearer {TOKEN}");
             let settings = self.send(&format!("GET /settings/{name}"), &[&login]).body;
             std::fs::write(dir.join(name), settings).expect("the home can be written");
         }
+
         client.env_remove("TF_CLI_CONFIG_FILE");
         client.env("GIT_CONFIG_GLOBAL", dir.join("gitconfig"));
     }
@@ -146,7 +150,7 @@ impl MirrorServer {
         shell(&steps.join("\n"));
     }
 
-    /// The most memory that it has used, in KiB. Known only on Linux.
+    /// The server's peak memory, in KiB. Known only on Linux.
     pub fn peak_memory(&self) -> Option<u64> {
         super::process::peak_memory(&self.child)
     }
@@ -165,7 +169,7 @@ impl MirrorServer {
     /// Sends SIGTERM, and returns the unread part of stderr.
     pub fn stop_and_read_log(&mut self) -> String {
         super::process::send_signal(&self.child, "TERM");
-        self.wait().2
+        self.wait_and_read_stderr()
     }
 
     /// Reads stderr up to a line that contains `text`.
@@ -174,13 +178,18 @@ impl MirrorServer {
         assert!(stderr.lines().map_while(Result::ok).any(|line| line.contains(text)));
     }
 
-    /// Kills it, and returns the unread part of stderr.
+    /// Kills the server, and returns the unread part of stderr.
     pub fn kill(&mut self) -> String {
         self.child.kill().expect("it is running");
-        self.wait().2
+        self.wait_and_read_stderr()
     }
 
-    /// Waits for its end. Returns the exit code, and the unread parts of stdout and stderr.
+    fn wait_and_read_stderr(&mut self) -> String {
+        let (_code, _stdout, stderr) = self.wait();
+        stderr
+    }
+
+    /// Waits for the server to exit. Returns its code, and the unread parts of stdout and stderr.
     pub fn wait(&mut self) -> (Option<i32>, String, String) {
         let stdout = std::io::read_to_string(&mut self.stdout).expect("it prints text");
         let stderr = std::io::read_to_string(self.child.stderr.as_mut().expect("stderr is piped"));
@@ -202,13 +211,17 @@ impl RawResponse {
     pub fn read(mut socket: impl Read) -> Self {
         let mut bytes = Vec::new();
         socket.read_to_end(&mut bytes).expect("the server ends the connection");
-        let end = bytes.windows(4).position(|it| it == b"\r\n\r\n").expect("a response has a head");
+
+        let end = bytes
+            .windows(4)
+            .position(|window| window == b"\r\n\r\n")
+            .expect("a response has a head");
         Self { head: String::from_utf8_lossy(&bytes[..end]).into(), body: bytes.split_off(end + 4) }
     }
 
     /// The status code.
     pub fn status(&self) -> u16 {
-        self.head.split(' ').nth(1).and_then(|it| it.parse().ok()).expect("it has a status")
+        self.head.split(' ').nth(1).and_then(|code| code.parse().ok()).expect("it has a status")
     }
 
     /// The value of the header with this lower-case name.

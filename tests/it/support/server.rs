@@ -19,7 +19,7 @@ use super::request::Request;
 use super::state::{self, State};
 use super::tls::{Authority, CaFile};
 
-/// What the server speaks.
+/// Whether the server uses TLS, and with which certificate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Transport {
     /// TLS with a certificate of the shared authority.
@@ -39,7 +39,7 @@ pub struct ServerBuilder {
 }
 
 impl ServerBuilder {
-    /// Chooses what it speaks; TLS if not called.
+    /// Chooses the transport; TLS if not called.
     pub fn transport(self, transport: Transport) -> Self {
         Self { transport, ..self }
     }
@@ -55,7 +55,7 @@ impl ServerBuilder {
         Self { directory: Some(directory.to_owned()), ..self }
     }
 
-    /// Starts it on a free port of 127.0.0.1.
+    /// Starts the server on a free port of 127.0.0.1.
     pub fn start(self) -> TestServer {
         let acceptor = match self.transport {
             Transport::Plain => None,
@@ -97,10 +97,12 @@ impl TestServer {
         listener.set_nonblocking(true).expect("a socket can be non-blocking");
         let address = listener.local_addr().expect("a bound socket has an address");
         let scheme = if acceptor.is_some() { "https" } else { "http" };
+
         let state = Arc::new(state);
         let (stop, stopped) = oneshot::channel();
         let served = Arc::clone(&state);
         let thread = thread::spawn(move || run(listener, acceptor, served, stopped));
+
         Self { state, address, scheme, ca: CaFile::write(), stop: Some(stop), thread: Some(thread) }
     }
 
@@ -174,7 +176,7 @@ impl TestServer {
         self.state.lock().log.clone()
     }
 
-    /// The requests so far whose target or path is that.
+    /// The requests so far for `path`, with or without a query.
     pub fn requests_for(&self, path: &str) -> Vec<Request> {
         self.state
             .lock()
@@ -200,7 +202,7 @@ impl TestServer {
         self.state.wait_for(path, count);
     }
 
-    /// Connections so far, all together.
+    /// The total number of connections so far.
     pub fn connections(&self) -> usize {
         self.state.lock().connections.total
     }
@@ -238,6 +240,7 @@ fn run(
         .enable_all()
         .build()
         .expect("a runtime can be made");
+
     runtime.block_on(async move {
         let listener =
             tokio::net::TcpListener::from_std(listener).expect("the socket is non-blocking");

@@ -15,7 +15,7 @@ use pgp::types::{Duration, KeyDetails, Password, Tag, Timestamp};
 /// When all keys were made: in 2020.
 const CREATED_AT: u32 = 1_600_000_000;
 
-/// Whoever signs releases: an Ed25519 key made in this process.
+/// A signer of releases, with an Ed25519 key generated in this process.
 pub struct Signer {
     secret: SignedSecretKey,
     armor: String,
@@ -35,6 +35,7 @@ impl Signer {
             .primary_user_id(format!("{user} <{user}@example.test>"));
         let params = params.build().expect("the parameters are complete");
         let secret = params.generate(rand::thread_rng()).expect("an Ed25519 key can be made");
+
         let public = SignedPublicKey::from(secret.clone());
         let armor =
             public.to_armored_string(ArmorOptions::default()).expect("a key can be armored");
@@ -68,6 +69,7 @@ impl Signer {
             key.algorithm(),
             HashAlgorithm::Sha256,
         );
+
         let mut flags = KeyFlags::default();
         flags.set_sign(true);
         flags.set_certify(true);
@@ -79,12 +81,14 @@ impl Signer {
         ]
         .map(|data| Subpacket::regular(data).expect("the data are short"))
         .to_vec();
+
         let mut public = SignedPublicKey::from(self.secret.clone());
         let user = public.details.users.first_mut().expect("there is a user id");
         let signature = config
             .sign_certification(key, key.public_key(), &Password::empty(), Tag::UserId, &user.id)
             .expect("the key signs");
         user.signatures = vec![signature];
+
         self.armor =
             public.to_armored_string(ArmorOptions::default()).expect("a key can be armored");
         self
@@ -95,7 +99,7 @@ impl Signer {
         &self.armor
     }
 
-    /// The public key with its revocation by itself, ASCII-armored.
+    /// The public key with a self-signed revocation, ASCII-armored.
     pub fn revoked_armor(&self) -> String {
         let key = &self.secret.primary_key;
         let mut config = SignatureConfig::v4(
@@ -109,8 +113,10 @@ impl Signer {
         ]
         .map(|data| Subpacket::regular(data).expect("the data are short"))
         .to_vec();
+
         let revocation =
             config.sign_key(key, &Password::empty(), key.public_key()).expect("the key signs");
+
         let mut public = SignedPublicKey::from(self.secret.clone());
         public.details.revocation_signatures.push(revocation);
         public.to_armored_string(ArmorOptions::default()).expect("a key can be armored")
@@ -136,21 +142,24 @@ impl Signer {
         let key = &self.secret.primary_key;
         let mut config =
             SignatureConfig::v4(SignatureType::Binary, key.algorithm(), HashAlgorithm::Sha256);
+
         let created_at = SystemTime::now() - age;
         let created_at =
             created_at.duration_since(SystemTime::UNIX_EPOCH).expect("it is after 1970");
         let created_at = u32::try_from(created_at.as_secs()).expect("it is before 2106");
+
         config.hashed_subpackets = [
             SubpacketData::SignatureCreationTime(Timestamp::from_secs(created_at)),
             SubpacketData::IssuerFingerprint(key.fingerprint()),
         ]
         .map(|data| Subpacket::regular(data).expect("the data are short"))
         .to_vec();
+
         let signature = config.sign(key, &Password::empty(), document).expect("the key signs");
         DetachedSignature::new(signature).to_bytes().expect("a vector takes any bytes")
     }
 
-    /// The same in ASCII armor, which the protocol does not allow.
+    /// A detached signature in ASCII armor, which the protocol does not allow.
     pub fn sign_armored(&self, document: &[u8]) -> Vec<u8> {
         self.signature(document)
             .to_armored_bytes(ArmorOptions::default())

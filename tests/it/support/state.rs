@@ -45,7 +45,7 @@ impl Gauge {
     }
 }
 
-/// All that changes while a server runs.
+/// The mutable part of [`State`].
 #[derive(Default)]
 pub(super) struct Inner {
     pub(super) routes: HashMap<String, Handler>,
@@ -57,7 +57,7 @@ pub(super) struct Inner {
     pub(super) in_flight: Gauge,
 }
 
-/// What the connections of a server share.
+/// The state that the connections of a server share.
 pub(super) struct State {
     inner: Mutex<Inner>,
     arrived: Condvar,
@@ -66,7 +66,7 @@ pub(super) struct State {
 }
 
 impl State {
-    /// Nothing routed, nothing logged.
+    /// A state without routes. Files of `directory` are served where no route matches.
     pub(super) fn new(directory: Option<PathBuf>) -> Self {
         let release = watch::Sender::new(false);
         Self { inner: Mutex::default(), arrived: Condvar::new(), release, directory }
@@ -88,6 +88,7 @@ impl State {
         let missing = |inner: &mut Inner| {
             inner.log.iter().filter(|request| matches_path(request, path)).count() < count
         };
+
         let (inner, waited) = self
             .arrived
             .wait_timeout_while(self.lock(), TIMEOUT, missing)
@@ -117,8 +118,10 @@ impl State {
         request.concurrent = inner.in_flight.current;
         inner.log.push(request.clone());
         inner.in_flight.increment();
-        let (interceptor, handler, fault) =
-            (inner.interceptor.clone(), inner.handler(&request), inner.fault(&request));
+
+        let interceptor = inner.interceptor.clone();
+        let handler = inner.handler(&request);
+        let fault = inner.fault(&request);
         drop(inner);
         self.arrived.notify_all();
 
@@ -130,11 +133,13 @@ impl State {
                 self.directory.as_deref().and_then(|root| directory::reply(root, request.path()))
             })
             .unwrap_or_else(|| Reply::status(404));
+
         let script = match fault {
             Some(fault) => fault.script(reply, &request),
             None if request.method == "HEAD" => script::head_only(&reply.for_request(&request)),
             None => script::well_formed(&reply.for_request(&request)),
         };
+
         (script, InFlight(self))
     }
 }
@@ -156,20 +161,24 @@ impl Inner {
             if request.method == "HEAD" && !planned.key.starts_with("HEAD ") {
                 continue;
             }
+
             planned.seen += 1;
             if chosen.is_none() && planned.when.applies_to(planned.seen) {
                 chosen = Some(planned.fault.clone());
             }
         }
+
         chosen
     }
 }
 
 /// Route keys that a request matches, the most exact first.
 fn keys(request: &Request) -> Vec<String> {
-    let (method, target, path) = (&request.method, &request.target, request.path());
+    let method = &request.method;
+    let path = request.path();
     let decoded = percent_decode(path);
-    let exact = [target.as_str(), path, &decoded];
+
+    let exact = [request.target.as_str(), path, &decoded];
     exact.iter().flat_map(|name| [format!("{method} {name}"), (*name).to_owned()]).collect()
 }
 

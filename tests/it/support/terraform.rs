@@ -7,7 +7,7 @@ use super::filter::Filters;
 use super::process::RunningProcess;
 use super::programs;
 
-/// Names the program of a newer `terraform`.
+/// The environment variable with the path of a newer `terraform`.
 const NEWER: &str = "PROVENDER_NEWER_TERRAFORM";
 
 /// A real tool.
@@ -15,7 +15,7 @@ const NEWER: &str = "PROVENDER_NEWER_TERRAFORM";
 pub struct RealTool {
     /// `terraform` or `tofu`.
     pub name: &'static str,
-    /// Its program.
+    /// The path of the executable.
     pub program: PathBuf,
 }
 
@@ -26,13 +26,14 @@ impl RealTool {
         command.args(["version", "-json"]).env_clear().env("CHECKPOINT_DISABLE", "1");
         let output =
             RunningProcess::start(command, Filters::default()).wait().expect_code(0).json();
+
         let version = output["terraform_version"].as_str().expect("both tools use this key");
         let version = semver::Version::parse(version).expect("it is a semantic version");
         (version.major, version.minor)
     }
 }
 
-/// Every tool that is there: `terraform` from `PATH`, a newer one, `tofu` from `PATH`.
+/// Every installed tool: `terraform` from `PATH`, a newer one, and `tofu` from `PATH`.
 pub fn all() -> Vec<RealTool> {
     let newer = programs::from_variable(NEWER);
     let terraforms = find().into_iter().chain(newer);
@@ -40,12 +41,12 @@ pub fn all() -> Vec<RealTool> {
     terraforms.chain(tofu()).collect()
 }
 
-/// Where `terraform` is on `PATH`. If it is nowhere, says that a test is skipped.
+/// Finds `terraform` on `PATH`. Reports a skipped test if it is missing.
 pub fn find() -> Option<PathBuf> {
     programs::find("terraform")
 }
 
-/// `tofu` from `PATH`. If it is nowhere, says that a test is skipped.
+/// Finds `tofu` on `PATH`. Reports a skipped test if it is missing.
 pub fn tofu() -> Option<RealTool> {
     let name = "tofu";
     let program = programs::find(name)?;

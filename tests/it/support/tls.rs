@@ -43,6 +43,7 @@ impl Authority {
         params.distinguished_name = common_name(name);
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
+
         let key = KeyPair::generate().expect("a P-256 key can be made");
         let certificate = params.self_signed(&key).expect("the parameters are complete");
         Self { certificate, issuer: Issuer::new(params, key) }
@@ -63,6 +64,7 @@ impl Authority {
     pub fn server_config(&self, extra_names: &[String]) -> Arc<ServerConfig> {
         let (certificate, key) = self.issue(extra_names);
         let key = PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(key.serialize_der()));
+
         let config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
             .with_safe_default_protocol_versions()
             .expect("ring offers the default versions")
@@ -86,6 +88,7 @@ impl Authority {
         params.distinguished_name = common_name("provender test server");
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
         params.use_authority_key_identifier_extension = true;
+
         let key = KeyPair::generate().expect("a P-256 key can be made");
         let certificate =
             params.signed_by(&key, &self.issuer).expect("the parameters are complete");

@@ -20,10 +20,9 @@ pub fn tree_with_digests(root: &Path) -> Vec<String> {
 
 /// Only the paths of files and links.
 pub fn names(root: &Path) -> Vec<String> {
-    let first_word = |line: &String| line.split(" -> ").next().unwrap_or_default().to_owned();
     list_entries(root, &|_| String::new())
         .iter()
-        .map(|line| first_word(line).trim_end().to_owned())
+        .map(|line| line.split(" -> ").next().unwrap_or_default().trim_end().to_owned())
         .collect()
 }
 
@@ -46,6 +45,7 @@ fn list_entries(root: &Path, describe: &dyn Fn(&[u8]) -> String) -> Vec<String> 
     if root.is_dir() {
         walk(root, "", describe, &mut lines);
     }
+
     lines.sort();
     lines
 }
@@ -58,9 +58,10 @@ fn walk(
 ) {
     for entry in fs::read_dir(directory).expect("a directory of the test can be read") {
         let entry = entry.expect("a directory of the test can be read");
-        let (path, name) =
-            (entry.path(), format!("{prefix}{}", entry.file_name().to_string_lossy()));
+        let path = entry.path();
+        let name = format!("{prefix}{}", entry.file_name().to_string_lossy());
         let kind = entry.file_type().expect("an entry has a type");
+
         if kind.is_symlink() {
             let target = fs::read_link(&path).expect("a link can be read");
             lines.push(format!("{name} -> {}", target.display()));

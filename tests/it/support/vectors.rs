@@ -48,7 +48,7 @@ pub fn serve(case: &Value) -> Option<TestServer> {
     Some(server)
 }
 
-/// A server for a case that consists of one `response` and the path at which the test wants it.
+/// Serves the single `response` of a case at `path`.
 pub fn serve_response(path: &str, response: &Value) -> TestServer {
     let server = TestServer::empty();
     server.route(path, reply(path, response));
@@ -62,8 +62,8 @@ pub fn serve_hang_ups(path: &str) -> TestServer {
     server
 }
 
-/// `text` with `HOST:PORT` or `HOST` replaced by the server's; only outside routes, which need
-/// none.
+/// Replaces `HOST:PORT` and `HOST` in `text` by the server's host. Routes have no such
+/// placeholders.
 pub fn substitute_host(text: &str, server: &TestServer) -> String {
     text.replace("HOST:PORT", "HOST").replace("HOST", &server.host())
 }
@@ -74,7 +74,7 @@ pub fn recorded_requests(case: &Value) -> Vec<String> {
     lines.iter().map(|line| line.as_str().expect("a request is text").to_owned()).collect()
 }
 
-/// The environment that a case wants.
+/// The environment variables that a case sets.
 pub fn environment(case: &Value) -> Vec<(String, String)> {
     let variables = case["env"].as_object().into_iter().flatten();
     variables.map(|(name, value)| (name.clone(), text(value).to_owned())).collect()
@@ -87,6 +87,7 @@ pub fn reply(key: &str, route: &Value) -> Reply {
         .as_u64()
         .and_then(|status| u16::try_from(status).ok())
         .expect("a route has a status");
+
     let reply = with_body(Reply::status(status), key, fields);
     let headers = fields.get("headers").and_then(Value::as_object).into_iter().flatten();
     headers.fold(reply, |reply, (name, value)| reply.header(name, text(value)))
@@ -115,12 +116,14 @@ fn file(relative: &str) -> Vec<u8> {
     fs::read(path(relative)).unwrap_or_else(|error| panic!("cannot read {relative}: {error}"))
 }
 
-/// `large body, N bytes`: the ordinary discovery document, blanks up to that size.
+/// The body for the note `large body, N bytes`: a discovery document, padded with spaces to N bytes.
 fn padded_discovery_document(key: &str, note: &str) -> String {
     assert_eq!(key, paths::DISCOVERY, "only the discovery document is known to be padded");
+
     let size = note.strip_prefix("large body, ").and_then(|rest| rest.strip_suffix(" bytes"));
     let size: usize =
         size.and_then(|size| size.parse().ok()).unwrap_or_else(|| panic!("unknown note `{note}`"));
+
     let document = format!("{{\"providers.v1\":\"{}\"}}", paths::PROVIDERS);
     let blanks = " ".repeat(size - document.len());
     document + &blanks

@@ -76,7 +76,7 @@ impl AddArgs {
             source: SourceArg::new(self.from.as_deref(), false),
             platforms: listed_platforms(&self.platform).unwrap_or_default(),
             recursion: Recursion::on_if(targets.is_recursive || targets.is_empty()),
-            keys: self.destination.expiry,
+            expiry: self.destination.expiry,
             root_module: targets.roots.first().map(PathBuf::as_path),
             allows_both_tools: true,
             ..self.targets.options()

@@ -1,4 +1,4 @@
-//! Tells the addresses of `provender mirror` from mistyped subcommands.
+//! Distinguishes the addresses of `provender mirror` from mistyped subcommands.
 
 use std::ffi::OsString;
 

@@ -97,7 +97,7 @@ pub(super) struct DestinationArgs {
     keys: Option<PathBuf>,
 
     #[command(flatten)]
-    pub expiry: KeyArgs,
+    pub(crate) expiry: KeyArgs,
 
     #[command(flatten)]
     preview: PreviewArgs,

@@ -32,7 +32,7 @@ impl CopyArgs {
         CommandOptions {
             source: SourceArg::Mirror(&self.from),
             platforms: listed_platforms(&self.platform).unwrap_or_default(),
-            keys: self.destination.expiry,
+            expiry: self.destination.expiry,
             allows_both_tools: true,
             ..CommandOptions::default()
         }

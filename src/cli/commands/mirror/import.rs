@@ -41,7 +41,7 @@ pub(super) struct ImportArgs {
 
 impl ImportArgs {
     pub(super) fn options(&self) -> CommandOptions<'_> {
-        CommandOptions { keys: self.expiry, ..CommandOptions::default() }
+        CommandOptions { expiry: self.expiry, ..CommandOptions::default() }
     }
 
     pub(super) async fn run(&self, session: &Session<'_>) -> Result<UpdateReport, Diagnostic> {

@@ -23,7 +23,7 @@ use crate::diagnostic::Diagnostic;
 
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true, disable_help_subcommand = true)]
-pub struct MirrorArgs {
+pub(crate) struct MirrorArgs {
     #[command(subcommand)]
     command: Option<MirrorCommand>,
 

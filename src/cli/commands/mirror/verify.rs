@@ -62,7 +62,7 @@ impl VerifyArgs {
         CommandOptions {
             platforms: &self.platform,
             roots: self.targets.targets().roots,
-            keys: self.expiry,
+            expiry: self.expiry,
             ..self.targets.options()
         }
     }

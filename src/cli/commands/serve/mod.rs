@@ -21,11 +21,11 @@ use crate::diagnostic::Diagnostic;
 use crate::server::{LogFormat, ServeRequest, TlsFiles, serve};
 
 #[derive(Debug, Args)]
-pub struct ServeArgs {
+pub(crate) struct ServeArgs {
     /// Mirror to serve: a directory, a bucket or an OCI registry [default: `PROVENDER_MIRROR`, or
     /// `mirror` in the project file, or else one in your data directory, with `--pull-through`]
     #[arg(value_name = "MIRROR")]
-    pub mirror: Option<String>,
+    pub(crate) mirror: Option<String>,
 
     /// Mirror to serve, instead of the argument
     #[arg(long = "mirror", value_name = "LOCATION", conflicts_with = "mirror")]
@@ -34,15 +34,15 @@ pub struct ServeArgs {
     /// Address and port to listen on; `0.0.0.0:8080` accepts other machines, and port 0 picks a
     /// free one
     #[arg(long, value_name = "IP:PORT", default_value = "127.0.0.1:8080")]
-    pub listen: SocketAddr,
+    pub(crate) listen: SocketAddr,
 
     /// PEM file with the server's certificate chain, to serve https
     #[arg(long, value_name = "FILE", requires = "tls_key")]
-    pub tls_cert: Option<PathBuf>,
+    pub(crate) tls_cert: Option<PathBuf>,
 
     /// PEM file with the private key of `--tls-cert`
     #[arg(long, value_name = "FILE", requires = "tls_cert")]
-    pub tls_key: Option<PathBuf>,
+    pub(crate) tls_key: Option<PathBuf>,
 
     #[command(flatten)]
     pull: PullThroughArgs,

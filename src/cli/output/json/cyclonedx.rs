@@ -1,6 +1,6 @@
 //! A software bill of materials in the JSON format of `CycloneDX` 1.6.
 //!
-//! It is a function of the resolved root modules, and has no time and nothing random.
+//! The document depends only on the resolved root modules: it has no timestamp and no random id.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -81,7 +81,7 @@ struct Property {
 }
 
 impl Sbom {
-    /// The document for these root modules. One without a name is itself the subject.
+    /// The document for these root modules. A root module without a name is itself the subject.
     fn new(inventories: &[Inventory]) -> Self {
         let mut sbom = Self::default();
         for inventory in inventories {
@@ -94,6 +94,7 @@ impl Sbom {
         let name = inventory.name.as_deref();
         let root = name.map_or_else(|| SUBJECT.to_owned(), |name| format!("root:{name}"));
         self.dependencies.entry(root.clone()).or_default();
+
         if let Some(name) = name {
             let component = Component::new(root.clone(), "root-module", name.to_owned());
             self.add(SUBJECT, Component { kind: "application", ..component });
@@ -132,6 +133,7 @@ impl Sbom {
             component.hashes.extend(known.hashes);
             component.properties.extend(known.properties);
         }
+
         self.dependencies.entry(dependent.to_owned()).or_default().insert(component.id.clone());
         self.dependencies.entry(component.id.clone()).or_default();
         self.components.insert(component.id.clone(), component);
@@ -141,6 +143,7 @@ impl Sbom {
         let tool = json!({"type": "application", "name": "provender", "version": env!("CARGO_PKG_VERSION")});
         let dependencies =
             self.dependencies.iter().map(|(id, on)| json!({"ref": id, "dependsOn": on}));
+
         let mut document = json!({
             "bomFormat": "CycloneDX",
             "specVersion": "1.6",
@@ -175,12 +178,14 @@ impl Component {
         let mut component = Self::new(id, "provider", addr.to_string());
         component.version = Some(provider.version.to_string());
         component.add_location("distribution", &addr.hostname().url("/"));
+
         for hash in &provider.hashes {
             match hash.as_str().strip_prefix("zh:").map(str::parse::<Sha256Digest>) {
                 Some(Ok(digest)) => component.add_archive(digest),
                 Some(Err(_)) | None => component.add_property("hash", hash.as_str()),
             }
         }
+
         component
     }
 
@@ -189,6 +194,7 @@ impl Component {
         let mut component = Self::new(module_id(locked), "module", name.to_owned());
         component.version = locked.version.as_ref().map(ToString::to_string);
         component.add_property("hash", locked.hash.all.as_str());
+
         match &locked.identity {
             PackageIdentity::Commit(commit) => {
                 component.add_property("commit", &commit.to_string());
@@ -196,6 +202,7 @@ impl Component {
             PackageIdentity::Archive(digest) => component.add_archive(*digest),
             PackageIdentity::Directory => {}
         }
+
         // The tool only decides the default host, and locked sources have a host.
         match ModuleSource::parse(&locked.source, Tool::Terraform) {
             Ok(ModuleSource::Registry(module)) => {
@@ -204,15 +211,18 @@ impl Component {
             Ok(ModuleSource::Remote(module)) => component.add_remote(&module, locked),
             Ok(ModuleSource::Local(_)) | Err(_) => {}
         }
+
         component
     }
 
     fn add_remote(&mut self, module: &RemoteModule, locked: &LockedModule) {
         let Ok(mut url) = Url::parse(module.url()) else { return };
+
         match &locked.identity {
             PackageIdentity::Commit(commit) if module.getter() == "git" => {
                 let reference = url.query_pairs().find(|(key, _)| key == "ref");
-                self.version = Some(reference.map_or_else(|| commit.to_string(), |it| it.1.into()));
+                self.version =
+                    Some(reference.map_or_else(|| commit.to_string(), |(_, value)| value.into()));
                 self.purl = git_purl(&url, commit, &locked.directory);
                 url.set_query(None);
                 self.add_location("vcs", &url);
@@ -234,19 +244,22 @@ impl Component {
     }
 
     fn add_property(&mut self, name: &str, value: &str) {
-        let (name, value) = (format!("provender:{name}"), value.to_owned());
-        self.properties.insert(Property { name, value });
+        self.properties
+            .insert(Property { name: format!("provender:{name}"), value: value.to_owned() });
     }
 }
 
 /// The locked module that calls `key`, directly or through local modules.
 fn caller<'l>(lock: &'l ModuleLock, key: &CallKey) -> Option<&'l LockedModule> {
     let mut ancestors = key.as_str().rmatch_indices('.').map(|(end, _)| &key.as_str()[..end]);
-    let unit_source = lock.calls.get(&CallKey::unit_source()).filter(|_| !key.is_unit_source());
+    let unit_source =
+        if key.is_unit_source() { None } else { lock.calls.get(&CallKey::unit_source()) };
+
     ancestors.find_map(|key| lock.calls.get(key)).or(unit_source)
 }
 
-/// One source can have several packages, e.g. if it names a branch.
+/// The `bom-ref` of a module. It covers the contents, because one source can have several packages,
+/// e.g. if it names a branch.
 fn module_id(locked: &LockedModule) -> String {
     let version = locked.version.as_ref().map(ToString::to_string);
     let parts =
@@ -261,10 +274,15 @@ fn git_purl(url: &Url, commit: &CommitId, dir: &PackageDir) -> Option<String> {
     let path =
         percent_encoding::percent_decode_str(url.path().trim_matches('/')).decode_utf8_lossy();
     let path = path.strip_suffix(".git").unwrap_or(&path);
-    let (kind, name) = match url.host_str().filter(|_| !path.is_empty())? {
+    if path.is_empty() {
+        return None;
+    }
+
+    let (kind, name) = match url.host_str()? {
         "github.com" => ("github", path.to_lowercase()),
         host => ("git", format!("{host}/{path}")),
     };
+
     let name: Vec<String> = name.split('/').map(encode).collect();
     let subpath: Vec<String> = dir.parts().map(encode).collect();
     let separator = if dir.is_root() { "" } else { "#" };

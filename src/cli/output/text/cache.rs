@@ -61,9 +61,11 @@ fn cached_module_lines(modules: &[CachedModule]) -> Lines {
     if modules.is_empty() {
         return Lines::default();
     }
-    let mut table = Table::new(&["module source", "package", "files"]);
+
     let mut rows: Vec<_> = modules.iter().collect();
     rows.sort_by_cached_key(|module| (SourceSortKey::new(&module.source), &module.identity));
+
+    let mut table = Table::new(&["module source", "package", "files"]);
     for module in rows {
         table.add_row(vec![
             module.source.clone(),
@@ -71,6 +73,7 @@ fn cached_module_lines(modules: &[CachedModule]) -> Lines {
             format_bytes(module.bytes),
         ]);
     }
+
     table.render()
 }
 
@@ -82,6 +85,7 @@ fn provider_lines(entries: &[CachedProvider]) -> Lines {
     if rows.is_empty() {
         return Lines::default();
     }
+
     rows.sort_by_key(|((id, _), entry)| (id, entry.digest));
     let mut table = Table::new(&["address", "version", "platform", "archive", "verification"]);
     for ((id, verdict), entry) in rows {
@@ -93,6 +97,7 @@ fn provider_lines(entries: &[CachedProvider]) -> Lines {
             describe_verdict(verdict),
         ]);
     }
+
     table.render()
 }
 
@@ -121,11 +126,13 @@ fn cache_finding_line(finding: &CacheFinding) -> String {
     let packages: Vec<String> = packages.chain(module).collect();
     let subject =
         if packages.is_empty() { String::new() } else { format!(" of {}", packages.join(", ")) };
+
     let damage = &finding.corruption;
     let got = match &damage.actual {
         Some(got) => format!("has `{got}`"),
         None => "is missing or cannot be hashed".to_owned(),
     };
+
     format!(
         "{}: `{}`{subject} {got}, expected `{}`",
         finding.kind(),

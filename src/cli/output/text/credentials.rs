@@ -39,12 +39,12 @@ impl Report for InstalledHelper {
 }
 
 fn login_lines(outcome: &LoginOutcome) -> Lines {
-    let account = outcome.account.as_ref();
-    let account = account.map_or_else(String::new, |name| format!(" as `{name}`"));
+    let account = outcome.account.as_ref().map_or_else(String::new, |name| format!(" as `{name}`"));
     let mut lines = Lines::from(format!(
         "logged in to `{}`{account}; the token is stored in {}",
         outcome.host, outcome.storage
     ));
+
     if let Some(seconds) = outcome.expires_in {
         let host = &outcome.host;
         lines.push(format!(
@@ -52,6 +52,7 @@ fn login_lines(outcome: &LoginOutcome) -> Lines {
             format_duration(seconds)
         ));
     }
+
     lines
 }
 
@@ -65,9 +66,11 @@ fn logout_lines(outcome: &LogoutOutcome) -> Lines {
         }
         None => format!("no token for `{host}` was stored"),
     });
+
     if let Some(source) = &outcome.remaining {
         lines.push(format!("{source} still provides a token for this host"));
     }
+
     lines
 }
 
@@ -75,6 +78,7 @@ fn status_lines(statuses: &[HostStatus]) -> Lines {
     if statuses.is_empty() {
         return "no credentials are configured".into();
     }
+
     let mut table = Table::new(&["host", "token", "source"]);
     for status in statuses {
         let source = match (&status.source, &status.failure) {
@@ -84,6 +88,7 @@ fn status_lines(statuses: &[HostStatus]) -> Lines {
         };
         table.add_row(vec![status.host.to_string(), token_state(status).to_owned(), source]);
     }
+
     table.render()
 }
 
@@ -104,6 +109,7 @@ fn format_duration(seconds: u64) -> String {
         7200..172_800 => (seconds / 3600, "hour"),
         172_800.. => (seconds / 86_400, "day"),
     };
+
     crate::cli::output::pluralize(usize::try_from(count).unwrap_or(usize::MAX), unit)
 }
 

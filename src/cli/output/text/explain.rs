@@ -32,10 +32,12 @@ fn explanation_lines(report: &ExplainReport) -> Lines {
     }
 
     if let Some(version) = &explanation.version {
-        let served = explanation.methods.iter().zip(1..);
-        let mut served =
-            served.filter_map(|(method, number)| Some((method.package_location.as_ref()?, number)));
-        lines.push(match served.next() {
+        let served = explanation
+            .methods
+            .iter()
+            .zip(1..)
+            .find_map(|(method, number)| Some((method.package_location.as_ref()?, number)));
+        lines.push(match served {
             Some((location, number)) => {
                 format!("version {version} comes from {number}: `{location}`")
             }
@@ -58,6 +60,7 @@ fn method_line(method: &ExplainedMethod) -> String {
     if !method.is_applicable {
         return format!("{}: not queried, {}", method.name, method.reason);
     }
+
     let result = match (method.version_count, &method.failure) {
         (Some(count), _) => pluralize(count, "version"),
         (None, Some(failure)) => failure.clone(),

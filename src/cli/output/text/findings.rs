@@ -54,16 +54,22 @@ fn finding_lines(findings: &[Finding], width: Option<usize>) -> Lines {
     if findings.is_empty() {
         return lines;
     }
+
     let mut header = vec!["problem", "address", "version", "platform"];
-    header.extend(findings.iter().any(|it| it.lock_name.is_some()).then_some("root module"));
+    header.extend(
+        findings.iter().any(|finding| finding.lock_name.is_some()).then_some("root module"),
+    );
     let mut table = Table::new(&header);
     let groups = group_findings(findings);
     for group in &groups {
         table.add_row(group.cells());
     }
+
     let table: Vec<String> = table.render_within(None).into_iter().collect();
     let fits = |line: &String| width.is_none_or(|width| line.chars().count() <= width);
     let mut rows = table.iter().all(fits).then(|| table.into_iter());
+
+    // The first row is the header.
     lines.extend(rows.as_mut().and_then(Iterator::next));
     for group in &groups {
         match rows.as_mut().and_then(Iterator::next) {
@@ -72,6 +78,7 @@ fn finding_lines(findings: &[Finding], width: Option<usize>) -> Lines {
         }
         lines.extend(group.detail_lines(width));
     }
+
     lines
 }
 
@@ -83,15 +90,17 @@ fn group_findings(findings: &[Finding]) -> Vec<FindingGroup<'_>> {
         let Finding { actual, expected, explanation, subject, .. } = finding;
         // The path of a module follows from its call.
         let is_shared_call = finding.lock_name.is_some() && subject.module_key().is_some();
-        let place = (!is_shared_call).then(|| (subject.module_key(), path_in_root(finding)));
+        let location = (!is_shared_call).then(|| (subject.module_key(), path_in_root(finding)));
         let key =
-            (kind_label(finding), subject_cells(finding), place, actual, expected, explanation);
+            (kind_label(finding), subject_cells(finding), location, actual, expected, explanation);
+
         let index = *indices.entry(key).or_insert(groups.len());
         match groups.get_mut(index) {
             Some(group) => group.0.push(finding),
             None => groups.push(FindingGroup(vec![finding])),
         }
     }
+
     groups
 }
 
@@ -99,6 +108,7 @@ fn group_findings(findings: &[Finding]) -> Vec<FindingGroup<'_>> {
 fn verification_line(verification: &VerifyReport) -> String {
     let summary = &verification.summary;
     let verified = package_ids(&[summary], Action::Verified).len();
+
     let size = match summary.bytes(Action::Verified) {
         (0, _) | (_, false) => None,
         (size, true) => Some(format_bytes(size)),
@@ -112,11 +122,13 @@ fn verification_line(verification: &VerifyReport) -> String {
         [] => String::new(),
         details => format!(" ({})", details.join(", ")),
     };
+
     let mut parts = vec![format!("verified {}{details}", pluralize(verified, "package"))];
     let modules = module_count(&[summary], Action::Verified);
     if modules > 0 {
         parts.push(pluralize(modules, "module"));
     }
+
     let remaining = verification.specific_findings().filter(|finding| !finding.fixed).count();
     let fixed = verification.findings.iter().filter(|finding| finding.fixed).count();
     if fixed > 0 {
@@ -125,6 +137,7 @@ fn verification_line(verification: &VerifyReport) -> String {
     if remaining > 0 {
         parts.push(pluralize(remaining, "problem"));
     }
+
     let failures = ErrorReport::deduplicate(summary.errors()).len()
         + usize::from(verification.has_nothing_installed);
     if failures > 0 {
@@ -133,13 +146,13 @@ fn verification_line(verification: &VerifyReport) -> String {
     if remaining + failures == 0 {
         parts.push(if fixed > 0 { "none left" } else { "no problems" }.to_owned());
     }
+
     parts.join(", ")
 }
 
 /// Counts the verified packages by how they were verified.
 fn verdict_counts(summary: &Summary) -> Vec<String> {
-    let verified = summary.packages.iter();
-    let verified = verified.filter(|outcome| outcome.action == Action::Verified);
+    let verified = summary.packages.iter().filter(|outcome| outcome.action == Action::Verified);
     let labels = verified.filter_map(|outcome| match outcome.verdict.as_ref()? {
         Verdict::Signed { expired: false, .. } => Some("signed"),
         Verdict::Signed { expired: true, .. } => Some("signed by an expired key"),
@@ -147,7 +160,8 @@ fn verdict_counts(summary: &Summary) -> Vec<String> {
         Verdict::Unauthenticated => Some("unauthenticated"),
     });
     let labels: Vec<&str> = labels.collect();
-    let count = |word: &str| labels.iter().filter(|it| **it == word).count();
+
+    let count = |word: &str| labels.iter().filter(|label| **label == word).count();
     VERDICTS
         .into_iter()
         .filter(|word| count(word) > 0)
@@ -197,24 +211,31 @@ impl FindingGroup<'_> {
 
     /// The cells of the row as wrapped text.
     fn stacked_lines(&self, width: Option<usize>) -> Vec<String> {
-        let (kind, roots) = (kind_label(self.0[0]), self.roots().map(|it| format!("in {it}")));
+        let kind = kind_label(self.0[0]);
+        let roots = self.roots().map(|names| format!("in {names}"));
+
         let words = subject_cells(self.0[0]).into_iter().chain(roots);
         let words: Vec<String> = words.filter(|word| !word.is_empty()).collect();
         if words.is_empty() {
             return vec![kind];
         }
+
         message_lines(&format!("{kind}: "), &words.join(" "), width)
     }
 
     fn detail_lines(&self, width: Option<usize>) -> Vec<String> {
         let first = self.0[0];
         let details = [
-            ("module: ", self.list(|it| it.subject.module_key().cloned())),
-            ("path: ", self.list(|it| Some(path_in_root(it)?.user_display().to_string()))),
+            ("module: ", self.list(|finding| finding.subject.module_key().cloned())),
+            (
+                "path: ",
+                self.list(|finding| Some(path_in_root(finding)?.user_display().to_string())),
+            ),
             ("got: ", first.actual.clone()),
             ("expected: ", first.expected.clone()),
             ("", first.explanation.clone()),
         ];
+
         let lines = |(name, value): (&str, Option<String>)| {
             Some(message_lines(&format!("{INDENT}{name}"), &value?, width))
         };
@@ -251,6 +272,7 @@ mismatch  registry.example.com/acme/net  1.0.0    linux_amd64
     expected: zh:22
     the archive has been replaced since it was mirrored
 ";
+
         for width in [None, Some(80)] {
             assert_eq!(finding_lines(&[finding()], width).to_string(), expected);
         }
@@ -270,6 +292,7 @@ mismatch (fixed):
     the archive has been replaced since
       it was mirrored
 ";
+
         assert_eq!(finding_lines(&[fixed], Some(40)).to_string(), expected);
     }
 }

@@ -7,7 +7,7 @@ use crate::cli::output::lines::Lines;
 use crate::cli::output::text::source_order::SourceSortKey;
 use crate::cli::output::text::tree::{Node, draw, package_label};
 use crate::diagnostic::Location;
-use crate::project::{Dependency, RootTree};
+use crate::project::{DependencyEdge, RootTree};
 use crate::version::VersionSortKey;
 
 /// What the root modules of a group have in common: everything but files and lines.
@@ -29,7 +29,7 @@ struct Step {
 #[derive(Default)]
 struct Group {
     roots: Vec<String>,
-    /// By the index of the path, and of the step in it.
+    /// The files and lines of each step, keyed by the index of the path and of the step in it.
     locations: BTreeMap<(usize, usize), BTreeSet<String>>,
 }
 
@@ -37,7 +37,7 @@ struct Group {
 pub(crate) fn inverted_tree_lines(trees: &[RootTree], depth: usize) -> Lines {
     let mut groups: BTreeMap<Shape, Group> = BTreeMap::new();
     for tree in trees {
-        let mut by_package: BTreeMap<String, Vec<&Dependency>> = BTreeMap::new();
+        let mut by_package: BTreeMap<String, Vec<&DependencyEdge>> = BTreeMap::new();
         for target in tree.dependencies.iter().filter(|dependency| dependency.is_target) {
             by_package.entry(package_label(target)).or_default().push(target);
         }
@@ -54,9 +54,9 @@ pub(crate) fn inverted_tree_lines(trees: &[RootTree], depth: usize) -> Lines {
 /// Each of `targets`, followed by the calls that lead to it.
 fn paths_to_root<'t>(
     tree: &'t RootTree,
-    targets: &[&'t Dependency],
+    targets: &[&'t DependencyEdge],
     depth: usize,
-) -> Vec<Vec<&'t Dependency>> {
+) -> Vec<Vec<&'t DependencyEdge>> {
     let calls: BTreeMap<_, _> =
         tree.dependencies.iter().filter_map(|call| Some((call.key()?, call))).collect();
 
@@ -72,11 +72,11 @@ fn paths_to_root<'t>(
 }
 
 impl Shape {
-    /// `targets` are the requirements of one version, and at least one.
-    fn new(tree: &RootTree, targets: &[&Dependency], paths: &[Vec<&Dependency>]) -> Self {
+    /// `targets` are the requirements of one version. It must not be empty.
+    fn new(tree: &RootTree, targets: &[&DependencyEdge], paths: &[Vec<&DependencyEdge>]) -> Self {
         let first = targets[0];
         let version = VersionSortKey::new(first.version.as_deref().unwrap_or_default());
-        let step = |dependency: &&Dependency| Step::new(tree, dependency);
+        let step = |dependency: &&DependencyEdge| Step::new(tree, dependency);
 
         Self {
             order: (SourceSortKey::new(&first.address), version),
@@ -87,7 +87,7 @@ impl Shape {
 }
 
 impl Step {
-    fn new(tree: &RootTree, dependency: &Dependency) -> Self {
+    fn new(tree: &RootTree, dependency: &DependencyEdge) -> Self {
         let requirement =
             tree.graph.describe_requirement(&dependency.required_by, &dependency.constraints);
         let excluded = dependency.newer.as_ref().filter(|newer| newer.is_excluded);
@@ -115,7 +115,7 @@ impl Step {
 }
 
 impl Group {
-    fn add(&mut self, tree: &RootTree, paths: &[Vec<&Dependency>]) {
+    fn add(&mut self, tree: &RootTree, paths: &[Vec<&DependencyEdge>]) {
         self.roots.extend(tree.name.clone());
 
         for (index, path) in paths.iter().enumerate() {
@@ -144,7 +144,7 @@ impl Group {
     }
 }
 
-fn newer_note(targets: &[&Dependency]) -> String {
+fn newer_note(targets: &[&DependencyEdge]) -> String {
     let all: Vec<_> = targets.iter().filter_map(|target| target.newer.as_ref()).collect();
     let Some(first) = all.first() else {
         return String::new();

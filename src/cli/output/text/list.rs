@@ -39,7 +39,7 @@ impl Report for ListReport {
     }
 }
 
-/// What each directory was taken for, and why.
+/// A table of the role of each directory, and the reason for it.
 fn directory_lines(directories: &[ListedDirectory]) -> Lines {
     let mut table = Table::new(&["directory", "role", "reason"]);
     for row in directories {
@@ -69,8 +69,10 @@ fn shared_table(rows: &[ListedPackage]) -> Table {
         roots.extend(row.root.clone());
         keys.extend(row.key.clone());
     }
+
     let mut header = vec!["address", "locked", "installed", "in"];
     header.extend(is_verbose().then_some("module"));
+
     let mut table = Table::new(&header);
     for ((_, cells), [roots, keys]) in groups {
         let mut cells = Vec::from(cells);
@@ -78,6 +80,7 @@ fn shared_table(rows: &[ListedPackage]) -> Table {
         cells.extend(is_verbose().then(|| format_list(&Vec::from_iter(keys))));
         table.add_row(cells);
     }
+
     table
 }
 

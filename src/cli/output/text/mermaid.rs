@@ -15,7 +15,8 @@ const PROVIDER: Shape = ("([", "])");
 
 #[derive(Default)]
 struct Flowchart {
-    /// The numbers of the nodes, by label. The path of a local module needs its caller, too.
+    /// The numbers of the nodes, by caller and label. Only local modules have a caller in their key,
+    /// because their paths are relative.
     nodes: BTreeMap<(Option<usize>, String), usize>,
     lines: Vec<String>,
 }
@@ -40,10 +41,12 @@ pub(crate) fn mermaid_lines(trees: &[RootTree]) -> Lines {
             edges.insert((from, to, dependency.constraints.as_str()));
         }
     }
+
     let edges = edges.into_iter().map(|(from, to, constraints)| match constraints {
         "" => format!("  n{from} --> n{to}"),
         label => format!("  n{from} -->|\"{}\"| n{to}", escape(label)),
     });
+
     let mut lines = Lines::from("flowchart LR");
     lines.extend(chart.lines.into_iter().chain(edges));
     lines

@@ -166,18 +166,22 @@ fn confirm(printer: &Printer, question: String) -> BoxFuture<'static, bool> {
 
 /// One line for each entry that clients see, then a sentence for each of the others.
 fn mirror_lines(entries: &[ListedEntry]) -> Lines {
-    let (listed, unlisted): (Vec<_>, Vec<_>) = entries.iter().partition(|it| it.status.is_listed());
-    let headers = ["address", "version", "platforms", "size", "verified as", "signed"];
-    let mut table = Table::new(&[&headers[..], &["requested", "by"]].concat());
+    let (listed, unlisted): (Vec<_>, Vec<_>) =
+        entries.iter().partition(|entry| entry.status.is_listed());
+
+    let headers =
+        ["address", "version", "platforms", "size", "verified as", "signed", "requested", "by"];
+    let mut table = Table::new(&headers);
     for entry in listed {
         let verdict = entry.verdict.as_ref().map(describe_verdict);
         let signed = entry.signed.map(|time| Offset::UTC.to_datetime(time).date());
         let signature = [or_dash(verdict), or_dash(signed)];
         table.add_row([&content_cells(entry)[..], &signature, &request_cells(entry)].concat());
     }
+
     let mut lines = table.render();
     let sentences = unlisted.into_iter().map(status_sentence);
-    lines.extend(sentences.flat_map(|it| message_lines("", &it, stdout_width())));
+    lines.extend(sentences.flat_map(|sentence| message_lines("", &sentence, stdout_width())));
     lines
 }
 
@@ -205,14 +209,17 @@ fn request_cells(entry: &ListedEntry) -> [String; 2] {
 }
 
 fn status_sentence(entry: &ListedEntry) -> String {
-    let version = entry.version.as_ref().map(|it| format!(" {it}")).unwrap_or_default();
+    let version = entry.version.as_ref().map(|version| format!(" {version}")).unwrap_or_default();
     let status = match &entry.status {
         Status::Pruned { at } => format!("pruned since {}", Offset::UTC.to_datetime(*at).date()),
-        it @ (Status::Listed | Status::Denied { .. } | Status::HeldBack { .. }) => it.to_string(),
+        status @ (Status::Listed | Status::Denied { .. } | Status::HeldBack { .. }) => {
+            status.to_string()
+        }
     };
+
     format!("`{}`{version} is {status}", short_source(&entry.name))
 }
 
 fn or_dash(value: Option<impl ToString>) -> String {
-    value.map_or_else(|| "-".to_owned(), |it| it.to_string())
+    value.map_or_else(|| "-".to_owned(), |value| value.to_string())
 }

@@ -19,6 +19,7 @@ mod serve;
 mod source_order;
 mod summary;
 mod tree;
+mod tree_report;
 mod upgrade;
 mod versions;
 

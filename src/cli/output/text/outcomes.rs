@@ -8,7 +8,7 @@ use crate::project::{InstallReport, LockDifference, LockReport, RootsSummary};
 use crate::report::Summary;
 
 impl Report for Summary {
-    /// Each package has had its line during the run.
+    /// Prints nothing, because each package was already reported during the run.
     fn print_text(&self, _: &Printer) {}
 
     fn print_summary(&self, printer: &Printer) {
@@ -22,7 +22,7 @@ impl Report for Summary {
 
 impl Report for RootsSummary {
     fn print_text(&self, printer: &Printer) {
-        // With one root module, and with `-v`, each package and call has had its line.
+        // With one root module, and with `-v`, each package and call was already reported.
         if self.only().is_none()
             && printer.verbosity() == Verbosity::Normal
             && let Some(table) = changes_table(self)

@@ -16,7 +16,7 @@ const MAX_REASONS: usize = 3;
 
 impl Report for OutdatedReport {
     fn print_text(&self, printer: &Printer) {
-        // If errors left nothing to compare, they are enough.
+        // If errors left nothing to compare, only they are printed.
         let has_versions =
             self.rows.iter().any(|row| row.newest.is_some() || row.allowed.is_some());
         if !has_versions && !self.failures.is_empty() {
@@ -52,11 +52,13 @@ impl OutdatedTable {
         for sentence in sentences {
             text.extend(message_lines("", &sentence, stdout_width()));
         }
+
         text
     }
 
     fn shows(&self, row: &Candidates) -> bool {
-        let is_prerelease = row.current.as_ref().is_some_and(|one| one.version.is_prerelease());
+        let is_prerelease =
+            row.current.as_ref().is_some_and(|release| release.version.is_prerelease());
 
         self.shows_all
             || row.can_upgrade()
@@ -92,6 +94,7 @@ impl OutdatedTable {
             cells.extend(self.is_recursive.then(|| roots_cell(&group)));
             table.add_row(cells);
         }
+
         table.render()
     }
 }
@@ -117,8 +120,8 @@ fn roots_cell(rows: &[&Candidates]) -> String {
     if is_verbose() { format_roots(&Vec::from_iter(roots)) } else { roots.len().to_string() }
 }
 
-/// A sentence for each release that is held back, and each reason. Releases that are too new have
-/// had a warning.
+/// A sentence for each release that is held back, and each reason. Releases that are too new are
+/// left out, because a warning has already named them.
 pub(super) fn held_back_lines(rows: &[Candidates]) -> Vec<String> {
     let mut grouped: BTreeMap<_, BTreeMap<&String, BTreeSet<String>>> = BTreeMap::new();
     for row in rows {
@@ -142,11 +145,13 @@ pub(super) fn held_back_lines(rows: &[Candidates]) -> Vec<String> {
                 format!("{subject} in {}: {reason}", format_roots(&Vec::from_iter(roots)))
             });
         }
+
         if omitted > 0 {
             let more = pluralize(omitted, "more reason");
             lines.push(format!("{subject} for {more}; `-v` shows all"));
         }
     }
+
     lines
 }
 
@@ -188,8 +193,9 @@ pub(super) fn unchecked_lines(rows: &[Candidates], unknown_sources: usize) -> Ve
         *counts.entry(reason).or_default() += 1;
     }
 
-    let counts = counts.into_iter().filter(|(_, count)| *count > 0);
-    let line =
-        |(reason, count)| format!("{} not checked: {reason}", pluralize(count, "module call"));
-    counts.map(line).collect()
+    counts
+        .into_iter()
+        .filter(|(_, count)| *count > 0)
+        .map(|(reason, count)| format!("{} not checked: {reason}", pluralize(count, "module call")))
+        .collect()
 }

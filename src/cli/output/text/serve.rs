@@ -1,4 +1,4 @@
-//! What `serve` prints when it has its port.
+//! The message that `serve` prints once it is listening.
 
 use crate::cli::output::{Lines, Printer};
 use crate::server::ServerStart;

@@ -5,13 +5,18 @@ use crate::version::VersionSortKey;
 
 /// Sorts addresses and module sources by their short spelling, and then by the version in `ref`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct SourceSortKey(String, VersionSortKey);
+pub(super) struct SourceSortKey {
+    address: String,
+    version: VersionSortKey,
+}
 
 impl SourceSortKey {
     pub(super) fn new(source: &str) -> Self {
         let short = short_source(source);
         let (address, _) = split_query(&short);
-        Self(address.to_owned(), VersionSortKey::new(&git_ref(source).unwrap_or_default()))
+        let version = VersionSortKey::new(&git_ref(source).unwrap_or_default());
+
+        Self { address: address.to_owned(), version }
     }
 }
 

@@ -8,10 +8,10 @@ use crate::cli::output::error_report::ErrorReport;
 use crate::cli::output::lines::Lines;
 use crate::cli::output::printer::Verbosity;
 use crate::cli::output::table::Table;
-use crate::cli::output::text::changes::ModulePackage;
+use crate::cli::output::text::changes::ModulePackageKey;
 use crate::cli::output::{format_bytes, format_list, format_roots, pluralize};
 use crate::lockfile::{LOCK_FILE_NAME, MODULE_LOCK_NAME};
-use crate::project::{RootOutcome, RootsSummary};
+use crate::project::RootsSummary;
 use crate::report::{Action, Summary};
 
 /// What a command counts in its summary.
@@ -45,17 +45,23 @@ impl SummaryFormat {
         lines
     }
 
-    /// The summary of a run over root modules. With `-v`, each of several has a line before it.
+    /// The summary of a run over root modules. With `-v`, a line for each root module precedes it.
     pub(crate) fn roots_lines(self, tree: &RootsSummary, verbosity: Verbosity) -> Lines {
         if let Some(only) = tree.only() {
             return self.lines(only);
         }
 
-        let line = |root: &RootOutcome| {
-            format!("`{}`: {}", root.name, join_parts(&self.parts(&[&root.summary])))
-        };
-        let roots = tree.roots.iter().filter(|_| verbosity >= Verbosity::Verbose);
-        let mut lines: Lines = roots.map(line).collect();
+        let mut lines = Lines::default();
+        if verbosity >= Verbosity::Verbose {
+            for root in &tree.roots {
+                lines.push(format!(
+                    "`{}`: {}",
+                    root.name,
+                    join_parts(&self.parts(&[&root.summary]))
+                ));
+            }
+        }
+
         let roots = tree.roots.iter().map(|root| (Some(root.name.as_str()), &root.summary));
         lines.extend(self.lines_for_roots(&roots.collect::<Vec<_>>()));
         lines
@@ -64,20 +70,27 @@ impl SummaryFormat {
     /// One line for everything, and one for each kind of lock file that was written.
     fn lines_for_roots(self, roots: &[(Option<&str>, &Summary)]) -> Lines {
         let summaries: Vec<&Summary> = roots.iter().map(|(_, summary)| *summary).collect();
-        let (mut parts, written) = (self.parts(&summaries), written_lines(roots));
+        let mut parts = self.parts(&summaries);
         if let Some(first) = parts.first_mut() {
             first.push_str(&self.location_and_duration(roots));
         }
-        let needs_summary_line = !parts.is_empty() || written.is_empty();
-        needs_summary_line.then(|| join_parts(&parts)).into_iter().chain(written).collect()
+
+        let written = written_lines(roots);
+        let mut lines = Lines::default();
+        if !parts.is_empty() || written.is_empty() {
+            lines.push(join_parts(&parts));
+        }
+        lines.extend(written);
+        lines
     }
 
     /// The suffix that names the root modules of the first action, and the duration.
     fn location_and_duration(self, roots: &[(Option<&str>, &Summary)]) -> String {
-        let is_done = |action: &Action| roots.iter().any(|(_, it)| has_any(it, *action));
+        let is_done = |action: &Action| roots.iter().any(|(_, summary)| has_any(summary, *action));
         let Some(action) = ACTIONS.iter().map(|(action, _)| *action).find(is_done) else {
             return String::new();
         };
+
         let location = self.roots_suffix(roots, action);
         match self {
             Self::Providers { duration } => {
@@ -89,9 +102,12 @@ impl SummaryFormat {
 
     /// The root modules with this action. The lines for written lock files name them, too.
     fn roots_suffix(self, roots: &[(Option<&str>, &Summary)], action: Action) -> String {
-        let names =
-            roots.iter().filter(|(_, it)| has_any(it, action)).filter_map(|(root, _)| *root);
+        let names = roots
+            .iter()
+            .filter(|(_, summary)| has_any(summary, action))
+            .filter_map(|(root, _)| *root);
         let names: Vec<String> = names.map(|root| format!("`{root}`")).collect();
+
         let preposition = if action == Action::Installed { "into" } else { "in" };
         match self {
             _ if names.is_empty() => String::new(),
@@ -111,11 +127,13 @@ impl SummaryFormat {
             (!counts.is_empty()).then(|| format!("{verb} {}", counts.join(" and ")))
         };
         let mut parts: Vec<String> = ACTIONS.iter().filter_map(part).collect();
-        let errors = summaries.iter().flat_map(|it| it.errors());
+
+        let errors = summaries.iter().flat_map(|summary| summary.errors());
         let failed = ErrorReport::deduplicate(errors).len();
         if failed > 0 {
             parts.push(pluralize(failed, "failure"));
         }
+
         parts
     }
 
@@ -125,6 +143,7 @@ impl SummaryFormat {
         if ids.is_empty() {
             return None;
         }
+
         Some(match self {
             Self::Providers { .. } => {
                 let providers: BTreeSet<_> = ids.iter().map(|id| (&id.addr, &id.version)).collect();
@@ -135,16 +154,19 @@ impl SummaryFormat {
     }
 }
 
-/// The distinct items with `action`. What has changed in one root module does not count as kept,
-/// so that the counts add up to the number of packages.
+/// The distinct items with `action`. An item that has changed in any root module does not count as
+/// kept, so that the counts add up to the number of packages.
 fn with_action<T: Ord>(items: impl Iterator<Item = (T, Action)>, action: Action) -> BTreeSet<T> {
-    let (matching, others): (Vec<_>, Vec<_>) = items.partition(|(_, it)| *it == action);
+    let (matching, others): (Vec<_>, Vec<_>) =
+        items.partition(|(_, item_action)| *item_action == action);
     let mut matching: BTreeSet<T> = matching.into_iter().map(|(item, _)| item).collect();
+
     for (item, other) in others {
         if action == Action::Kept && other != Action::Failed {
             matching.remove(&item);
         }
     }
+
     matching
 }
 
@@ -153,15 +175,15 @@ pub(super) fn package_ids<'s>(
     summaries: &[&'s Summary],
     action: Action,
 ) -> BTreeSet<&'s PackageId> {
-    let packages = summaries.iter().flat_map(|it| &it.packages);
-    with_action(packages.map(|it| (&it.id, it.action)), action)
+    let packages = summaries.iter().flat_map(|summary| &summary.packages);
+    with_action(packages.map(|outcome| (&outcome.id, outcome.action)), action)
 }
 
 /// Counts the module calls with this action, or for several root modules, their packages.
 pub(super) fn module_count(summaries: &[&Summary], action: Action) -> usize {
-    let modules = summaries.iter().flat_map(|it| &it.modules).map(|it| {
-        let call = it.root.is_none().then_some((&it.key, &it.source));
-        ((call, ModulePackage::new(it)), it.action)
+    let modules = summaries.iter().flat_map(|summary| &summary.modules).map(|outcome| {
+        let call = outcome.root.is_none().then_some((&outcome.key, &outcome.source));
+        ((call, ModulePackageKey::new(outcome)), outcome.action)
     });
     with_action(modules, action).len()
 }
@@ -169,9 +191,13 @@ pub(super) fn module_count(summaries: &[&Summary], action: Action) -> usize {
 /// One line for the versions of each address that were denied, held back or allowed for one reason.
 fn policy_lines(summary: &Summary) -> Lines {
     let mut groups: BTreeMap<_, Vec<String>> = BTreeMap::new();
-    for it in &summary.policy {
-        groups.entry((&it.address, &it.description)).or_default().push(it.version.clone());
+    for decision in &summary.policy {
+        groups
+            .entry((&decision.address, &decision.description))
+            .or_default()
+            .push(decision.version.clone());
     }
+
     let line = |((address, description), versions): (_, Vec<String>)| {
         let verb = if versions.len() == 1 { "is" } else { "are" };
         format!("`{address}` {} {verb} {description}", format_list(&versions))
@@ -195,10 +221,12 @@ fn written_lines(summaries: &[(Option<&str>, &Summary)]) -> Vec<String> {
         let roots: Vec<Option<&str>> = written.map(|(root, _)| *root).collect();
         let names = roots.iter().flatten().map(|root| format!("`{root}`"));
         let names: Vec<String> = names.collect();
+
         let suffix =
             if names.is_empty() { String::new() } else { format!(" in {}", format_roots(&names)) };
         (!roots.is_empty()).then(|| format!("wrote `{file}`{suffix}"))
     };
+
     [LOCK_FILE_NAME, MODULE_LOCK_NAME].into_iter().filter_map(line).collect()
 }
 
@@ -214,6 +242,7 @@ pub(crate) fn plan_lines(summary: &Summary) -> Lines {
             outcome.size.map_or_else(|| "?".to_owned(), format_bytes),
         ]);
     }
+
     for outcome in &summary.modules {
         table.add_row(vec![
             plan_verb(outcome.action).to_owned(),
@@ -223,6 +252,7 @@ pub(crate) fn plan_lines(summary: &Summary) -> Lines {
             "?".to_owned(),
         ]);
     }
+
     table.render()
 }
 
@@ -245,14 +275,16 @@ fn plan_verb(action: Action) -> &'static str {
 fn size_suffix(summaries: &[&Summary], action: Action) -> String {
     let ids = package_ids(summaries, action);
     let outcomes = summaries.iter().flat_map(|summary| &summary.packages);
-    let outcomes = outcomes.filter(|it| it.action == action && ids.contains(&it.id));
+    let outcomes = outcomes.filter(|outcome| outcome.action == action && ids.contains(&outcome.id));
+
     let mut sizes: BTreeMap<&PackageId, Option<u64>> = BTreeMap::new();
     for outcome in outcomes {
         let size = sizes.entry(&outcome.id).or_default();
         *size = size.or(outcome.size);
     }
-    let all = sizes.values().flatten().sum();
-    match (all, sizes.values().all(Option::is_some)) {
+
+    let total = sizes.values().flatten().sum();
+    match (total, sizes.values().all(Option::is_some)) {
         (0, _) => String::new(),
         (size, true) => format!(" ({})", format_bytes(size)),
         (size, false) => format!(" (at least {})", format_bytes(size)),

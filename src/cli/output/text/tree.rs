@@ -5,35 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::address::short_source;
 use crate::cli::output::abbreviation::abbreviate;
 use crate::cli::output::lines::Lines;
-use crate::cli::output::text::inverted_tree::inverted_tree_lines;
-use crate::cli::output::text::mermaid::mermaid_lines;
-use crate::cli::output::{Format, Printer, Report};
-use crate::diagnostic::Diagnostic;
-use crate::project::{Dependency, RootTree, TreeReport};
-
-impl Report for TreeReport {
-    fn print_text(&self, printer: &Printer) {
-        printer.output(match self.inverted_depth {
-            Some(depth) => inverted_tree_lines(&self.trees, depth),
-            None => tree_lines(&self.trees),
-        });
-    }
-
-    /// Mermaid is the only other format of `tree`.
-    fn print_as(&self, _: Format, printer: &Printer) {
-        printer.output(mermaid_lines(&self.trees));
-    }
-
-    fn errors(&self) -> Vec<Diagnostic> {
-        self.failures.clone()
-    }
-}
+use crate::project::{DependencyEdge, RootTree};
 
 /// A line of a tree, and the lines below it.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Node {
     label: String,
-    /// Set for modules. One with the same package and children as an earlier one is folded.
+    /// Set for modules. A node is folded if an earlier node has the same package and children.
     package: Option<String>,
     children: Vec<Node>,
 }
@@ -46,10 +24,10 @@ impl Node {
 }
 
 /// The dependencies of each module, by its key.
-type DependenciesByModule<'t> = BTreeMap<&'t str, &'t [Dependency]>;
+type DependenciesByModule<'t> = BTreeMap<&'t str, &'t [DependencyEdge]>;
 
 /// Each root module with what it requires.
-fn tree_lines(trees: &[RootTree]) -> Lines {
+pub(super) fn tree_lines(trees: &[RootTree]) -> Lines {
     draw(trees.iter().map(|tree| {
         let groups = tree.dependencies.chunk_by(|a, b| a.required_by == b.required_by);
         let by_module = groups.map(|group| (group[0].required_by.as_str(), group)).collect();
@@ -59,20 +37,23 @@ fn tree_lines(trees: &[RootTree]) -> Lines {
 }
 
 fn dependency_nodes(by_module: &DependenciesByModule<'_>, key: &str) -> Vec<Node> {
-    let node = |dependency: &Dependency| {
+    let node = |dependency: &DependencyEdge| {
         let package = package_label(dependency);
         let constraints = match dependency.constraints.as_str() {
             "" => String::new(),
             constraints => format!(" ({constraints})"),
         };
+
         let Some((key, name)) = &dependency.call else {
             let label = format!("provider {package}{constraints}");
             return Node { label, package: None, children: Vec::new() };
         };
+
         let unread = if dependency.is_unread { " (not read)" } else { "" };
         let label = format!("module {name}: {package}{constraints}{unread}");
         Node { label, package: Some(package), children: dependency_nodes(by_module, key) }
     };
+
     by_module.get(key).into_iter().copied().flatten().map(node).collect()
 }
 
@@ -80,9 +61,12 @@ pub(super) fn root_label(tree: &RootTree) -> &str {
     tree.name.as_deref().unwrap_or(".")
 }
 
-pub(super) fn package_label(dependency: &Dependency) -> String {
+pub(super) fn package_label(dependency: &DependencyEdge) -> String {
     let address = abbreviate(&short_source(&dependency.address));
-    dependency.version.as_ref().map_or_else(|| address.clone(), |it| format!("{address} {it}"))
+    match &dependency.version {
+        Some(version) => format!("{address} {version}"),
+        None => address,
+    }
 }
 
 /// The trees, with blank lines between them.
@@ -95,9 +79,11 @@ pub(super) fn draw(roots: impl Iterator<Item = Node>) -> Lines {
         drawing.lines.push(root.label.clone());
         drawing.add_children(&root, "", &mut BTreeSet::new());
     }
+
     if drawing.has_folded {
         drawing.lines.extend([String::new(), "(*) its dependencies are shown above".to_owned()]);
     }
+
     drawing.lines.into_iter().collect()
 }
 
@@ -118,8 +104,11 @@ impl Drawing {
             let is_last = index + 1 == parent.children.len();
             let (branch, below) =
                 if is_last { ("└── ", "    ") } else { ("├── ", "│   ") };
-            let package = node.package.as_deref().filter(|_| !node.children.is_empty());
-            if package.is_some_and(|package| !seen.insert((package, node.children.as_slice()))) {
+
+            if let Some(package) = node.package.as_deref()
+                && !node.children.is_empty()
+                && !seen.insert((package, node.children.as_slice()))
+            {
                 self.lines.push(format!("{indent}{branch}{} (*)", node.label));
                 self.has_folded = true;
             } else {

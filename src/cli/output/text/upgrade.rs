@@ -82,6 +82,7 @@ fn result_lines(report: &UpgradeReport) -> Vec<String> {
     for file in &report.files {
         lines.push(format!("{verb} `{}`", file.path_from(&report.dir)));
     }
+
     lines
 }
 
@@ -104,32 +105,42 @@ fn change_lines(changes: &VersionChanges, write_mode: WriteMode) -> Lines {
             count => format!("{change} in {}", pluralize(count, "root module")),
         });
     }
+
     lines
 }
 
 /// A table of the changes; nothing if there are none.
 fn markdown_lines(changes: &VersionChanges) -> Lines {
-    let row = |(change, details): (&VersionChange, &ChangeDetails)| {
-        let days = |released| Timestamp::now().duration_since(released).as_hours() / 24;
-        let days = details.released.and_then(|released| usize::try_from(days(released)).ok());
-        let signer = |key: &Option<String>| key.as_deref().map_or("unsigned".to_owned(), code);
-        let signers = details.signers.as_ref();
-        let roots: Vec<String> = details.roots.iter().map(|root| code(root)).collect();
-        let cells = [
-            Some(code(&change.package.to_string())),
-            change.old.as_ref().map(|old| code(&old.to_string())),
-            Some(change.new.as_ref().map_or("removed".to_owned(), |new| code(&new.to_string()))),
-            days.map(|days| pluralize(days, "day")),
-            signers
-                .map(|[old, new]| format!("**changed** from {} to {}", signer(old), signer(new))),
-            Some(if roots.is_empty() { code(".") } else { format_list(&roots) }),
-        ];
-        format!("| {} |", cells.map(Option::unwrap_or_default).join(" | "))
-    };
-    let header =
-        ["| Package | Old | New | Age | Signer | Root modules |", "|---|---|---|---|---|---|"];
-    let header = header.into_iter().filter(|_| !changes.0.is_empty()).map(str::to_owned);
-    header.chain(changes.0.iter().map(row)).collect()
+    if changes.0.is_empty() {
+        return Lines::default();
+    }
+
+    let mut lines = Lines::from("| Package | Old | New | Age | Signer | Root modules |");
+    lines.push("|---|---|---|---|---|---|");
+    for (change, details) in &changes.0 {
+        lines.push(markdown_row(change, details));
+    }
+    lines
+}
+
+fn markdown_row(change: &VersionChange, details: &ChangeDetails) -> String {
+    let days = details.released.and_then(|released| {
+        let age = Timestamp::now().duration_since(released);
+        usize::try_from(age.as_hours() / 24).ok()
+    });
+    let signer = |key: &Option<String>| key.as_deref().map_or("unsigned".to_owned(), code);
+    let signers = details.signers.as_ref();
+    let roots: Vec<String> = details.roots.iter().map(|root| code(root)).collect();
+
+    let cells = [
+        Some(code(&change.package.to_string())),
+        change.old.as_ref().map(|old| code(&old.to_string())),
+        Some(change.new.as_ref().map_or("removed".to_owned(), |new| code(&new.to_string()))),
+        days.map(|days| pluralize(days, "day")),
+        signers.map(|[old, new]| format!("**changed** from {} to {}", signer(old), signer(new))),
+        Some(if roots.is_empty() { code(".") } else { format_list(&roots) }),
+    ];
+    format!("| {} |", cells.map(Option::unwrap_or_default).join(" | "))
 }
 
 /// Untrusted text as a code span that cannot end early or leave its cell.
@@ -172,6 +183,7 @@ fn hunk_lines(old: &str, new: &str) -> Vec<String> {
             }
         }
     }
+
     lines
 }
 

@@ -48,7 +48,7 @@ impl Arguments<'_> {
 
     pub(super) fn integer(&self, index: usize) -> Result<i64, EvalError> {
         let integer = self.number(index)?.as_integer();
-        let integer = integer.and_then(|it| i64::try_from(it).ok());
+        let integer = integer.and_then(|integer| i64::try_from(integer).ok());
         integer.ok_or_else(|| EvalError::invalid("a number is too large or not whole"))
     }
 
@@ -72,7 +72,7 @@ impl Arguments<'_> {
         value.as_mapping().ok_or_else(|| type_mismatch(value, "a map"))
     }
 
-    /// Joins the parts into one text, which could otherwise exceed the memory.
+    /// Joins the parts into one text. Each part is charged first, so that memory cannot run out.
     pub(super) fn concat<'p>(
         &self,
         parts: impl Iterator<Item = &'p str>,
@@ -90,6 +90,5 @@ pub(super) const NON_ASCII_TEXT: EvalError = EvalError::Unsupported("functions o
 
 /// Whether each byte is one character. This holds for ASCII, except that `\r\n` is a single one.
 pub(super) fn is_plain_ascii(text: &str) -> bool {
-    let is_plain = |byte: u8| matches!(byte, b'\t' | b'\n' | b' '..=b'~');
-    text.bytes().all(is_plain)
+    text.bytes().all(|byte| matches!(byte, b'\t' | b'\n' | b' '..=b'~'))
 }

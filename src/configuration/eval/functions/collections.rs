@@ -13,51 +13,54 @@ use crate::configuration::eval::value::{EvalResult, MappingKind, ObjectMap, Sequ
 use crate::hcl::Number;
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    ("alltrue", 1..=1, |it| Ok(bools(it)?.iter().all(|item| *item == Value::Bool(true)).into())),
-    ("anytrue", 1..=1, |it| Ok(bools(it)?.contains(&Value::Bool(true)).into())),
+    ("alltrue", 1..=1, |args| {
+        Ok(bools(args)?.iter().all(|item| *item == Value::Bool(true)).into())
+    }),
+    ("anytrue", 1..=1, |args| Ok(bools(args)?.contains(&Value::Bool(true)).into())),
     ("chunklist", 2..=2, chunklist),
     ("coalesce", 1..=VARIADIC, coalesce),
-    ("coalescelist", 1..=VARIADIC, |it| {
-        if it.values.iter().any(|list| matches!(list, Value::TypedNull(_))) {
+    ("coalescelist", 1..=VARIADIC, |args| {
+        if args.values.iter().any(|list| matches!(list, Value::TypedNull(_))) {
             return Err(EvalError::Unsupported("`coalescelist` with null"));
         }
-        let lists = (0..it.values.len()).map(|index| ordered_items(it, index));
+
+        let lists = (0..args.values.len()).map(|index| ordered_items(args, index));
         let lists = lists.collect::<Result<Vec<_>, _>>()?;
-        let first = lists.iter().position(|it| !it.is_empty());
+        let first = lists.iter().position(|list| !list.is_empty());
         let first = first.ok_or_else(|| EvalError::invalid("all lists are empty"))?;
-        Ok(it.values[first].clone())
+        Ok(args.values[first].clone())
     }),
-    ("compact", 1..=1, |it| {
+    ("compact", 1..=1, |args| {
         let is_kept = |item: &&Value| !item.is_null() && **item != Value::from("");
-        let kept: Vec<Value> = it.items(0)?.iter().filter(is_kept).cloned().collect();
+        let kept: Vec<Value> = args.items(0)?.iter().filter(is_kept).cloned().collect();
         to_string_sequence(&kept, SequenceKind::List)
     }),
     ("concat", 1..=VARIADIC, concat),
-    ("contains", 2..=2, |it| Ok(position(it, it.items(0)?)?.is_some().into())),
-    ("distinct", 1..=1, |it| {
+    ("contains", 2..=2, |args| Ok(position(args, args.items(0)?)?.is_some().into())),
+    ("distinct", 1..=1, |args| {
         let mut seen = std::collections::BTreeSet::new();
-        let list = unified_items(it, 0)?;
+        let list = unified_items(args, 0)?;
         Ok(Value::list(list.into_iter().filter(|item| seen.insert(item.clone()))))
     }),
     ("element", 2..=2, element),
-    ("flatten", 1..=1, |it| {
+    ("flatten", 1..=1, |args| {
         let mut flat = Vec::new();
-        flatten(it.items(0)?, &mut flat);
+        flatten(args.items(0)?, &mut flat);
         Ok(Value::tuple(flat))
     }),
-    ("index", 2..=2, |it| {
-        let index = position(it, ordered_items(it, 0)?)?
+    ("index", 2..=2, |args| {
+        let index = position(args, ordered_items(args, 0)?)?
             .ok_or_else(|| EvalError::invalid("the item is not in the list"))?;
         Ok(Value::number(index))
     }),
-    ("keys", 1..=1, |it| {
-        let (kind, members) = it.mapping(0)?;
+    ("keys", 1..=1, |args| {
+        let (kind, members) = args.mapping(0)?;
         let keys = members.keys().map(|key| Value::String(key.clone()));
         Ok(Value::sequence(sequence_kind(kind)?, keys))
     }),
-    ("length", 1..=1, |it| {
-        let length = match it.value(0)? {
-            Value::String(_) => it.ascii_string(0)?.len(),
+    ("length", 1..=1, |args| {
+        let length = match args.value(0)? {
+            Value::String(_) => args.ascii_string(0)?.len(),
             Value::Sequence(_, items) => items.len(),
             Value::Mapping(_, members) => members.len(),
             value @ (Value::Null | Value::TypedNull(_) | Value::Bool(_) | Value::Number(_)) => {
@@ -68,28 +71,28 @@ pub(super) const FUNCTIONS: &[Function] = &[
     }),
     ("lookup", 2..=3, lookup),
     ("merge", 0..=VARIADIC, merge),
-    ("one", 1..=1, |it| match it.items(0)? {
-        [] if it.sequence(0)?.0 == SequenceKind::Tuple => Ok(Value::Null),
+    ("one", 1..=1, |args| match args.items(0)? {
+        [] if args.sequence(0)?.0 == SequenceKind::Tuple => Ok(Value::Null),
         [] => Ok(Value::TypedNull(Type::Unknown)),
         [item] => Ok(item.clone()),
         _ => Err(EvalError::invalid("there is more than one item")),
     }),
     ("range", 1..=3, range),
-    ("reverse", 1..=1, |it| {
-        let (kind, items) = it.sequence(0)?;
+    ("reverse", 1..=1, |args| {
+        let (kind, items) = args.sequence(0)?;
         let items = items.iter().rev().cloned();
         Ok(Value::sequence(kind.to_ordered(), items))
     }),
-    ("slice", 3..=3, |it| {
-        let bound = |index| usize::try_from(it.integer(index)?).map_err(|_| out_of_range());
-        let kind = it.sequence(0)?.0;
-        let items = ordered_items(it, 0)?;
+    ("slice", 3..=3, |args| {
+        let bound = |index| usize::try_from(args.integer(index)?).map_err(|_| out_of_range());
+        let kind = args.sequence(0)?.0;
+        let items = ordered_items(args, 0)?;
         let part = items.get(bound(1)?..bound(2)?);
         let part = part.ok_or_else(out_of_range)?.iter().cloned();
         Ok(Value::sequence(kind.to_ordered(), part))
     }),
-    ("sort", 1..=1, |it| {
-        let Value::Sequence(_, items) = to_string_sequence(it.items(0)?, SequenceKind::List)?
+    ("sort", 1..=1, |args| {
+        let Value::Sequence(_, items) = to_string_sequence(args.items(0)?, SequenceKind::List)?
         else {
             return Err(out_of_range());
         };
@@ -98,8 +101,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         Ok(Value::list(items))
     }),
     ("transpose", 1..=1, transpose),
-    ("values", 1..=1, |it| {
-        let (kind, members) = it.mapping(0)?;
+    ("values", 1..=1, |args| {
+        let (kind, members) = args.mapping(0)?;
         Ok(Value::sequence(sequence_kind(kind)?, members.values().cloned()))
     }),
     ("zipmap", 2..=2, zipmap),
@@ -158,6 +161,7 @@ fn chunklist(arguments: &Arguments<'_>) -> EvalResult {
     let items = unified_items(arguments, 0)?;
     let size = usize::try_from(arguments.integer(1)?);
     let size = size.map_err(|_| EvalError::invalid("the size is negative"))?;
+
     // Size zero means a single chunk.
     let size = if size == 0 { items.len().max(1) } else { size };
     let chunks = items.chunks(size).map(|chunk| Value::list(chunk.to_vec()));
@@ -168,12 +172,14 @@ fn chunklist(arguments: &Arguments<'_>) -> EvalResult {
 fn coalesce(arguments: &Arguments<'_>) -> EvalResult {
     let types: Vec<Type> = arguments.values.iter().map(Type::for_value).collect();
     let common = Type::unify(&types)?;
+
     for value in arguments.values {
         let value = value.convert(&common)?;
         if !value.is_null() && value != Value::from("") {
             return Ok(value);
         }
     }
+
     Err(EvalError::invalid("all arguments are null or empty"))
 }
 
@@ -182,12 +188,14 @@ fn concat(arguments: &Arguments<'_>) -> EvalResult {
     for index in 0..arguments.values.len() {
         all.extend_from_slice(ordered_items(arguments, index)?);
     }
+
     let is_list = |value: &Value| matches!(value, Value::Sequence(SequenceKind::List, _));
     let all = Value::tuple(all);
     if !arguments.values.iter().all(is_list) {
         return Ok(all);
     }
-    // Empty lists count, too.
+
+    // The element type of an empty list also affects the common type.
     let types: Vec<Type> = arguments.values.iter().map(Type::for_value).collect();
     match Type::unify(&types).and_then(|common| all.convert(&common)) {
         Err(problem) if problem.is_invalid() => Ok(all),
@@ -202,6 +210,7 @@ fn element(arguments: &Arguments<'_>) -> EvalResult {
         // Older versions of the tools refuse it.
         return Err(EvalError::Unsupported("an element with a negative index"));
     }
+
     let count = i64::try_from(items.len()).unwrap_or(i64::MAX);
     let index = arguments.integer(1)?.checked_rem_euclid(count);
     let index = index.and_then(|index| usize::try_from(index).ok());
@@ -219,13 +228,16 @@ fn flatten(items: &[Value], flat: &mut Vec<Value>) {
 }
 
 fn lookup(arguments: &Arguments<'_>) -> EvalResult {
-    let (members, key) = (arguments.members(0)?, arguments.string(1)?);
+    let members = arguments.members(0)?;
+    let key = arguments.string(1)?;
+
     let value = members.get(&key);
     let Some(default) = arguments.values.get(2) else {
-        let missing =
-            || EvalError::invalid(format!("the key `{}` does not exist", key.escape_debug()));
-        return value.cloned().ok_or_else(missing);
+        return value.cloned().ok_or_else(|| {
+            EvalError::invalid(format!("the key `{}` does not exist", key.escape_debug()))
+        });
     };
+
     let map = arguments.value(0)?;
     arguments.limit.charge(map.size().bytes)?;
     // The tools refuse a default of another type, even if the key exists.
@@ -239,6 +251,7 @@ fn lookup(arguments: &Arguments<'_>) -> EvalResult {
     } else {
         return Err(EvalError::Unsupported("the type of an empty map"));
     };
+
     Ok(value.cloned().unwrap_or(default))
 }
 
@@ -256,17 +269,19 @@ fn merge(arguments: &Arguments<'_>) -> EvalResult {
         let members = arguments.members(index)?.iter();
         merged.extend(members.map(|(key, value)| (Arc::clone(key), value.clone())));
     }
+
     let types: Vec<Type> = arguments.values.iter().map(Type::for_value).collect();
     let are_equal = types.windows(2).all(|pair| pair[0] == pair[1]);
-    let kind = if !types.iter().all(|it| matches!(it, Type::Map(_))) || types.is_empty() {
+    let kind = if !types.iter().all(|ty| matches!(ty, Type::Map(_))) || types.is_empty() {
         MappingKind::Object
-    } else if types.len() > 1 && types.iter().any(|it| it.any_part(Type::is_unknown)) {
+    } else if types.len() > 1 && types.iter().any(|ty| ty.any_part(Type::is_unknown)) {
         MappingKind::Ambiguous
     } else if are_equal {
         MappingKind::Map
     } else {
         MappingKind::Object
     };
+
     Ok(Value::mapping(kind, merged))
 }
 
@@ -274,6 +289,7 @@ fn merge(arguments: &Arguments<'_>) -> EvalResult {
 fn range(arguments: &Arguments<'_>) -> EvalResult {
     /// The same limit as in the tools.
     const MAX_LEN: usize = 1024;
+
     let (mut next, end) = match arguments.values.len() {
         1 => (Number::ZERO, arguments.number(0)?),
         _ => (arguments.number(0)?, arguments.number(1)?),
@@ -283,6 +299,7 @@ fn range(arguments: &Arguments<'_>) -> EvalResult {
         _ if next <= end => Number::from(1),
         _ => Number::from(-1),
     };
+
     let is_before = |next: &Number| {
         if step > Number::ZERO { *next < end } else { *next > end }
     };
@@ -292,6 +309,7 @@ fn range(arguments: &Arguments<'_>) -> EvalResult {
     if next != end && !is_before(&next) {
         return Err(EvalError::invalid("the step has the wrong sign"));
     }
+
     let mut numbers = Vec::new();
     while is_before(&next) {
         if numbers.len() == MAX_LEN {
@@ -301,6 +319,7 @@ fn range(arguments: &Arguments<'_>) -> EvalResult {
         numbers.push(Value::Number(next));
         next = later;
     }
+
     Ok(Value::list(numbers))
 }
 
@@ -316,22 +335,28 @@ fn transpose(arguments: &Arguments<'_>) -> EvalResult {
             keys.push(Value::String(key.clone()));
         }
     }
+
     let members = transposed.into_iter();
     let members = members.map(|(key, items)| (key, Value::list(items)));
     Ok(Value::mapping(MappingKind::Map, members))
 }
 
 fn zipmap(arguments: &Arguments<'_>) -> EvalResult {
-    let (keys, values) = (arguments.items(0)?, ordered_items(arguments, 1)?);
+    let keys = arguments.items(0)?;
+    let values = ordered_items(arguments, 1)?;
     if keys.len() != values.len() {
         return Err(EvalError::invalid("the numbers of keys and values differ"));
     }
-    let key = |key: &Value| key.to_text().ok_or_else(|| type_mismatch(key, "a string"));
-    let keys = keys.iter().map(key).collect::<Result<Vec<_>, _>>()?;
+
+    let keys = keys
+        .iter()
+        .map(|key| key.to_text().ok_or_else(|| type_mismatch(key, "a string")))
+        .collect::<Result<Vec<_>, _>>()?;
     let kind = match arguments.sequence(1)?.0 {
         SequenceKind::List => MappingKind::Map,
         SequenceKind::Set | SequenceKind::Tuple => MappingKind::Object,
     };
+
     let members = keys.into_iter().zip(values.iter().cloned());
     Ok(Value::mapping(kind, members))
 }

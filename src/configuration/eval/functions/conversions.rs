@@ -7,19 +7,19 @@ use crate::configuration::eval::types::Type;
 use crate::configuration::eval::value::{EvalResult, Value};
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    ("ephemeralasnull", 1..=1, |it| Ok(it.values[0].clone())),
+    ("ephemeralasnull", 1..=1, |args| Ok(args.values[0].clone())),
     ("issensitive", 1..=1, |_| Ok(Value::Bool(false))),
-    ("nonsensitive", 1..=1, |it| Ok(it.values[0].clone())),
+    ("nonsensitive", 1..=1, |args| Ok(args.values[0].clone())),
     ("sensitive", 1..=1, |_| {
         let name = "sensitive".to_owned();
         Err(EvalError::Sensitive { name })
     }),
-    ("tobool", 1..=1, |it| it.values[0].convert(&Type::Bool)),
-    ("tolist", 1..=1, |it| convert_to_collection(it, Type::List)),
-    ("tomap", 1..=1, |it| convert_to_collection(it, Type::Map)),
-    ("tonumber", 1..=1, |it| it.values[0].convert(&Type::Number)),
-    ("toset", 1..=1, |it| convert_to_collection(it, Type::Set)),
-    ("tostring", 1..=1, |it| it.values[0].convert(&Type::String)),
+    ("tobool", 1..=1, |args| args.values[0].convert(&Type::Bool)),
+    ("tolist", 1..=1, |args| convert_to_collection(args, Type::List)),
+    ("tomap", 1..=1, |args| convert_to_collection(args, Type::Map)),
+    ("tonumber", 1..=1, |args| args.values[0].convert(&Type::Number)),
+    ("toset", 1..=1, |args| convert_to_collection(args, Type::Set)),
+    ("tostring", 1..=1, |args| args.values[0].convert(&Type::String)),
 ];
 
 fn convert_to_collection(arguments: &Arguments<'_>, ty: fn(Box<Type>) -> Type) -> EvalResult {

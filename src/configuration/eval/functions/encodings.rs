@@ -17,22 +17,22 @@ use crate::configuration::eval::value::{EvalResult, Value};
 use crate::json::{JsonTree, to_go_string};
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    ("base64decode", 1..=1, |it| {
-        let bytes = STANDARD.decode(&*it.string(0)?);
+    ("base64decode", 1..=1, |args| {
+        let bytes = STANDARD.decode(&*args.string(0)?);
         // Go also accepts line breaks and unused bits in the last character.
         let bytes = bytes.map_err(|_| EvalError::Unsupported("invalid Base64"))?;
         decode_utf8(bytes)
     }),
-    ("base64encode", 1..=1, |it| Ok(STANDARD.encode(&*it.string(0)?).into())),
-    ("base64sha256", 1..=1, |it| Ok(STANDARD.encode(Sha256::digest(&*it.string(0)?)).into())),
-    ("base64sha512", 1..=1, |it| Ok(STANDARD.encode(Sha512::digest(&*it.string(0)?)).into())),
+    ("base64encode", 1..=1, |args| Ok(STANDARD.encode(&*args.string(0)?).into())),
+    ("base64sha256", 1..=1, |args| Ok(STANDARD.encode(Sha256::digest(&*args.string(0)?)).into())),
+    ("base64sha512", 1..=1, |args| Ok(STANDARD.encode(Sha512::digest(&*args.string(0)?)).into())),
     ("jsondecode", 1..=1, jsondecode),
-    ("jsonencode", 1..=1, |it| Ok(encode_json(&it.values[0]).into())),
-    ("md5", 1..=1, |it| Ok(hex(&Md5::digest(&*it.string(0)?)))),
-    ("sha1", 1..=1, |it| Ok(hex(&Sha1::digest(&*it.string(0)?)))),
-    ("sha256", 1..=1, |it| Ok(hex(&Sha256::digest(&*it.string(0)?)))),
-    ("sha512", 1..=1, |it| Ok(hex(&Sha512::digest(&*it.string(0)?)))),
-    ("urlencode", 1..=1, |it| Ok(escape_query(&it.string(0)?).into())),
+    ("jsonencode", 1..=1, |args| Ok(encode_json(&args.values[0]).into())),
+    ("md5", 1..=1, |args| Ok(hex(&Md5::digest(&*args.string(0)?)))),
+    ("sha1", 1..=1, |args| Ok(hex(&Sha1::digest(&*args.string(0)?)))),
+    ("sha256", 1..=1, |args| Ok(hex(&Sha256::digest(&*args.string(0)?)))),
+    ("sha512", 1..=1, |args| Ok(hex(&Sha512::digest(&*args.string(0)?)))),
+    ("urlencode", 1..=1, |args| Ok(escape_query(&args.string(0)?).into())),
 ];
 
 /// Bytes as text. The tools have no other type for them.
@@ -85,6 +85,7 @@ fn json_to_value(tree: JsonTree) -> EvalResult {
             if !members.keys().all(|key| unicode_normalization::is_nfc(key)) {
                 return Err(AMBIGUOUS_JSON);
             }
+
             let members = members.into_iter();
             let members = members.map(|(key, value)| Ok((Arc::from(key), json_to_value(value)?)));
             Value::object(members.collect::<Result<Vec<_>, EvalError>>()?)
@@ -94,21 +95,21 @@ fn json_to_value(tree: JsonTree) -> EvalResult {
 
 /// A value as JSON on a single line.
 pub(super) fn encode_json(value: &Value) -> String {
-    let join = |parts: Vec<String>| parts.join(",");
     match value {
         Value::Null | Value::TypedNull(_) => "null".to_owned(),
         Value::Bool(value) => value.to_string(),
         Value::Number(number) => number.to_string(),
         Value::String(text) => to_go_string(&**text),
         Value::Sequence(_, items) => {
-            let items = items.iter().map(encode_json).collect();
-            format!("[{}]", join(items))
+            let items: Vec<String> = items.iter().map(encode_json).collect();
+            format!("[{}]", items.join(","))
         }
         Value::Mapping(_, members) => {
-            let member = |(key, value): (&Arc<str>, &Value)| {
-                format!("{}:{}", to_go_string(&**key), encode_json(value))
-            };
-            format!("{{{}}}", join(members.iter().map(member).collect()))
+            let members: Vec<String> = members
+                .iter()
+                .map(|(key, value)| format!("{}:{}", to_go_string(&**key), encode_json(value)))
+                .collect();
+            format!("{{{}}}", members.join(","))
         }
     }
 }

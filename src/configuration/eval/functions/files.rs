@@ -15,20 +15,22 @@ use md5::Md5;
 use sha1::Sha1;
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    ("abspath", 1..=1, |it| Ok(it.files.absolute(&it.string(0)?)?.into())),
-    ("basename", 1..=1, |it| Ok(base_name(&it.string(0)?).into())),
-    ("dirname", 1..=1, |it| Ok(dir_name(&it.string(0)?).into())),
-    ("file", 1..=1, |it| decode_utf8(read_file(it)?)),
-    ("filebase64", 1..=1, |it| Ok(STANDARD.encode(read_file(it)?).into())),
-    ("filebase64sha256", 1..=1, |it| {
-        Ok(STANDARD.encode(Sha256Hasher::digest(read_file(it)?)).into())
+    ("abspath", 1..=1, |args| Ok(args.files.absolute(&args.string(0)?)?.into())),
+    ("basename", 1..=1, |args| Ok(base_name(&args.string(0)?).into())),
+    ("dirname", 1..=1, |args| Ok(dir_name(&args.string(0)?).into())),
+    ("file", 1..=1, |args| decode_utf8(read_file(args)?)),
+    ("filebase64", 1..=1, |args| Ok(STANDARD.encode(read_file(args)?).into())),
+    ("filebase64sha256", 1..=1, |args| {
+        Ok(STANDARD.encode(Sha256Hasher::digest(read_file(args)?)).into())
     }),
-    ("filebase64sha512", 1..=1, |it| Ok(STANDARD.encode(Sha512::digest(read_file(it)?)).into())),
-    ("fileexists", 1..=1, |it| Ok(it.files.exists(&path(it)?)?.into())),
-    ("filemd5", 1..=1, |it| Ok(hex(&Md5::digest(read_file(it)?)))),
-    ("filesha1", 1..=1, |it| Ok(hex(&Sha1::digest(read_file(it)?)))),
-    ("filesha256", 1..=1, |it| Ok(hex(&Sha256Hasher::digest(read_file(it)?)))),
-    ("filesha512", 1..=1, |it| Ok(hex(&Sha512::digest(read_file(it)?)))),
+    ("filebase64sha512", 1..=1, |args| {
+        Ok(STANDARD.encode(Sha512::digest(read_file(args)?)).into())
+    }),
+    ("fileexists", 1..=1, |args| Ok(args.files.exists(&path(args)?)?.into())),
+    ("filemd5", 1..=1, |args| Ok(hex(&Md5::digest(read_file(args)?)))),
+    ("filesha1", 1..=1, |args| Ok(hex(&Sha1::digest(read_file(args)?)))),
+    ("filesha256", 1..=1, |args| Ok(hex(&Sha256Hasher::digest(read_file(args)?)))),
+    ("filesha512", 1..=1, |args| Ok(hex(&Sha512::digest(read_file(args)?)))),
 ];
 
 fn path(arguments: &Arguments<'_>) -> Result<Arc<str>, EvalError> {
@@ -48,6 +50,7 @@ fn base_name(path: &str) -> &str {
     if path.is_empty() {
         return ".";
     }
+
     let path = path.trim_end_matches('/');
     match path.rsplit('/').next() {
         Some("") | None => "/",

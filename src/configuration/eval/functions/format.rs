@@ -8,20 +8,25 @@ use crate::configuration::eval::functions::encodings::encode_json;
 use crate::configuration::eval::value::{EvalResult, SequenceKind, Value};
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    ("format", 1..=VARIADIC, |it| Ok(format_values(it, &it.string(0)?, &it.values[1..])?.into())),
+    ("format", 1..=VARIADIC, |args| {
+        Ok(format_values(args, &args.string(0)?, &args.values[1..])?.into())
+    }),
     ("formatlist", 1..=VARIADIC, formatlist),
 ];
 
 /// Formats once for each item of the lists among the arguments, which must have equal lengths.
 fn formatlist(arguments: &Arguments<'_>) -> EvalResult {
-    let (format, values) = (arguments.string(0)?, &arguments.values[1..]);
+    let format = arguments.string(0)?;
+    let values = &arguments.values[1..];
+
     let lists = values.iter().filter_map(Value::as_sequence);
     let lengths: Vec<usize> = lists.map(|(_, items)| items.len()).collect();
     let count = lengths.first().copied().unwrap_or(1);
     if lengths.iter().any(|length| *length != count) {
         return Err(EvalError::invalid("the lists have different lengths"));
     }
-    let text = |index: usize| -> EvalResult {
+
+    let format_row = |index: usize| -> EvalResult {
         let value = |value: &Value| match value.as_sequence() {
             Some((_, items)) => items[index].clone(),
             None => value.clone(),
@@ -30,7 +35,7 @@ fn formatlist(arguments: &Arguments<'_>) -> EvalResult {
         arguments.limit.charge(format.len() + row.len())?;
         Ok(format_values(arguments, &format, &row)?.into())
     };
-    let texts = (0..count).map(text).collect::<Result<Vec<_>, _>>()?;
+    let texts = (0..count).map(format_row).collect::<Result<Vec<_>, _>>()?;
     Ok(Value::sequence(SequenceKind::List, texts))
 }
 
@@ -42,19 +47,25 @@ fn format_values(
     let mut values = values.iter();
     let mut parts = format.split('%');
     let mut text = parts.next().unwrap_or_default().to_owned();
+
     while let Some(part) = parts.next() {
         if part.is_empty() {
             text.push('%');
             text.push_str(parts.next().ok_or(UNSUPPORTED_FORMAT)?);
             continue;
         }
+
         let (verb, rest) = Verb::parse(part).ok_or(UNSUPPORTED_FORMAT)?;
         let value = values.next().ok_or(UNSUPPORTED_FORMAT)?;
         arguments.limit.charge(verb.width + value.size().bytes)?;
         text.push_str(&verb.pad(&verb.format(value)?)?);
         text.push_str(rest);
     }
-    values.next().map_or(Ok(text), |_| Err(UNSUPPORTED_FORMAT))
+
+    if values.next().is_some() {
+        return Err(UNSUPPORTED_FORMAT);
+    }
+    Ok(text)
 }
 
 const UNSUPPORTED_FORMAT: EvalError = EvalError::Unsupported("this format string");
@@ -80,6 +91,7 @@ impl Verb {
             Some((width, decimals)) => (width, Some(decimals.parse().ok()?)),
             None => (&text[..end], None),
         };
+
         let digits = width.strip_prefix('-').unwrap_or(width);
         let verb = Self {
             letter,
@@ -88,6 +100,7 @@ impl Verb {
             width: if digits.is_empty() { 0 } else { digits.parse().ok()? },
             decimals,
         };
+
         let is_number = "dxXf".contains(letter);
         let is_supported = (!verb.is_zero_padded || is_number && !verb.is_left_aligned)
             && (letter == 'f' || decimals.is_none());
@@ -97,14 +110,19 @@ impl Verb {
     fn format(&self, value: &Value) -> Result<String, EvalError> {
         let text = || value.to_text().ok_or_else(|| type_mismatch(value, "a string"));
         let integer = || value.to_number()?.as_integer().ok_or(UNSUPPORTED_FORMAT);
+
         if value.is_null() {
             return Err(UNSUPPORTED_FORMAT);
         }
+
         Ok(match (self.letter, value) {
-            // Other numbers may be printed with an exponent.
             ('v', Value::Number(_)) => {
-                let is_short = |it: &i128| it.unsigned_abs() < 1_000_000;
-                Some(integer()?).filter(is_short).ok_or(UNSUPPORTED_FORMAT)?.to_string()
+                // The tools may print fractions and large numbers with an exponent.
+                let number = integer()?;
+                if number.unsigned_abs() >= 1_000_000 {
+                    return Err(UNSUPPORTED_FORMAT);
+                }
+                number.to_string()
             }
             ('s', _) | ('v', Value::String(_)) => text()?.to_string(),
             ('v', _) => encode_json(value),
@@ -131,10 +149,12 @@ impl Verb {
         if !is_plain_ascii(text) {
             return Err(NON_ASCII_TEXT);
         }
+
         let width = self.width;
         if width > MAX_WIDTH {
             return Err(UNSUPPORTED_FORMAT);
         }
+
         Ok(if self.is_zero_padded {
             let (sign, digits) = text.split_at(text.len() - text.trim_start_matches('-').len());
             format!("{sign}{digits:0>0$}", width.saturating_sub(sign.len()))

@@ -10,16 +10,16 @@ use crate::configuration::eval::value::{EvalResult, Value};
 use crate::hcl::Number;
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    ("abs", 1..=1, |it| Ok(it.number(0)?.abs().into())),
-    ("ceil", 1..=1, |it| Ok(it.number(0)?.ceil().into())),
-    ("floor", 1..=1, |it| Ok(it.number(0)?.floor().into())),
-    ("max", 1..=VARIADIC, |it| extremum(it, Ordering::Greater)),
-    ("min", 1..=VARIADIC, |it| extremum(it, Ordering::Less)),
+    ("abs", 1..=1, |args| Ok(args.number(0)?.abs().into())),
+    ("ceil", 1..=1, |args| Ok(args.number(0)?.ceil().into())),
+    ("floor", 1..=1, |args| Ok(args.number(0)?.floor().into())),
+    ("max", 1..=VARIADIC, |args| extremum(args, Ordering::Greater)),
+    ("min", 1..=VARIADIC, |args| extremum(args, Ordering::Less)),
     ("parseint", 2..=2, parse_integer),
     ("pow", 2..=2, power),
-    ("signum", 1..=1, |it| Ok(Value::number(it.integer(0)?.cmp(&0) as i32))),
-    ("sum", 1..=1, |it| {
-        let numbers = it.items(0)?.iter().map(Value::to_number);
+    ("signum", 1..=1, |args| Ok(Value::number(args.integer(0)?.cmp(&0) as i32))),
+    ("sum", 1..=1, |args| {
+        let numbers = args.items(0)?.iter().map(Value::to_number);
         let sum = numbers.reduce(|sum, number| sum?.checked_add(number?).ok_or(INEXACT_RESULT));
         let sum = sum.ok_or_else(|| EvalError::invalid("an empty list has no sum"))?;
         Ok(sum?.into())
@@ -39,12 +39,14 @@ fn extremum(arguments: &Arguments<'_>, order: Ordering) -> EvalResult {
 
 /// A power with a non-negative integer exponent.
 fn power(arguments: &Arguments<'_>) -> EvalResult {
-    let (base, exponent) = (arguments.number(0)?, arguments.number(1)?);
-    let exponent = exponent.as_integer().and_then(|it| u32::try_from(it).ok());
+    let base = arguments.number(0)?;
+    let exponent = arguments.number(1)?;
+
+    let exponent = exponent.as_integer().and_then(|integer| u32::try_from(integer).ok());
     let power = base.as_integer().and_then(|base| base.checked_pow(exponent?));
     let power = power.and_then(Number::from_integer);
     // Adding zero checks that the result is exact.
-    let power = power.and_then(|it| it.checked_add(Number::ZERO));
+    let power = power.and_then(|power| power.checked_add(Number::ZERO));
     power.map(Value::from).ok_or(INEXACT_RESULT)
 }
 
@@ -52,10 +54,12 @@ fn parse_integer(arguments: &Arguments<'_>) -> EvalResult {
     let Value::String(text) = arguments.value(0)? else {
         return Err(type_mismatch(arguments.value(0)?, "a string"));
     };
+
     // Above base 36, the case of letters matters.
     let base = u32::try_from(arguments.integer(1)?).ok();
-    let base = base.filter(|it| (2..=36).contains(it));
+    let base = base.filter(|base| (2..=36).contains(base));
     let base = base.ok_or(EvalError::Unsupported("an integer in this base"))?;
+
     let number = match i128::from_str_radix(text, base) {
         Err(error) if *error.kind() == std::num::IntErrorKind::InvalidDigit => {
             return Err(EvalError::invalid("the text is not an integer"));

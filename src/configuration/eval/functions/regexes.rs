@@ -29,21 +29,25 @@ static TOKEN: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    ("regex", 2..=2, |it| {
-        let (pattern, text) = (it.string(0)?, it.string(1)?);
-        let pattern = compile(it, &pattern, &text)?;
+    ("regex", 2..=2, |args| {
+        let pattern = args.string(0)?;
+        let text = args.string(1)?;
+        let pattern = compile(args, &pattern, &text)?;
         let names = group_names(&pattern)?;
+
         let captures = pattern.captures(&text);
         let captures = captures.ok_or_else(|| EvalError::invalid("the pattern does not match"))?;
         Ok(captures_to_value(&names, &captures))
     }),
-    ("regexall", 2..=2, |it| {
-        let (pattern, text) = (it.string(0)?, it.string(1)?);
-        let pattern = compile(it, &pattern, &text)?;
+    ("regexall", 2..=2, |args| {
+        let pattern = args.string(0)?;
+        let text = args.string(1)?;
+        let pattern = compile(args, &pattern, &text)?;
         let names = group_names(&pattern)?;
+
         let mut all = Vec::new();
         for captures in pattern.captures_iter(&text) {
-            it.limit.charge(cost_of_match(&text, captures.len()))?;
+            args.limit.charge(cost_of_match(&text, captures.len()))?;
             all.push(captures_to_value(&names, &captures));
         }
         Ok(Value::sequence(SequenceKind::List, all))
@@ -58,16 +62,19 @@ pub(super) fn replace(
     new: &str,
 ) -> EvalResult {
     let pattern = compile(arguments, pattern, text)?;
+
     let mut replaced = String::new();
     let mut end = 0;
     for captures in pattern.captures_iter(text) {
         let whole = captures.get_match();
         let longest = new.len() + new.matches('$').count() * whole.len();
         arguments.limit.charge(cost_of_match(text, whole.start() - end + longest))?;
+
         replaced.push_str(&text[end..whole.start()]);
         captures.expand(new, &mut replaced);
         end = whole.end();
     }
+
     replaced.push_str(&text[end..]);
     Ok(replaced.into())
 }
@@ -150,8 +157,9 @@ fn group_names(pattern: &Regex) -> Result<Vec<&str>, EvalError> {
 fn captures_to_value(names: &[&str], captures: &Captures<'_>) -> Value {
     let text = |index: usize| {
         let group = captures.get(index);
-        group.map_or(Value::TypedNull(Type::String), |it| it.as_str().into())
+        group.map_or(Value::TypedNull(Type::String), |group| group.as_str().into())
     };
+
     match (names, captures.len()) {
         (_, 1) => text(0),
         ([], count) => Value::tuple((1..count).map(text)),

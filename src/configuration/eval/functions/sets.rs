@@ -9,14 +9,16 @@ use crate::configuration::eval::types::Type;
 use crate::configuration::eval::value::{EvalResult, SequenceKind, Value};
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    ("setintersection", 1..=VARIADIC, |it| {
-        combine_sets(it, |all, next| all.retain(|item| next.contains(item)))
+    ("setintersection", 1..=VARIADIC, |args| {
+        combine_sets(args, |all, next| all.retain(|item| next.contains(item)))
     }),
     ("setproduct", 2..=VARIADIC, product),
-    ("setsubtract", 2..=2, |it| {
-        combine_sets(it, |all, next| all.retain(|item| !next.contains(item)))
+    ("setsubtract", 2..=2, |args| {
+        combine_sets(args, |all, next| all.retain(|item| !next.contains(item)))
     }),
-    ("setunion", 1..=VARIADIC, |it| combine_sets(it, |all, next| all.extend(next.iter().cloned()))),
+    ("setunion", 1..=VARIADIC, |args| {
+        combine_sets(args, |all, next| all.extend(next.iter().cloned()))
+    }),
 ];
 
 fn combine_sets(
@@ -26,8 +28,10 @@ fn combine_sets(
     let any_set = Type::Set(Box::default());
     let sets = (0..arguments.values.len()).map(|index| arguments.value(index)?.convert(&any_set));
     let sets = sets.collect::<Result<Vec<_>, _>>()?;
+
     // The tools convert sets of different types before they compare items.
     Type::unify(&sets.iter().map(Type::for_value).collect::<Vec<_>>())?;
+
     let mut sets = sets.iter().map(|set| {
         let items = set.as_sequence().map_or(&[][..], |(_, items)| items);
         items.iter().cloned().collect::<BTreeSet<_>>()
@@ -36,6 +40,7 @@ fn combine_sets(
     for set in sets {
         combine(&mut all, &set);
     }
+
     Value::set(all)
 }
 
@@ -48,6 +53,7 @@ fn product(arguments: &Arguments<'_>) -> EvalResult {
         let cells = count.saturating_mul(index + 1);
         let bytes = cells.saturating_mul(size_of::<Value>());
         arguments.limit.charge(bytes)?;
+
         let longer = |row: &Vec<Value>, item: &Value| {
             let mut row = row.clone();
             row.push(item.clone());
@@ -56,6 +62,7 @@ fn product(arguments: &Arguments<'_>) -> EvalResult {
         let next = rows.iter().flat_map(|row| items.iter().map(move |item| longer(row, item)));
         rows = next.collect();
     }
+
     let is_set = |value: &Value| matches!(value, Value::Sequence(SequenceKind::Set, _));
     let rows = rows.into_iter().map(Value::tuple);
     if arguments.values.iter().any(is_set) {

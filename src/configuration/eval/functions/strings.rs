@@ -10,52 +10,57 @@ use crate::configuration::eval::types::Type;
 use crate::configuration::eval::value::{EvalResult, SequenceKind, Value};
 
 pub(super) const FUNCTIONS: &[Function] = &[
-    ("chomp", 1..=1, |it| Ok(it.string(0)?.trim_end_matches(['\r', '\n']).into())),
-    ("endswith", 2..=2, |it| Ok(it.string(0)?.ends_with(&*it.string(1)?).into())),
-    ("indent", 2..=2, |it| {
-        let spaces = usize::try_from(it.integer(0)?);
+    ("chomp", 1..=1, |args| Ok(args.string(0)?.trim_end_matches(['\r', '\n']).into())),
+    ("endswith", 2..=2, |args| Ok(args.string(0)?.ends_with(&*args.string(1)?).into())),
+    ("indent", 2..=2, |args| {
+        let spaces = usize::try_from(args.integer(0)?);
         let spaces = spaces.map_err(|_| EvalError::invalid("the indent is negative"))?;
-        it.limit.charge(spaces)?;
-        replace_literal(it, &it.string(1)?, "\n", &format!("\n{}", " ".repeat(spaces)))
+        args.limit.charge(spaces)?;
+        replace_literal(args, &args.string(1)?, "\n", &format!("\n{}", " ".repeat(spaces)))
     }),
     ("join", 2..=VARIADIC, join),
-    ("lower", 1..=1, |it| Ok(it.ascii_string(0)?.to_ascii_lowercase().into())),
-    ("replace", 3..=3, |it| {
-        let (text, old, new) = (it.string(0)?, it.string(1)?, it.string(2)?);
-        match old.strip_prefix('/').and_then(|it| it.strip_suffix('/')) {
-            Some(pattern) => regexes::replace(it, &text, pattern, &new),
-            None => replace_literal(it, &text, &old, &new),
+    ("lower", 1..=1, |args| Ok(args.ascii_string(0)?.to_ascii_lowercase().into())),
+    ("replace", 3..=3, |args| {
+        let text = args.string(0)?;
+        let old = args.string(1)?;
+        let new = args.string(2)?;
+
+        match old.strip_prefix('/').and_then(|rest| rest.strip_suffix('/')) {
+            Some(pattern) => regexes::replace(args, &text, pattern, &new),
+            None => replace_literal(args, &text, &old, &new),
         }
     }),
-    ("split", 2..=2, |it| {
-        let (separator, text) = (it.string(0)?, it.string(1)?);
-        it.limit.charge(text.len() * size_of::<Value>())?;
+    ("split", 2..=2, |args| {
+        let separator = args.string(0)?;
+        let text = args.string(1)?;
+        args.limit.charge(text.len() * size_of::<Value>())?;
+
         if separator.is_empty() {
-            let letters = text.chars().map(|it| it.to_string().into());
+            let letters = text.chars().map(|letter| letter.to_string().into());
             return Ok(Value::list(letters));
         }
         Ok(Value::list(text.split(&*separator).map(Value::from)))
     }),
-    ("startswith", 2..=2, |it| Ok(it.string(0)?.starts_with(&*it.string(1)?).into())),
-    ("strcontains", 2..=2, |it| Ok(it.string(0)?.contains(&*it.string(1)?).into())),
-    ("strrev", 1..=1, |it| Ok(it.ascii_string(0)?.chars().rev().collect::<String>().into())),
+    ("startswith", 2..=2, |args| Ok(args.string(0)?.starts_with(&*args.string(1)?).into())),
+    ("strcontains", 2..=2, |args| Ok(args.string(0)?.contains(&*args.string(1)?).into())),
+    ("strrev", 1..=1, |args| Ok(args.ascii_string(0)?.chars().rev().collect::<String>().into())),
     ("substr", 3..=3, substr),
-    ("title", 1..=1, |it| Ok(title_case(&it.ascii_string(0)?).into())),
-    ("trim", 2..=2, |it| {
-        let (text, cut) = (it.string(0)?, it.string(1)?);
-        let cut: BTreeSet<char> = cut.chars().collect();
+    ("title", 1..=1, |args| Ok(title_case(&args.ascii_string(0)?).into())),
+    ("trim", 2..=2, |args| {
+        let text = args.string(0)?;
+        let cut: BTreeSet<char> = args.string(1)?.chars().collect();
         Ok(text.trim_matches(|c| cut.contains(&c)).into())
     }),
-    ("trimprefix", 2..=2, |it| {
-        let text = it.string(0)?;
-        Ok(text.strip_prefix(&*it.string(1)?).unwrap_or(&text).into())
+    ("trimprefix", 2..=2, |args| {
+        let text = args.string(0)?;
+        Ok(text.strip_prefix(&*args.string(1)?).unwrap_or(&text).into())
     }),
-    ("trimspace", 1..=1, |it| Ok(it.string(0)?.trim().into())),
-    ("trimsuffix", 2..=2, |it| {
-        let text = it.string(0)?;
-        Ok(text.strip_suffix(&*it.string(1)?).unwrap_or(&text).into())
+    ("trimspace", 1..=1, |args| Ok(args.string(0)?.trim().into())),
+    ("trimsuffix", 2..=2, |args| {
+        let text = args.string(0)?;
+        Ok(text.strip_suffix(&*args.string(1)?).unwrap_or(&text).into())
     }),
-    ("upper", 1..=1, |it| Ok(it.ascii_string(0)?.to_ascii_uppercase().into())),
+    ("upper", 1..=1, |args| Ok(args.ascii_string(0)?.to_ascii_uppercase().into())),
 ];
 
 fn replace_literal(arguments: &Arguments<'_>, text: &str, old: &str, new: &str) -> EvalResult {
@@ -73,18 +78,22 @@ fn join(arguments: &Arguments<'_>) -> EvalResult {
             parts.push(text.ok_or_else(|| EvalError::invalid("an item is not a string"))?);
         }
     }
-    let each = parts.iter().enumerate();
-    let each = each.flat_map(|(index, part)| [if index == 0 { "" } else { &*separator }, &**part]);
-    Ok(arguments.concat(each)?.into())
+
+    let pieces = parts.iter().enumerate();
+    let pieces =
+        pieces.flat_map(|(index, part)| [if index == 0 { "" } else { &*separator }, &**part]);
+    Ok(arguments.concat(pieces)?.into())
 }
 
 /// A negative offset is counted from the end. A length of -1 means the rest of the text.
 fn substr(arguments: &Arguments<'_>) -> EvalResult {
     let text = arguments.ascii_string(0)?;
-    let (offset, length) = (arguments.integer(1)?, arguments.integer(2)?);
+    let offset = arguments.integer(1)?;
+    let length = arguments.integer(2)?;
     if length < -1 || length == 0 && offset < 0 {
         return Err(EvalError::Unsupported("this substring"));
     }
+
     let count = i64::try_from(text.len()).unwrap_or(i64::MAX);
     let offset = if offset < 0 { offset.saturating_add(count).max(0) } else { offset };
     let start = usize::try_from(offset).unwrap_or(usize::MAX);
@@ -110,8 +119,8 @@ fn title_case(text: &str) -> String {
 
 /// Converts items to strings.
 pub(super) fn to_string_sequence(items: &[Value], kind: SequenceKind) -> EvalResult {
-    let text = |item: &Value| item.to_text().map(Value::String);
-    let texts: Option<Vec<Value>> = items.iter().map(text).collect();
+    let texts: Option<Vec<Value>> =
+        items.iter().map(|item| item.to_text().map(Value::String)).collect();
     let texts = texts.ok_or_else(|| EvalError::invalid("an item is not a string"))?;
     Ok(Value::sequence(kind, texts).with_element_type(&Type::String))
 }

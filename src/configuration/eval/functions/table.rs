@@ -34,7 +34,7 @@ pub(crate) fn call(
     files: &FileAccess,
 ) -> EvalResult {
     let mut functions = TABLES.iter().copied().flatten();
-    let Some((_, count, function)) = functions.find(|(it, ..)| *it == name) else {
+    let Some((_, count, function)) = functions.find(|(candidate, ..)| *candidate == name) else {
         let name = name.to_owned();
         return Err(EvalError::UnsupportedFunction { name });
     };
@@ -42,12 +42,13 @@ pub(crate) fn call(
         let message = format!("`{name}` does not accept {} arguments", values.len());
         return Err(EvalError::Invalid(message));
     }
+
     let is_text = matches!(values.first(), Some(Value::String(_)));
-    for value in
-        values.iter().skip(usize::from(CONSTANT_TIME_FUNCTIONS.contains(&name) && !is_text))
-    {
+    let is_first_free = CONSTANT_TIME_FUNCTIONS.contains(&name) && !is_text;
+    for value in values.iter().skip(usize::from(is_first_free)) {
         limit.charge(value.size().bytes)?;
     }
+
     let arguments = Arguments { values, limit, files };
     function(&arguments).map_err(|problem| problem.in_function(name))
 }

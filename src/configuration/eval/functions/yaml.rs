@@ -142,13 +142,16 @@ impl Converter<'_> {
     }
 
     fn value(&self, node: &Node) -> EvalResult {
-        if node.1.is_some() {
+        let tag = &node.1;
+        if tag.is_some() {
             return Err(EvalError::Unsupported("a YAML value with a tag"));
         }
+
         let source = self.source(node);
         if is_alias(node) {
             self.limit.charge(size_of::<Value>() + source.len())?;
         }
+
         match &node.0.value {
             Content::Null if !source.eq_ignore_ascii_case("null") => Ok(Value::Null),
             Content::Null | Content::Literal => parse_plain_scalar(source),
@@ -163,13 +166,14 @@ impl Converter<'_> {
         }
     }
 
-    /// The last value of a key counts, even if it comes from a merged map.
+    /// The last value of a key wins, even if it comes from a merged map.
     fn object(&self, nodes: &[(Node, Node)]) -> EvalResult {
         let mut members = Vec::new();
         for (key, value) in nodes {
             let key = self.value(key)?.to_text();
             let key = key.ok_or_else(|| EvalError::invalid("a key is not a string"))?;
             let value = self.value(value)?;
+
             if &*key != MERGE {
                 members.push((key, value));
             } else if let Some((_, merged)) = value.as_mapping() {
@@ -181,6 +185,7 @@ impl Converter<'_> {
                 return Err(EvalError::invalid("the value of `<<` must be a map"));
             }
         }
+
         Ok(Value::object(members))
     }
 }
@@ -209,17 +214,19 @@ fn parse_plain_scalar(text: &str) -> EvalResult {
 
 fn parse_number(text: &str) -> Result<Option<Number>, EvalError> {
     let integer = |prefix: &str, radix| {
-        let digits = text.strip_prefix(prefix).filter(|it| !it.starts_with('+'))?;
+        let digits = text.strip_prefix(prefix).filter(|digits| !digits.starts_with('+'))?;
         u64::from_str_radix(digits, radix).ok()
     };
     let integer = integer("0x", 16).or_else(|| integer("0o", 8));
     let decimal = integer.map_or_else(|| text.to_owned(), |number| number.to_string());
+
     let is_number = decimal.bytes().all(|byte| b"+-.eE0123456789".contains(&byte))
         && decimal.parse::<f64>().is_ok();
     if is_number {
         let number = Number::parse(&decimal);
         return number.map(Some).ok_or(EvalError::Unsupported("this YAML number"));
     }
+
     match text.trim_start_matches(['+', '-']) {
         ".inf" | ".Inf" | ".INF" | ".nan" | ".NaN" | ".NAN" => {
             Err(EvalError::invalid(format!("`{text}` is not a finite number")))

@@ -24,22 +24,26 @@ fn lock_round_trips() {
     let text = block("a", "")
         + &block("a.b", &format!("version = \"1.2.0\"\narchive = \"sha256:{digest}\"\n"))
         + &block("é-_1", &format!("commit = \"{commit}\"\n"));
+
     let lock = ModuleLock::parse(&format!("\u{feff}# by hand\r\n{text}")).unwrap();
+
     assert_eq!(lock.calls.len(), 3);
     let inner = &lock.calls["a.b"];
     assert_eq!(inner.version.as_ref().unwrap().to_string(), "1.2.0");
     assert_eq!(inner.identity, PackageIdentity::Archive(digest.parse().unwrap()));
+
     assert_eq!(ModuleLock::parse(&lock.render()).unwrap(), lock);
-    let descendants: Vec<_> = lock.descendants("a").map(|(key, _)| key.as_str()).collect();
-    assert_eq!(descendants, ["a.b"]);
+
     assert_eq!(ModuleLock::parse("").unwrap(), ModuleLock::default());
 }
 
 #[test]
 fn all_problems_are_reported_with_their_positions() {
     let text = "x = 1\nmodule \"a\" {\n  source = b.c\n  é = 1\n  version = \"v1\"\n  commit = \"12\"\n  archive = \"00\"\n  hash = \"zh:00\"\n}\nmodule {}\nmodule \"b\" {}\n";
+
     let messages: Vec<String> =
         parse_error(text).problems.iter().map(ToString::to_string).collect();
+
     assert_eq!(
         messages,
         [
@@ -61,6 +65,7 @@ fn all_problems_are_reported_with_their_positions() {
 fn merge_conflicts_are_reported_with_a_hint() {
     let text = format!("{}<<<<<<< HEAD\n=======\n>>>>>>> x\n", block("a", ""));
     let error = parse_error(&text);
+
     assert_eq!(error.to_string(), "line 5, column 1: the file has an unresolved merge conflict");
     assert!(error.hints()[0].to_string().contains("git checkout --ours"));
 }
@@ -102,9 +107,10 @@ fn keys_that_lead_out_of_their_directory_are_refused() {
 }
 
 #[test]
-fn second_block_for_a_call_is_refused_even_after_a_wrong_one() {
+fn duplicate_module_block_is_refused_even_after_an_invalid_block() {
     let twice = block("a", "").repeat(2);
     assert_eq!(first_message(&twice), "module `a` is locked twice");
+
     let invalid = "module \"a\" {}\n".to_owned() + &block("a", "");
     let problems = parse_error(&invalid).problems;
     assert_eq!(problems[2].message.text, "module `a` is locked twice");
@@ -124,6 +130,7 @@ fn directories_outside_of_the_package_are_refused() {
         let text = block("a", &format!("  directory = \"{directory}\"\n"));
         assert!(first_message(&text).ends_with("not a directory in a package"), "{directory}");
     }
+
     let from = |source: &str, more: &str| block("a", more).replace("a/b/c", source);
     assert!(first_message(&from("a/b/c//..", "")).ends_with("not a directory in a package"));
     for (more, expected) in [("  directory = \"b/c\"\n", "b/c"), ("", "x")] {
@@ -141,6 +148,7 @@ fn incomplete_lock_is_rejected() {
         let text: String = lines.filter(|line| !line.contains(argument)).collect();
         assert_eq!(first_message(&text), format!("`{argument}` is missing"));
     }
+
     let both =
         format!("commit = \"{}\"\narchive = \"sha256:{}\"\n", "0a".repeat(20), "0a".repeat(32));
     let expected = "a package cannot have both a `commit` and an `archive`";

@@ -14,7 +14,9 @@ fn messages(text: &str) -> Vec<String> {
 #[test]
 fn all_problems_are_reported_with_their_positions() {
     let text = "foo = 1\nprovider \"a.b/c/d\" {\n  hashes = [\"é\", null,\n    \"x\"]\n  version = \"1.0\"\n}\nprovider \"aws\" {}\n";
+
     let error = parse_error(text);
+
     let lines: Vec<String> = error.problems.iter().map(ToString::to_string).collect();
     assert_eq!(
         lines,
@@ -38,6 +40,7 @@ fn all_problems_are_reported_with_their_positions() {
 fn merge_conflicts_are_reported() {
     let text = "provider \"a.b/c/d\" {\n<<<<<<< HEAD\n  version = \"1.0.0\"\n=======\n  version = \"1.0.1\"\n>>>>>>> other\n}\n";
     let error = parse_error(text);
+
     assert_eq!(error.to_string(), "line 2, column 1: the file has an unresolved merge conflict");
     assert!(error.hints()[0].to_string().contains("git checkout --ours"));
 }
@@ -50,6 +53,7 @@ fn deep_nesting_is_refused() {
         let text = format!("provider \"a.b/c/d\" {{\n  version = {value}\n}}\n");
         assert!(messages(&text)[0].starts_with("syntax error: "));
     }
+
     let blocks = format!("{}{}", "a {\n".repeat(100_000), "}\n".repeat(100_000));
     assert!(messages(&blocks)[0].starts_with("syntax error: "));
 }
@@ -60,6 +64,7 @@ fn addresses_and_versions_that_leave_their_directory_are_refused() {
         let errors = messages(&format!("provider \"{label}\" {{\n  version = \"1.0.0\"\n}}\n"));
         assert!(errors[0].contains("provider address"), "{errors:?}");
     }
+
     for version in ["1.0.0-/../x", "../1.0.0", "1.0.0\\\\x"] {
         let errors = messages(&format!("provider \"a.b/c/d\" {{\n  version = \"{version}\"\n}}\n"));
         assert!(errors[0].contains("is not a version"), "{errors:?}");
@@ -67,9 +72,10 @@ fn addresses_and_versions_that_leave_their_directory_are_refused() {
 }
 
 #[test]
-fn second_block_for_a_provider_is_refused_even_after_a_wrong_one() {
+fn duplicate_provider_block_is_refused_even_after_an_invalid_block() {
     let block = "provider \"a.b/c/d\" {\n  version = \"x\"\n}\n";
     let errors = messages(&block.repeat(2));
+
     assert!(errors[0].contains("is not a version"), "{errors:?}");
     assert_eq!(errors[1], "provider `a.b/c/d` is locked twice");
 }
@@ -91,7 +97,7 @@ fn number_of_reported_problems_is_limited() {
 }
 
 #[test]
-fn rules_follow_the_tool() {
+fn accepted_addresses_depend_on_the_tool() {
     let lock = |address: &str| format!("provider \"{address}\" {{\n  version = \"1.0.0\"\n}}\n");
     let cases = [
         ("opentofu.org/builtin/x", true, false),
@@ -99,6 +105,7 @@ fn rules_follow_the_tool() {
         ("terraform.io/builtin/x", false, false),
         ("registry.opentofu.org/-/x", false, false),
     ];
+
     for (address, terraform, tofu) in cases {
         assert_eq!(Locks::parse(&lock(address), Tool::Terraform).is_ok(), terraform, "{address}");
         assert_eq!(Locks::parse(&lock(address), Tool::Tofu).is_ok(), tofu, "{address}");
@@ -110,6 +117,7 @@ fn unknown_blocks_are_kept_byte_for_byte() {
     let provider = "provider \"a.b/c/d\" {\n  version = \"1.0.0\"\n}";
     let empty = "module \"x\" {}";
     let unusual = "module \"x\" \"y\" {\r\n\tversion=\"1\" # é }\n\n  hashes = [f(x),\n]\n  z { }\n  t = <<E\n}\nE\n  }";
+
     for (file, blocks) in [
         (vec![empty], vec![empty]),
         (vec![provider, unusual], vec![provider, unusual]),
@@ -122,6 +130,7 @@ fn unknown_blocks_are_kept_byte_for_byte() {
         (vec!["# a\nsymbols {} # b"], vec!["symbols {}"]),
     ] {
         let read = Locks::parse(&file.join("\n"), Tool::Terraform).unwrap();
+
         let header = Locks::default().render(Tool::Terraform);
         let expected = header + "\n" + &blocks.join("\n\n") + "\n";
         assert_eq!(read.render(Tool::Terraform), expected);

@@ -41,6 +41,7 @@ mod tests {
         ] {
             let location: OciMirrorLocation = url.parse().unwrap();
             let repository = package_repository(&location, &id.parse().unwrap()).unwrap();
+
             assert!(repository.name().starts_with(expected), "{id}: {repository}");
         }
     }

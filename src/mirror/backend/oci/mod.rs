@@ -21,20 +21,17 @@ use std::path::Path;
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
-use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
 use tokio::sync::Mutex;
 
 use crate::address::OciRepository;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::fs::{LocalCopy, RootedPath, TempFile};
 use crate::mirror::backend::local::{ScratchDir, stream_file};
-use crate::mirror::backend::oci::repository::Repository;
+use crate::mirror::backend::oci::repository::{Repository, try_map};
 use crate::mirror::backend::oci::tags::{
     CATALOG_PREFIX, catalog_tag, package_manifest, package_tag,
 };
-use crate::mirror::backend::{
-    ByteStream, MAX_CONCURRENT_REQUESTS, MirrorRead, MirrorWrite, Revision,
-};
+use crate::mirror::backend::{ByteStream, MirrorRead, MirrorWrite, Revision};
 use crate::mirror::catalog::{Catalog, CatalogId};
 use crate::mirror::layout::{MirrorPath, PackageFile};
 use crate::mirror::plan::{IndexCheck, MirrorPlan};
@@ -118,13 +115,14 @@ impl MirrorRead for OciBackend {
 
     fn fetch<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<LocalCopy, Diagnostic>> {
         Box::pin(async move {
-            let (repository, tag) =
-                (self.packages(&file.catalog)?, package_tag(&file.catalog, &file.path));
+            let repository = self.packages(&file.catalog)?;
+            let tag = package_tag(&file.catalog, &file.path);
             let Some((layer, _)) = repository.layer(&tag).await? else {
                 return Err(ExitCode::NotFound
                     .error(format!("`{}:{tag}` does not exist", repository.name))
                     .hint("to restore it, run `provender mirror verify --mirror MIRROR --fix`"));
             };
+
             let download = self.scratch.new_download()?;
             self.client
                 .pull_file(&repository.name, (layer.digest, layer.size), &download.file)
@@ -147,11 +145,13 @@ impl MirrorWrite for OciBackend {
             let catalogs = &self.catalogs();
             let mut tags = catalogs.tags().await?;
             tags.retain(|tag| tag.starts_with(CATALOG_PREFIX));
+
             let id = |tag: String| async move {
                 let layer = catalogs.layer(&tag).await?;
                 Ok(layer
                     .and_then(|(layer, _)| CatalogId::from_path(&MirrorPath::new(layer.name()?)?)))
             };
+
             let ids: BTreeSet<_> = try_map(tags, id).await?.into_iter().flatten().collect();
             Ok(ids.into_iter().collect())
         })
@@ -167,7 +167,9 @@ impl MirrorWrite for OciBackend {
             if self.revision(&catalog.id).await?.as_ref() != expected {
                 return Ok(None);
             }
-            let (tag, path) = (catalog_tag(&catalog.id), catalog.id.path());
+
+            let tag = catalog_tag(&catalog.id);
+            let path = catalog.id.path();
             let bytes = catalog.render_checked()?;
             let digest = self.catalogs().write(&tag, path.as_str(), bytes).await?;
             Ok(Some(Revision(digest.to_string())))
@@ -203,6 +205,7 @@ impl MirrorWrite for OciBackend {
             let repository = self.packages(&file.catalog)?;
             self.client.push_file(&repository.name, &content, (file.sha256, file.size)).await?;
             content.discard();
+
             repository.push(&package_manifest(file)).await?;
             Ok(true)
         })
@@ -227,17 +230,4 @@ impl MirrorWrite for OciBackend {
             try_map(tags, |tag| async move { repository.delete(&tag).await }).await.map(drop)
         })
     }
-}
-
-/// Runs `request` for all items, several at once. The results have the order of the items.
-fn try_map<'a, I, T, F>(
-    items: I,
-    request: impl FnMut(I::Item) -> F + Send + 'a,
-) -> BoxFuture<'a, Result<Vec<T>, Diagnostic>>
-where
-    I: IntoIterator<IntoIter: Send + 'a>,
-    T: Send + 'a,
-    F: Future<Output = Result<T, Diagnostic>> + Send + 'a,
-{
-    stream::iter(items).map(request).buffered(MAX_CONCURRENT_REQUESTS).try_collect().boxed()
 }

@@ -5,12 +5,11 @@
 use std::collections::BTreeSet;
 
 use crate::diagnostic::Diagnostic;
-use crate::mirror::backend::oci::repository::Repository;
+use crate::mirror::backend::oci::repository::{Repository, try_map};
 use crate::mirror::backend::oci::tags::{
     PACKAGE_PREFIX, PUBLISHED, PublishedTags, package_tag, published_tags, version_tag,
     version_tags,
 };
-use crate::mirror::backend::oci::try_map;
 use crate::mirror::catalog::{Catalog, ReservationState};
 use crate::mirror::layout::{MirrorPath, PackageFile};
 use crate::mirror::plan::{IndexChange, IndexCheck, MirrorPlan, ObservedFile};
@@ -22,6 +21,7 @@ pub(super) async fn plan(
 ) -> Result<MirrorPlan, Diagnostic> {
     let mut planner = Planner { repository, catalog, check, tags: repository.tags().await? };
     let mut plan = MirrorPlan::default();
+
     planner.compare_packages(&mut plan).await?;
     planner.compare_versions(&mut plan).await?;
     Ok(plan)
@@ -33,13 +33,16 @@ pub(super) async fn publish(
     plan: &MirrorPlan,
 ) -> Result<(), Diagnostic> {
     let tags = version_tags(catalog, plan);
-    let writes: Vec<_> = plan.writes.iter().filter_map(|it| tags.get(tag_name(&it.path))).collect();
+    let writes: Vec<_> =
+        plan.writes.iter().filter_map(|change| tags.get(tag_name(&change.path))).collect();
     try_map(writes, |tag| repository.push(&tag.manifest)).await?;
     try_map(&plan.deletes, |path| repository.delete(tag_name(path))).await?;
-    if plan.writes.iter().any(|it| tag_name(&it.path) == PUBLISHED) {
+
+    if plan.writes.iter().any(|change| tag_name(&change.path) == PUBLISHED) {
         let bytes = serde_json::to_vec(&published_tags(&tags)).expect("texts make JSON");
         repository.write(PUBLISHED, "published.json", bytes).await?;
     }
+
     Ok(())
 }
 
@@ -51,14 +54,16 @@ struct Planner<'a> {
     repository: &'a Repository<'a>,
     catalog: &'a Catalog,
     check: &'a IndexCheck,
-    /// The existing tags that are not yet explained.
+    /// The repository's tags that have not been matched to a package yet.
     tags: BTreeSet<String>,
 }
 
 impl Planner<'_> {
     async fn compare_packages(&mut self, plan: &mut MirrorPlan) -> Result<(), Diagnostic> {
-        let (repository, id) = (self.repository, &self.catalog.id);
+        let repository = self.repository;
+        let id = &self.catalog.id;
         let mut to_check: Vec<(PackageFile, bool)> = Vec::new();
+
         for entry in self.catalog.entries() {
             for file in entry.files(id) {
                 if !self.tags.remove(&package_tag(id, &file.path)) {
@@ -68,9 +73,11 @@ impl Planner<'_> {
                 }
             }
         }
+
         let observe = |(file, is_listed): (PackageFile, bool)| async move {
             let layer = repository.stored_layer(&package_tag(id, &file.path)).await?;
-            let found = layer.map(|it| ObservedFile { size: it.size, sha256: Some(it.digest) });
+            let found =
+                layer.map(|layer| ObservedFile { size: layer.size, sha256: Some(layer.digest) });
             Ok((file, is_listed, found))
         };
         for (file, is_listed, found) in try_map(to_check, observe).await? {
@@ -94,46 +101,55 @@ impl Planner<'_> {
     }
 
     async fn compare_versions(&self, plan: &mut MirrorPlan) -> Result<(), Diagnostic> {
-        let (expected, published) =
-            (version_tags(self.catalog, plan), self.read_published().await?);
+        let expected = version_tags(self.catalog, plan);
+        let published = self.read_published().await?;
         let dir = self.catalog.id.index_dir();
+
         let compare = |tag: String| {
-            let (it, published) = (&expected[&tag], published.get(&tag).copied());
+            let expected_tag = &expected[&tag];
+            let published = published.get(&tag).copied();
             let path = dir.join(&tag);
             async move {
                 let exists = self.tags.contains(&tag);
-                let digest = if exists && self.check.includes(&it.entry) {
-                    self.repository.manifest(&tag).await?.map(|it| it.digest)
+                let digest = if exists && self.check.includes(&expected_tag.entry) {
+                    self.repository.manifest(&tag).await?.map(|pulled| pulled.digest)
+                } else if exists {
+                    published
                 } else {
-                    published.filter(|_| exists)
+                    None
                 };
-                let change = IndexChange { entry: Some(it.entry.clone()), path, exists };
-                Ok((digest != Some(it.digest)).then_some(change))
+
+                let change = IndexChange { entry: Some(expected_tag.entry.clone()), path, exists };
+                Ok((digest != Some(expected_tag.digest)).then_some(change))
             }
         };
         let changes = try_map(expected.keys().cloned().collect::<Vec<_>>(), compare).await?;
         plan.writes.extend(changes.into_iter().flatten());
+
         if published != published_tags(&expected) {
             let exists = self.tags.contains(PUBLISHED);
             plan.writes.push(IndexChange { entry: None, path: dir.join(PUBLISHED), exists });
         }
-        // Tags that others have pushed for other versions stay.
+
+        // Delete only our own tags, and keep the tags that other programs have pushed.
         let own = self.catalog.entries().filter_map(version_tag).chain(published.into_keys());
         let hidden = own.filter(|tag| self.tags.contains(tag) && !expected.contains_key(tag));
         plan.deletes = self.with_content(hidden.collect(), &dir).await?;
         Ok(())
     }
 
-    /// Empty if it is missing or invalid, so that all tags are written again.
+    /// Reads the `published` tag. If it is missing or invalid, the result is empty, so that all tags
+    /// are written again.
     async fn read_published(&self) -> Result<PublishedTags, Diagnostic> {
         if !self.tags.contains(PUBLISHED) {
             return Ok(PublishedTags::new());
         }
+
         let (bytes, _) = self.repository.read(PUBLISHED).await?.unzip();
         Ok(serde_json::from_slice(&bytes.unwrap_or_default()).unwrap_or_default())
     }
 
-    /// The paths in `dir` of those tags that were not emptied instead of being deleted.
+    /// Maps `tags` to paths in `dir`. Skips the tags that [`Repository::delete`] has emptied.
     async fn with_content(
         &self,
         tags: BTreeSet<String>,

@@ -2,9 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use futures_util::future::BoxFuture;
+use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
+
 use crate::address::OciRepository;
 use crate::diagnostic::Diagnostic;
 use crate::hash::Sha256Digest;
+use crate::mirror::backend::MAX_CONCURRENT_REQUESTS;
 use crate::mirror::catalog::MAX_CATALOG_LEN;
 use crate::oci::{
     ArtifactType, Descriptor, EMPTY_CONFIG, OciClient, OciError, OciManifest, PulledManifest,
@@ -25,7 +29,9 @@ impl Repository<'_> {
     /// The manifest of a tag; `None` if there is none, or if [`Self::delete`] has emptied it.
     pub(super) async fn manifest(&self, tag: &str) -> Result<Option<PulledManifest>, Diagnostic> {
         let pulled = self.client.pull_manifest(&self.name, tag).await?;
-        Ok(pulled.filter(|it| it.manifest.as_ref().is_none_or(|it| !it.content.is_empty())))
+        Ok(pulled.filter(|pulled| {
+            pulled.manifest.as_ref().is_none_or(|manifest| !manifest.content.is_empty())
+        }))
     }
 
     /// The first layer of a tag, and the digest of its manifest.
@@ -34,7 +40,8 @@ impl Repository<'_> {
         tag: &str,
     ) -> Result<Option<(Descriptor, Sha256Digest)>, Diagnostic> {
         let pulled = self.manifest(tag).await?;
-        Ok(pulled.and_then(|it| Some((it.manifest?.content.into_iter().next()?, it.digest))))
+        Ok(pulled
+            .and_then(|pulled| Some((pulled.manifest?.content.into_iter().next()?, pulled.digest))))
     }
 
     /// The first layer of a tag, unless the registry has lost its blob.
@@ -52,6 +59,7 @@ impl Repository<'_> {
         if let Some(bytes) = layer.data() {
             return Ok(Some((bytes.to_owned(), digest)));
         }
+
         let max_len = layer.size.min(MAX_CATALOG_LEN);
         let bytes = self.client.pull_bytes(&self.name, layer.digest, max_len).await?;
         Ok(Some((bytes, digest)))
@@ -67,6 +75,7 @@ impl Repository<'_> {
         let layer = Descriptor::file(name, Sha256Digest::compute(&bytes), bytes.len() as u64);
         let content = vec![layer.with_data(&bytes)];
         self.client.push_bytes(&self.name, bytes).await?;
+
         self.push(&OciManifest {
             artifact_type: ArtifactType::File,
             content,
@@ -85,12 +94,14 @@ impl Repository<'_> {
             with_config.insert(self.name.clone());
         }
         drop(with_config);
+
         Ok(self.client.push_manifest(&self.name, manifest.tag.as_deref(), manifest).await?.digest)
     }
 
     /// Deletes a tag, if it exists. If the registry forbids that, the tag gets an empty manifest.
     pub(super) async fn delete(&self, tag: &str) -> Result<(), Diagnostic> {
         let Some(pulled) = self.manifest(tag).await? else { return Ok(()) };
+
         match (self.client.delete_manifest(&self.name, pulled.digest).await, pulled.manifest) {
             (Err(OciError::Rejected { .. }), Some(manifest)) => {
                 let empty =
@@ -100,4 +111,17 @@ impl Repository<'_> {
             (result, _) => Ok(result?),
         }
     }
+}
+
+/// Runs `request` for all items, several at once. The results have the order of the items.
+pub(super) fn try_map<'a, I, T, F>(
+    items: I,
+    request: impl FnMut(I::Item) -> F + Send + 'a,
+) -> BoxFuture<'a, Result<Vec<T>, Diagnostic>>
+where
+    I: IntoIterator<IntoIter: Send + 'a>,
+    T: Send + 'a,
+    F: Future<Output = Result<T, Diagnostic>> + Send + 'a,
+{
+    stream::iter(items).map(request).buffered(MAX_CONCURRENT_REQUESTS).try_collect().boxed()
 }

@@ -14,11 +14,11 @@ pub(super) const PACKAGE_PREFIX: &str = "file_";
 pub(super) const CATALOG_PREFIX: &str = "catalog_";
 /// The tag of the [`PublishedTags`].
 pub(super) const PUBLISHED: &str = "published";
-/// The tag that a module source without one means.
+/// The default tag of a module source.
 const LATEST: &str = "latest";
 
-/// The digests of the manifests that the [`version_tags`] got last. It is written after them, so a
-/// run finds out what a killed one left undone without reading each tag.
+/// The manifest digests that were last pushed for the [`version_tags`]. This document is written
+/// after the tags, so a run can finish the work of a killed run without reading each tag.
 pub(super) type PublishedTags = BTreeMap<String, Sha256Digest>;
 
 /// A tag that clients read.
@@ -39,17 +39,19 @@ pub(super) fn package_tag(id: &CatalogId, path: &MirrorPath) -> String {
     let name = name.trim_start_matches('/');
     let name = name.strip_prefix(UNLISTED_DIR).unwrap_or(name).trim_start_matches('/');
     let name = name.strip_prefix(PACKAGE_PREFIX).unwrap_or(name);
+
     version_to_tag(&format!("{PACKAGE_PREFIX}{}", name.replace('/', "__")))
         .unwrap_or_else(|_| format!("{PACKAGE_PREFIX}{}", Sha256Digest::compute(name.as_bytes())))
 }
 
-/// The manifest under the [`package_tag`]. That of a provider is also part of its version's index.
+/// The manifest under the [`package_tag`]. For a provider, the version's index also refers to it.
 pub(super) fn package_manifest(file: &PackageFile) -> OciManifest {
     let tag = package_tag(&file.catalog, &file.path);
     let (artifact_type, layer) = match file.platform {
         Some(_) => (ArtifactType::Target, Descriptor::package(file.sha256, file.size)),
         None => (ArtifactType::File, Descriptor::file(&tag, file.sha256, file.size)),
     };
+
     OciManifest { artifact_type, content: vec![layer], tag: Some(tag) }
 }
 
@@ -58,27 +60,32 @@ pub(super) fn version_tag(entry: &Entry) -> Option<String> {
     version_to_tag(&entry.id().version()?).ok()
 }
 
-/// The tags of the listed versions. A registry refuses references to what it does not have, so they
+/// The tags of the listed versions. A registry refuses references to missing blobs, so the manifests
 /// leave out the packages that `plan` reports as missing or damaged.
 pub(super) fn version_tags(catalog: &Catalog, plan: &MirrorPlan) -> BTreeMap<String, VersionTag> {
     let damaged = plan.damaged.iter().map(|(file, _)| file);
-    let unusable: BTreeSet<_> = plan.missing.iter().chain(damaged).map(|it| &it.path).collect();
+    let unusable: BTreeSet<_> = plan.missing.iter().chain(damaged).map(|file| &file.path).collect();
+
     let render = |entry: &Entry, tag: String| {
         let mut files = entry.files(&catalog.id);
         files.retain(|file| !unusable.contains(&file.path));
+
         let manifest = version_manifest(&files, &tag)?;
         let digest = Sha256Digest::compute(&manifest.render());
         Some((tag, VersionTag { entry: entry.id(), manifest, digest }))
     };
+
     let listed = catalog.entries().filter(|entry| entry.status.is_listed());
-    let mut tags: BTreeMap<_, _> = listed.filter_map(|it| render(it, version_tag(it)?)).collect();
+    let mut tags: BTreeMap<_, _> =
+        listed.filter_map(|entry| render(entry, version_tag(entry)?)).collect();
+
     let latest = newest_module(&tags).and_then(|id| catalog.get(id));
     tags.extend(latest.and_then(|entry| render(entry, LATEST.to_owned())));
     tags
 }
 
 pub(super) fn published_tags(tags: &BTreeMap<String, VersionTag>) -> PublishedTags {
-    tags.iter().map(|(tag, it)| (tag.clone(), it.digest)).collect()
+    tags.iter().map(|(name, tag)| (name.clone(), tag.digest)).collect()
 }
 
 /// Prefers releases to pre-releases.
@@ -100,10 +107,12 @@ fn version_manifest(files: &[PackageFile], tag: &str) -> Option<OciManifest> {
         let digest = Sha256Digest::compute(&bytes);
         Some(Descriptor::target((digest, bytes.len() as u64), file.platform.clone()?))
     };
+
     let first = files.first()?;
     let (artifact_type, content) = match first.platform {
         Some(_) => (ArtifactType::Provider, files.iter().filter_map(target).collect()),
         None => (ArtifactType::Module, vec![Descriptor::package(first.sha256, first.size)]),
     };
+
     Some(OciManifest { artifact_type, content, tag: Some(tag.to_owned()) })
 }

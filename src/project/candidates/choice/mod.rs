@@ -1,7 +1,7 @@
 //! Chooses the version of each dependency, and the edits that it needs. Has no I/O.
 //!
 //! A constraint that several dependencies share moves to the newest version that all of them
-//! accept. Then each goes as far as its other constraints can be moved.
+//! accept. Then each dependency is upgraded as far as its other constraints can be moved.
 
 mod shared;
 #[cfg(test)]
@@ -14,18 +14,18 @@ use jiff::Timestamp;
 
 use crate::address::Platform;
 use crate::diagnostic::{Diagnostic, ExitCode, Problems, hint};
-use crate::project::candidates::dependency::{Access, Constraint, Dependency};
+use crate::project::candidates::dependency::{Access, Constraint, Dependency, Goal, Selection};
 use crate::project::candidates::files::Edits;
-use crate::project::candidates::goals::{Goal, Selection};
 use crate::project::candidates::release::{Release, ReleaseKind};
 use crate::version::{UpperBounds, rewrite_constraint};
 
 /// Why a release cannot be taken.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Obstacle {
-    /// The minimum age, or without `until`, `not_after`. A warning has named it.
+    /// The release is below the minimum age or, if `until` is `None`, newer than `not_after`. The
+    /// user has already been warned.
     TooNew { until: Option<Timestamp> },
-    /// Completes "it is held back: ".
+    /// Any other reason, worded to follow "it is held back: ".
     Other(String),
 }
 
@@ -109,12 +109,12 @@ impl Choice {
         self.release.as_ref().filter(|release| !self.is_current(release))
     }
 
-    /// Whether it has versions, but none is possible.
+    /// Whether the dependency has versions, but none can be chosen.
     pub(super) fn is_unsatisfied(&self) -> bool {
         self.release.is_none() && self.dependency.unchecked.is_none()
     }
 
-    /// The release that it would get under `constraints`.
+    /// The release that the dependency would get under `constraints`.
     pub(super) fn select<'c>(&'c self, constraints: &'c [Constraint]) -> Option<&'c Release> {
         // The current release may stay even if its source no longer lists it.
         let kept = || self.dependency.keepable(constraints);
@@ -145,6 +145,7 @@ impl Choice {
         if self.is_current(release) {
             return None;
         }
+
         self.rejections.releases.get(release).or(self.rejections.rest.as_ref())
     }
 
@@ -152,7 +153,7 @@ impl Choice {
         self.dependency.current.as_ref() == Some(release)
     }
 
-    /// Whether it has `release` already, so that no constraint is edited.
+    /// Whether the dependency is already at `release`, so that no constraint needs an edit.
     fn stays_at(&self, release: &Release) -> bool {
         self.dependency.keepable(&self.constraints) == Some(release)
     }
@@ -170,10 +171,11 @@ impl Choice {
                 self.edits.insert(span.clone(), commit.to_string());
             }
         }
+
         text
     }
 
-    /// What keeps it from the newest release within its goal.
+    /// Explains why the newest release within the goal was not chosen, if it was not.
     pub(super) fn held_back(&self) -> Option<HeldBack> {
         if self.dependency.error.is_some() {
             let obstacle = Obstacle::Other("its versions cannot be listed".to_owned());
@@ -204,7 +206,7 @@ impl Choice {
         let explanation = &constraint.explanation;
         let raised = rewrite_constraint(&constraint.text, &release.version, UpperBounds::Raise);
         Some(match &constraint.access {
-            Access::Refused(reason) => reason.clone(),
+            Access::ReadOnly(reason) => reason.clone(),
             Access::Editable(_) if dependency.parse([raised]).allows(release) => {
                 format!("{explanation}; `--major` or a named version raises upper bounds")
             }
@@ -212,7 +214,8 @@ impl Choice {
         })
     }
 
-    /// The error if its versions are unknown, if none is possible, or if the named one is not.
+    /// Returns an error if the versions cannot be listed, if none can be chosen, or if the version
+    /// that the user named cannot be chosen.
     pub(super) fn error(&self) -> Option<Diagnostic> {
         let dependency = &self.dependency;
         if dependency.error.is_some() {
@@ -226,6 +229,7 @@ impl Choice {
                 let hint = "name a version that is published, and that no `deny` block matches";
                 return Some(ExitCode::NotFound.error(message).hint(hint));
             }
+
             if let Some(held_back) = self.held_back() {
                 let error = ExitCode::NotFound.error(held_back.obstacle.reason());
                 let error = error.context(format!("cannot select `{package}` {version}"));
@@ -238,8 +242,9 @@ impl Choice {
 
     fn conflict(&self) -> Diagnostic {
         let dependency = &self.dependency;
-        let constraints = self.constraints.iter().filter(|one| !one.text.is_empty());
-        let mut reasons: Vec<String> = constraints.map(|one| one.explanation.clone()).collect();
+        let constraints = self.constraints.iter().filter(|constraint| !constraint.text.is_empty());
+        let mut reasons: Vec<String> =
+            constraints.map(|constraint| constraint.explanation.clone()).collect();
         if let Some(best) = dependency.releases_in_goal().next()
             && let Some(obstacle) = self.rejection(best)
         {
@@ -251,12 +256,14 @@ impl Choice {
         } else {
             hint!("edit the constraints by hand")
         };
+
         let package = &dependency.package;
         let message = format!("no compatible version of `{package}` satisfies all modules");
         let error = ExitCode::NotFound.error(message).hint(hint);
         if reasons.is_empty() {
             return error;
         }
+
         error.caused_by(&reasons.into_iter().map(|reason| (reason, None)).collect::<Problems>())
     }
 }

@@ -60,6 +60,7 @@ fn connected_groups(
         }
         groups.push(group);
     }
+
     groups
 }
 
@@ -94,6 +95,6 @@ fn move_constraints(choice: &mut Choice, shared: &BTreeSet<TextSpan>, release: O
         if let Some(release) = release {
             choice.constraints[index].text = choice.edit(index, release);
         }
-        choice.constraints[index].access = Access::Refused(reason);
+        choice.constraints[index].access = Access::ReadOnly(reason);
     }
 }

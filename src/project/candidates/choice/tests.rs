@@ -123,7 +123,7 @@ fn shared_constraint_moves_as_far_as_all_users_accept() {
 }
 
 #[test]
-fn pins_that_a_killed_run_left_different_are_made_equal() {
+fn choice_aligns_pins_after_interrupted_upgrade() {
     let [choice] = choose([provider("1.0.0", vec![own("a", "1.10.0"), own("b", "1.0.0")])]);
     assert_eq!(describe(&choice), "1.10.0 | 1.10.0");
 }

@@ -2,9 +2,9 @@
 
 use crate::address::Platform;
 use crate::diagnostic::Diagnostic;
-use crate::project::candidates::choice::{Choice, Obstacle, Rejections};
+use crate::project::candidates::choice::{Choice, Obstacle};
 use crate::project::candidates::dependency::Dependency;
-use crate::project::candidates::planner::root::RootPlan;
+use crate::project::candidates::planner::root::{CheckedReleases, RootPlan};
 use crate::project::candidates::release::{Package, Release};
 use crate::project::candidates::sources::{PackagePolicy, missing_platform};
 use crate::project::lock::{LockOptions, LockedPlatforms};
@@ -16,13 +16,6 @@ const MAX_REJECTED: usize = 100;
 pub(super) struct ReleaseChecks<'c> {
     pub(super) locked_platforms: &'c LockedPlatforms<'c>,
     pub(super) options: &'c LockOptions,
-}
-
-/// The newest release that has passed, and the newer ones that have not.
-#[derive(Default)]
-pub(super) struct CheckedReleases {
-    pub(super) passed: Option<Release>,
-    pub(super) rejections: Rejections,
 }
 
 impl ReleaseChecks<'_> {
@@ -55,6 +48,7 @@ impl ReleaseChecks<'_> {
             }
             checked.rejections.releases.insert(release.clone(), obstacle);
         }
+
         Ok(checked)
     }
 
@@ -73,12 +67,14 @@ impl ReleaseChecks<'_> {
         // Finding the locked platforms may take downloads, so only do it if one may be gone.
         let old = dependency.releases.iter().find(|old| Some(*old) == dependency.locked.as_ref());
         let old = old.map_or(&[][..], Release::platforms);
-        let keeps_all = !old.is_empty() && old.iter().all(|one| release.platforms().contains(one));
+        let keeps_all =
+            !old.is_empty() && old.iter().all(|platform| release.platforms().contains(platform));
 
         let mut platforms = plan.root.platforms.clone();
         if !keeps_all && let Some(lock) = plan.provider_locks.get(addr) {
             platforms.extend(Box::pin(self.locked_platforms.find(plan.root, addr, lock)).await);
         }
+
         missing_platform(plan.root, addr, release, &platforms).await
     }
 }

@@ -101,7 +101,7 @@ impl<'r> Planner<'r> {
     }
 
     fn check_addresses(&self) -> Result<(), Diagnostic> {
-        // What has failed may require it, and has its own error.
+        // A part that could not be read may require the address, and already has its own error.
         if self.roots.iter().any(|plan| plan.has_failed || !plan.before.errors.is_empty()) {
             return Ok(());
         }
@@ -167,6 +167,7 @@ impl<'r> Planner<'r> {
         for (index, id, result) in results {
             has_rejected |= self.roots[index].record_checks(&id, result);
         }
+
         has_rejected
     }
 

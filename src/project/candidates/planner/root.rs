@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
 
-use crate::address::{PackageId, ProviderAddr};
+use crate::address::{CallKey, PackageId, ProviderAddr};
 use crate::diagnostic::{Diagnostic, ExitCode, Scope, with_causes};
 use crate::lockfile::ProviderLock;
 use crate::project::candidates::choice::{Choice, Obstacle, Rejections};
@@ -12,13 +12,21 @@ use crate::project::candidates::conflicts::{Conflict, MovedCalls, Search};
 use crate::project::candidates::dependency::{Access, Constraint, Dependency, DependencyId};
 use crate::project::candidates::files::Edits;
 use crate::project::candidates::other_roots::ProtectedFiles;
-use crate::project::candidates::planner::checks::CheckedReleases;
-use crate::project::candidates::planner::trial::Moves;
 use crate::project::candidates::release::Release;
 use crate::project::candidates::snapshot::{OwnDeclarations, Snapshot, unread_constraints};
 use crate::project::resolve::{CallPackage, ResolvedRoot};
 use crate::project::roots::RootContext;
 use crate::version::{Version, VersionConstraints};
+
+/// The calls that are pinned to a chosen release in a resolution, with the edits that this needs.
+pub(super) type Moves = BTreeMap<CallKey, (Release, Edits)>;
+
+/// The newest release that has passed the checks, and the newer releases that have failed them.
+#[derive(Default)]
+pub(super) struct CheckedReleases {
+    pub(super) passed: Option<Release>,
+    pub(super) rejections: Rejections,
+}
 
 pub(crate) struct RootPlan<'r> {
     pub(crate) root: &'r RootContext<'r>,
@@ -41,7 +49,7 @@ pub(crate) struct RootPlan<'r> {
     /// The providers whose current version cannot be hashed.
     unhashable: BTreeSet<ProviderAddr>,
 
-    /// Whether it has anything that the user asks for.
+    /// Whether the root module has a dependency that the user wants to upgrade.
     pub(super) is_selected: bool,
     pub(super) has_failed: bool,
     pub(super) failures: Vec<Diagnostic>,
@@ -79,7 +87,7 @@ impl<'r> RootPlan<'r> {
         }
     }
 
-    /// Whether an upgrade locks it.
+    /// Whether the upgrade locks this root module.
     pub(super) fn is_active(&self) -> bool {
         self.is_selected && !self.has_failed
     }
@@ -93,7 +101,7 @@ impl<'r> RootPlan<'r> {
         let mut errors = self.latest.errors.clone();
         if self.is_active() {
             for (id, choice) in &self.choices {
-                // The error of a package has the cause.
+                // Skip a call whose package has failed: that error already gives the cause.
                 let unread = id.key().and_then(|key| self.latest.unread.get(key.as_str()));
                 if unread.is_none_or(Option::is_none) {
                     errors.extend(choice.error().filter(|error| !errors.contains(error)));
@@ -124,7 +132,7 @@ impl<'r> RootPlan<'r> {
         self.choices.values().flat_map(|choice| choice.edits.clone()).collect()
     }
 
-    /// What a resolution has to be told so that it takes the chosen modules.
+    /// The pins and edits that make a resolution select the chosen modules.
     pub(super) fn chosen_moves(&self) -> Moves {
         let mut moves = Moves::new();
         for (id, choice) in &self.choices {
@@ -141,6 +149,7 @@ impl<'r> RootPlan<'r> {
                 moves.insert(key.clone(), (release.clone(), choice.edits.clone()));
             }
         }
+
         moves
     }
 
@@ -159,7 +168,7 @@ impl<'r> RootPlan<'r> {
         versions
     }
 
-    /// Makes `lock` keep the entries of what is in [`Self::errors`], and write the others.
+    /// Makes `lock` keep the old entries of the dependencies in [`Self::errors`], and write the rest.
     pub(super) fn keep_unresolved_parts(&self, resolved: &mut ResolvedRoot) {
         let chosen = self.provider_versions();
         resolved.providers.retain(|addr, _| chosen.contains_key(addr));
@@ -213,7 +222,7 @@ impl<'r> RootPlan<'r> {
         true
     }
 
-    /// Rejects the new modules that cannot be read, or that call one which cannot.
+    /// Rejects the new modules that are unreadable, or that call an unreadable module.
     pub(super) fn reject_unread_modules(&mut self) -> bool {
         let moved = self.moved_calls();
         let latest = Rc::clone(&self.latest);
@@ -227,12 +236,14 @@ impl<'r> RootPlan<'r> {
 
             let id = DependencyId::Call(call.clone());
             has_rejected |= match error {
-                // Only the first call of a package has the cause. This one is first in a later round.
+                // Only the first call of a package has the cause in its error. Leave this call
+                // for a later round, in which it will be the first.
                 Some(error) if has_rejected && is_repeated(error) => false,
                 Some(error) => self.reject_for_error(&id, error),
                 None => self.reject(&id, Obstacle::Other(format!("module `{key}` cannot be read"))),
             };
         }
+
         has_rejected
     }
 
@@ -311,7 +322,7 @@ fn is_repeated(error: &Diagnostic) -> bool {
     error.chain().any(|cause| cause.scope() == Some(&Scope::Package))
 }
 
-/// The constraints of `dependency`, of which those in `protected` files cannot be edited.
+/// The constraints of `dependency`. Constraints in `protected` files are marked as not editable.
 fn protect_constraints(dependency: &Dependency, protected: &ProtectedFiles<'_>) -> Vec<Constraint> {
     let mut constraints = dependency.constraints.clone();
 
@@ -325,8 +336,9 @@ fn protect_constraints(dependency: &Dependency, protected: &ProtectedFiles<'_>) 
             && dependency.may_rewrite(constraint)
             && let Some(reason) = protected.reason(&spans.version.file)
         {
-            constraint.access = Access::Refused(reason.clone());
+            constraint.access = Access::ReadOnly(reason.clone());
         }
     }
+
     constraints
 }

@@ -1,23 +1,19 @@
 //! Resolves root modules with the chosen releases. Edited files exist only in memory.
 
-use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use futures_util::future::LocalBoxFuture;
 use futures_util::{FutureExt, StreamExt, stream};
 
-use crate::address::CallKey;
 use crate::diagnostic::Diagnostic;
 use crate::project::candidates::dependency::DependencyId;
 use crate::project::candidates::files::Edits;
 use crate::project::candidates::planner::Planner;
-use crate::project::candidates::release::{Release, ReleaseKind};
+use crate::project::candidates::planner::root::Moves;
+use crate::project::candidates::release::ReleaseKind;
 use crate::project::candidates::snapshot::{Draft, DraftReader};
 use crate::project::resolve::{Pins, ResolvedRoot};
 use crate::project::roots::RootContext;
-
-/// The calls that a resolution gives other releases than it would by itself, with their edits.
-pub(super) type Moves = BTreeMap<CallKey, (Release, Edits)>;
 
 impl<'r> Planner<'r> {
     /// Resolves each root module whose chosen modules differ from those in its latest snapshot.
@@ -32,6 +28,7 @@ impl<'r> Planner<'r> {
                 changed.push((index, moves));
             }
         }
+
         if changed.is_empty() {
             return false;
         }
@@ -66,6 +63,7 @@ impl<'r> Planner<'r> {
                 return;
             }
         }
+
         self.fail_root(index, vec![self.roots[index].in_root(error)]);
     }
 
@@ -89,6 +87,7 @@ impl<'r> Planner<'r> {
                 self.roots[*index].keep_unresolved_parts(resolved);
             }
         }
+
         indices.into_iter().zip(results).collect()
     }
 
@@ -141,7 +140,7 @@ impl<'r> Planner<'r> {
 
             let (snapshot, drafts) = reader.read(&mut plan.own);
             plan.is_selected |=
-                goals.named.is_empty() || drafts.iter().any(|one| one.dependency.is_selected());
+                goals.named.is_empty() || drafts.iter().any(|draft| draft.dependency.is_selected());
             snapshots.push((index, snapshot, drafts));
         }
 
@@ -152,6 +151,7 @@ impl<'r> Planner<'r> {
                 pending.extend(drafts.iter_mut().map(|draft| (plan.root, draft)));
             }
         }
+
         let lookups = stream::iter(pending)
             .map(|(root, draft)| self.lookup.complete(root, draft).boxed_local());
         lookups.buffer_unordered(self.request.options.jobs).collect::<()>().await;

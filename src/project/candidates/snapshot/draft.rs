@@ -28,7 +28,7 @@ pub(crate) struct Draft {
 pub(super) struct GitDraft {
     pub(super) module: GitModule,
     pub(super) location: Location,
-    /// What may be its tag: the `ref`, or for a commit pin, the words in its comment.
+    /// The possible tags: the `ref`, or for a commit pin, the words in its comment.
     pub(super) tags: Vec<(VersionTag, Constraint)>,
     /// The lock entry, if it is for the same repository and directory.
     pub(super) locked: Option<LockedModule>,
@@ -97,6 +97,7 @@ impl DraftReader<'_> {
                 dependency.current.clone_from(&old.current);
             }
         }
+
         (snapshot, drafts)
     }
 
@@ -120,9 +121,10 @@ impl DraftReader<'_> {
         let text = unread_constraints(self.resolved, addr);
         if !text.is_empty() {
             let explanation = format!("the lock file has `{text}` for a part that was not read");
-            let access = Access::Refused(explanation.clone());
+            let access = Access::ReadOnly(explanation.clone());
             dependency.constraints.push(Constraint { text, explanation, access });
         }
+
         dependency
     }
 
@@ -183,6 +185,7 @@ impl DraftReader<'_> {
         } else {
             dependency.unchecked = Some("the source has no versions");
         }
+
         Draft { dependency, git }
     }
 
@@ -235,16 +238,17 @@ impl DraftReader<'_> {
         let access = if DependencyGraph::is_downloaded(location) {
             downloaded_in(key)
         } else if text.is_empty() {
-            Access::Refused(explanation.clone())
+            Access::ReadOnly(explanation.clone())
         } else {
             match self.locate(location, find) {
                 Ok((version, written)) => {
                     text = written;
                     Access::Editable(VersionSpans { version, commit: None })
                 }
-                Err(reason) => Access::Refused(reason),
+                Err(reason) => Access::ReadOnly(reason),
             }
         };
+
         Constraint { text, explanation, access }
     }
 
@@ -281,7 +285,7 @@ impl DraftReader<'_> {
     }
 }
 
-/// The downloaded files of the root module itself are those of a unit's source.
+/// Marks a constraint as downloaded. In the root module, it comes from a Terragrunt unit's source.
 fn downloaded_in(key: &CallKey) -> Access {
     Access::Downloaded(if key.is_empty() { CallKey::unit_source() } else { key.clone() })
 }
@@ -298,8 +302,8 @@ fn tool_constraints(graph: &DependencyGraph) -> Vec<Constraint> {
     constraints
 }
 
-/// Whether modules are unread, but were read when the lock files were written. The locked
-/// constraints of the providers then include theirs.
+/// Whether some modules are unread now, but were all read when the lock files were written. The
+/// locked provider constraints then include the constraints of these modules.
 fn lacks_only_locked_packages(resolved: &ResolvedRoot) -> bool {
     let Some(lock) = &resolved.locks.modules else { return false };
     let is_locked = |key: &String| {
@@ -326,8 +330,11 @@ pub(crate) fn unread_constraints(resolved: &ResolvedRoot, addr: &ProviderAddr) -
         terms.extend(lock.constraints.terms().iter().map(ToString::to_string));
     }
 
-    for term in required.graph.dependents(addr).flat_map(|(_, one)| one.constraints.terms()) {
+    for term in
+        required.graph.dependents(addr).flat_map(|(_, provider)| provider.constraints.terms())
+    {
         terms.remove(&term.to_string());
     }
+
     Vec::from_iter(terms).join(", ")
 }

@@ -25,7 +25,7 @@ pub(crate) struct Snapshot {
     pub(super) tool_constraints: Vec<Constraint>,
     /// The keys of the calls that were not read, with the error if a package has failed.
     pub(super) unread: BTreeMap<String, Option<Diagnostic>>,
-    /// How many of them have a source that cannot be computed.
+    /// How many unread calls have a source that cannot be computed.
     pub(super) unknown_sources: usize,
     pub(super) errors: Vec<Diagnostic>,
 }

@@ -43,6 +43,7 @@ impl VersionLookup {
         if !dependency.is_selected() && dependency.keepable(&dependency.constraints).is_some() {
             return;
         }
+
         if let Err(error) = self.add_releases(root, dependency, git.as_ref()).await {
             dependency.releases = Rc::new([]);
             dependency.error = Some(error);
@@ -80,7 +81,8 @@ impl VersionLookup {
     }
 }
 
-/// The tools leave old versions in place, so this is the newest one, allowed if possible.
+/// The installed version of a provider. The tools leave old versions in place, so this picks the
+/// newest, and prefers versions that the constraints allow.
 fn installed_provider(
     root: &RootModule,
     addr: &ProviderAddr,
@@ -100,13 +102,14 @@ fn add_git_releases(dependency: &mut Dependency, git: &GitDraft, refs: &Refs) {
         let tags = git.module.matching_tags(tag, refs).into_iter();
         let releases: Rc<[Release]> =
             tags.map(|(tag, commit)| Release::from_tag(tag, commit)).collect();
-        let Some(written) = releases.iter().find(|one| one.version == *tag.version()) else {
+        let Some(written) = releases.iter().find(|release| release.version == *tag.version())
+        else {
             continue;
         };
 
         // Several tags can have one commit, so the written one goes first.
         let locked = locked_reference.and_then(|locked| {
-            [written].into_iter().chain(releases.iter()).find(|one| one.is_tag_at(&locked))
+            [written].into_iter().chain(releases.iter()).find(|release| release.is_tag_at(&locked))
         });
         dependency.current = Some(locked.unwrap_or(written).clone());
         dependency.locked = locked.cloned();

@@ -19,11 +19,11 @@ pub(crate) use changes::{ModuleChange, ProviderChange};
 /// What happens to the lock entry of a provider that the configuration does not require.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum UnusedEntries {
-    /// It stays without a note, as with the tools' `providers lock` (facts/providers 5.13).
+    /// Keep the entry silently, as the tools' `providers lock` does (facts/providers 5.13).
     Ignore,
-    /// It goes if nothing else can need it. Otherwise it stays with a note.
+    /// Remove the entry if nothing else can need it. Otherwise keep it and print a note.
     RemoveIfSafe,
-    /// `--prune`: it goes even if something that is never read may need it.
+    /// `--prune`: remove the entry even if something unread, such as a remote state, may need it.
     Remove,
 }
 
@@ -61,10 +61,11 @@ impl LockDiff {
                 }
             }
         }
+
         lock
     }
 
-    /// The providers whose entries go.
+    /// The providers whose entries are removed.
     pub(crate) fn removed_providers(&self) -> impl Iterator<Item = &ProviderAddr> {
         self.providers.iter().filter(|(_, change)| change.is_removal()).map(|(addr, _)| addr)
     }

@@ -1,4 +1,4 @@
-//! Keeps the documentation that was requested last.
+//! A least-recently-used cache of rendered module documentation.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -24,7 +24,7 @@ const MAX_PACKAGE_BYTES: u64 = 256 << 20;
 
 type Outcome = Result<Arc<Documentation>, Unavailable>;
 
-/// Names content, so an entry is never stale.
+/// Identifies a directory by the digest of its package, so cached entries never become stale.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 struct Key {
     package: Sha256Digest,
@@ -32,7 +32,7 @@ struct Key {
     submodule: String,
 }
 
-/// Failures are not kept, so a repaired package shows at once.
+/// Caches only successful reads, so a repaired package shows at once.
 #[derive(Debug)]
 pub(in crate::server) struct DocumentationCache {
     /// The most recently used comes first.

@@ -9,7 +9,7 @@ use crate::diagnostic::{Diagnostic, ExitCode};
 
 const MAX_README_BYTES: u64 = 1 << 20;
 
-/// For all configuration files of one directory.
+/// The limit for the total size of one directory's configuration files.
 const MAX_CONFIGURATION_BYTES: u64 = 4 << 20;
 
 const MAX_SUBMODULES: usize = 500;
@@ -68,6 +68,7 @@ fn files_below<'a>(archive: &'a ZipReader, subdir: &str, submodule: &str) -> Fil
             files.insert(relative, entry);
         }
     }
+
     files
 }
 

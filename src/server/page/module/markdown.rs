@@ -16,7 +16,7 @@ const MAX_TABLE_CELLS: usize = 200_000;
 /// Limits the memory for the parsed document.
 const MAX_EVENTS: usize = 300_000;
 
-/// `None` if the document has too many elements.
+/// Renders `markdown`. Returns `None` if the document has too many elements.
 pub(super) fn to_html(markdown: &str) -> Option<Markup> {
     let mut options = Options::ENABLE_STRIKETHROUGH
         | Options::ENABLE_TASKLISTS
@@ -38,7 +38,8 @@ pub(super) fn to_html(markdown: &str) -> Option<Markup> {
     Some(PreEscaped(html))
 }
 
-/// An upper bound: as if every line were a row, and as wide as the widest since an empty line.
+/// An upper bound for the number of table cells. Counts every line as a row that is as wide as the
+/// widest line since the last empty one.
 fn max_table_cells(markdown: &str) -> usize {
     let mut cells: usize = 0;
     let mut columns: usize = 0;
@@ -48,6 +49,7 @@ fn max_table_cells(markdown: &str) -> usize {
         // A carriage return alone also ends a row.
         cells = cells.saturating_add(columns.saturating_mul(line.split('\r').count()));
     }
+
     cells
 }
 
@@ -56,14 +58,14 @@ fn max_table_cells(markdown: &str) -> usize {
 struct Sanitizer {
     /// How many links and images are open.
     depth: usize,
-    /// The depth of the one that was kept. HTML has no nested links.
+    /// The depth of the open link that is kept in the output. HTML allows no nested links.
     kept_depth: Option<usize>,
 }
 
 impl Sanitizer {
     fn filter<'a>(&mut self, event: Event<'a>) -> Option<Event<'a>> {
         match event {
-            // Generated tables use it between words, which must not run together.
+            // Generated tables put `<br>` between words, which must not run together.
             Event::InlineHtml(tag) if matches!(&*tag, "<br>" | "<br/>" | "<br />") => {
                 Some(Event::SoftBreak)
             }
@@ -145,7 +147,7 @@ fn add_heading_ids(events: &mut [Event<'_>]) {
     }
 }
 
-/// `events` begin inside of a heading.
+/// The slug of a heading. `events` start right after the heading's opening tag.
 fn heading_slug(events: &[Event<'_>]) -> String {
     let mut title = String::new();
     for event in events.iter().take_while(|event| !matches!(event, Event::End(TagEnd::Heading(_))))

@@ -27,7 +27,7 @@ enum Unavailable {
     Unreadable,
 }
 
-/// The part of the page for `entry`, or for its `submodule` unless that is empty.
+/// Renders the documentation of `entry`, or of its `submodule` if that is not empty.
 ///
 /// It is empty unless clients can install `entry` as a registry module, and `None` if there is no
 /// such submodule. Pulls nothing, and does not count as a use of the package.

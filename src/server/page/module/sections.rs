@@ -9,7 +9,7 @@ use maud::{Markup, html};
 use crate::configuration::{DeclaredValue, ModuleInterface};
 use crate::server::page::module::contents::{ModuleContents, Readme};
 use crate::server::page::module::markdown;
-use crate::server::page::query_link;
+use crate::server::page::query::query_link;
 use crate::server::page::widgets::prose;
 
 /// The limit for the HTML of one section. Each response has a copy.
@@ -52,7 +52,7 @@ impl Documentation {
         bodies.chain(&self.problem).chain(&self.submodules).map(String::len).sum()
     }
 
-    /// All sections, after links to them. `submodules` are those of the whole package.
+    /// Renders a table of contents and all sections. `submodules` lists the whole package's.
     pub(super) fn render(&self, version: &str, submodules: &BTreeSet<String>) -> Markup {
         let links = (!submodules.is_empty()).then(|| submodule_links(version, submodules));
         let sections: Vec<&Section> = self.sections.iter().chain(&links).collect();
@@ -93,7 +93,7 @@ impl Section {
         Self { title, count: Some(count), body }
     }
 
-    /// Has a period, unlike the ids of a README's headings.
+    /// The HTML id. It contains a period, so that it cannot collide with a README heading.
     fn id(&self) -> String {
         format!("module.{}", self.title.to_lowercase())
     }

@@ -23,7 +23,7 @@ pub(in crate::server) enum Purpose<'a> {
     State,
     /// The authorization code that a tool redeems.
     Code,
-    /// What `login` stores. It reads the whole mirror.
+    /// The token that `login` stores. It grants read access to the whole mirror.
     Read,
     /// The cookie of a browser.
     Session,

@@ -34,12 +34,15 @@ provider "acme.example/*/*" { min_age = "0d" }
 module "terraform-aws-modules/vpc/aws" {}
 "#,
     );
+
     assert_eq!(file.tool, Some(Tool::Tofu));
     assert_eq!((file.platforms.len(), file.exclude.len()), (2, 1));
+
     let age = &file.rules.age;
     assert_eq!(age.min_age, Some(Duration::from_secs(7 * 86_400)));
     assert_eq!(age.not_after.unwrap().to_string(), "2026-12-01T23:59:59.999999999Z");
     assert_eq!(age.min_age_overrides.len(), 1);
+
     for tool in Tool::ALL {
         let providers = file.providers(tool);
         let (addr, entry) = providers.first_key_value().unwrap();
@@ -66,6 +69,7 @@ fn last_mirror_entry_for_a_package_wins() {
         let providers = file.providers(tool);
         providers.values().map(|entry| entry.latest.count.get()).collect::<Vec<_>>()
     };
+
     assert_eq!(count(Tool::Tofu), [2]);
     assert_eq!(count(Tool::Terraform), [1, 2]);
 }
@@ -82,9 +86,10 @@ deny  "*/*/*/google" {}
 "#,
     )
     .rules;
+
     let provider = |addr: &str, version: &str| {
         let denied = rules.check_provider(&addr.parse().unwrap(), &version.parse().unwrap());
-        denied.err().map(|it| it.to_string())
+        denied.err().map(|blocked| blocked.to_string())
     };
     for host in ["registry.terraform.io", "registry.opentofu.org"] {
         let addr = format!("{host}/acme/net");
@@ -97,6 +102,7 @@ deny  "*/*/*/google" {}
     }
     assert_eq!(provider("example.com/acme/net", "1.2.2"), None);
     assert!(provider("evil.example/a/b", "1.0.0-beta").is_some());
+
     let module = |addr: &str, version: &str| {
         let addr = ModuleAddr::parse(addr, Tool::Terraform).unwrap();
         rules.check_module(&addr, &version.parse().unwrap()).is_ok()
@@ -118,6 +124,7 @@ allow "example.com/evil/net@1.0.0" {}
 "#,
     )
     .rules;
+
     let now: Timestamp = "2026-12-08T12:00:00Z".parse().unwrap();
     let released = "2026-12-08T11:00:00Z".parse().unwrap();
     let until = |limit: Option<AgeLimit>| match limit?.block_reason(released, now)? {
@@ -126,6 +133,7 @@ allow "example.com/evil/net@1.0.0" {}
             panic!("{other:?}")
         }
     };
+
     for (addr, version, expected) in [
         ("other.example/acme/net", "1.0.0", Some("2026-12-15T11:00:00Z")),
         ("example.com/evil/net", "1.1.0", Some("2026-12-08T13:00:00Z")),
@@ -135,6 +143,7 @@ allow "example.com/evil/net@1.0.0" {}
         let limit = rules.provider_age_limit(&addr.parse().unwrap(), &version.parse().unwrap());
         assert_eq!(until(limit).as_deref(), expected, "{addr} {version}");
     }
+
     // An hour old is old enough.
     let module = ModuleAddr::parse("example.com/a/b/c", Tool::Terraform).unwrap();
     let limit = rules.module_age_limit(&module, &"1.0.0".parse().unwrap());
@@ -183,6 +192,7 @@ allow "a/b@" {}
         "19: `a/b` is not a module address; expected `[HOST/]NAMESPACE/NAME/SYSTEM`",
         "20: `a/b@` has nothing after the `@`",
     ];
+
     assert_eq!(problems(text), expected);
 }
 
@@ -194,10 +204,11 @@ fn block_written_as_an_argument_is_shown_as_a_block() {
 
 #[test]
 fn times_have_an_offset() {
-    let timestamp = |text: &str| read_timestamp(text).ok().map(|it| it.to_string());
+    let timestamp = |text: &str| read_timestamp(text).ok().map(|time| time.to_string());
     let noon = Some("2026-12-01T12:00:00Z".to_owned());
     assert_eq!(timestamp("2026-12-01T12:00:00Z"), noon);
     assert_eq!(timestamp("2026-12-01T13:00:00+01:00"), noon);
+
     for text in ["2026-12-01T12:00:00", "", "yesterday", "2026-02-30"] {
         assert_eq!(timestamp(text), None, "{text}");
     }

@@ -1,4 +1,4 @@
-//! What happens to the package cache and what it does about it: nothing corrupt stays, nothing corrupt is installed.
+//! A damaged package cache: corrupt entries are removed and never installed.
 
 use std::fs;
 use std::path::Path;
@@ -9,11 +9,12 @@ use crate::support::tree;
 const LICENSE: &str = "LICENSE.txt";
 const EXECUTABLE: &str = "terraform-provider-net_v1.0.0_x5";
 
-/// A scene in whose root module `a` everything is installed, and a root module `b` with the same lock file.
+/// Installs root module `a`, and gives root module `b` the same lock file.
 fn with_warm_cache() -> Fixture {
     let fixture = Fixture::standard();
     fixture.root_in("a", [("acme/net", "1.0.0")]);
     fixture.install_in("a", []).expect_code(0);
+
     fixture.root_in("b", [("acme/net", "1.0.0")]);
     let text = fixture.cx.read("a/.terraform.lock.hcl");
     fixture.cx.write("b/.terraform.lock.hcl", text);
@@ -21,15 +22,19 @@ fn with_warm_cache() -> Fixture {
     fixture
 }
 
-/// Installs into `b` and makes sure that what lies there is what was published.
+/// Installs into `b` and checks that the files match the published package.
 fn assert_installs_original(fixture: &Fixture) {
     fixture.install_in("b", []).expect_code(0);
     assert_is_original(fixture, "b");
-    // And the cache has it whole again, so that nobody is asked.
-    fixture.registry.clear_requests();
+
+    // The cache entry is repaired too, so the next install needs no request. The request log is not
+    // cleared, because callers count the downloads of the first install.
+    let requests = fixture.registry.request_lines();
     fixture.uninstall_in("b");
     fixture.install_in("b", ["--offline"]).expect_code(0);
     assert_is_original(fixture, "b");
+    assert_eq!(fixture.registry.request_lines(), requests);
+
     fixture.run(["cache", "verify"]).expect_code(0);
 }
 
@@ -53,16 +58,8 @@ fn tampered_archive_is_dropped_and_fetched_again() {
     let fixture = with_warm_cache();
     let (archive, _) = fixture.cached("1.0.0");
     flip_byte(&archive);
-    assert_installs_original(&fixture);
-    assert_eq!(fixture.registry.request_lines(), [""; 0], "the second time");
-}
 
-#[test]
-fn tampered_archive_is_fetched_once() {
-    let fixture = with_warm_cache();
-    let (archive, _) = fixture.cached("1.0.0");
-    flip_byte(&archive);
-    fixture.install_in("b", []).expect_code(0);
+    assert_installs_original(&fixture);
     assert_eq!(fixture.downloads("acme/net", "1.0.0"), 1);
 }
 
@@ -123,6 +120,7 @@ fn symlink_among_unpacked_files_is_not_followed() {
     delete(&unpacked.join(LICENSE));
     std::os::unix::fs::symlink(&outside, unpacked.join(LICENSE)).unwrap();
     assert_installs_original(&fixture);
+
     let elsewhere = fixture.cx.path("elsewhere");
     fs::rename(&unpacked, &elsewhere).unwrap();
     std::os::unix::fs::symlink(&elsewhere, &unpacked).unwrap();
@@ -146,8 +144,10 @@ fn edit_of_an_installed_file_does_not_poison_the_next_install() {
         let edited = fixture.installed_in("a", "1.0.0", file);
         flip_byte(&edited);
         let content = fs::read(&edited).unwrap();
+
         assert_installs_original(&fixture);
         assert_eq!(fs::read(&edited).unwrap(), content, "mending changes nobody's file");
+
         fixture.install_in("a", []).expect_code(0);
         assert_is_original(&fixture, "a");
     }
@@ -161,6 +161,7 @@ fn change_of_an_installed_files_mode_does_not_spread() {
     let fixture = with_warm_cache();
     let installed = |dir| fixture.installed_in(dir, "1.0.0", EXECUTABLE);
     fs::set_permissions(installed("a"), fs::Permissions::from_mode(0o600)).unwrap();
+
     assert_installs_original(&fixture);
     let mode = fs::metadata(installed("b")).unwrap().permissions().mode();
     assert_eq!(mode & 0o111, 0o111);
@@ -177,8 +178,10 @@ fn damaged_or_missing_record_is_rebuilt() {
                 Some(text) => fs::write(path, text).unwrap(),
             }
         }
+
         fixture.install_in("b", []).expect_code(0);
         assert_eq!(fixture.downloads("acme/net", "1.0.0"), 0, "the archive proves itself");
+
         fixture.uninstall_in("b");
         assert_installs_original(&fixture);
     }
@@ -187,10 +190,12 @@ fn damaged_or_missing_record_is_rebuilt() {
 #[test]
 fn cache_that_was_moved_or_restored_is_used_again() {
     let fixture = with_warm_cache();
-    let (cache, moved) = (fixture.cx.cache(), fixture.cx.path("moved"));
+    let cache = fixture.cx.cache();
+    let moved = fixture.cx.path("moved");
     copy_all(&cache, &moved);
     fs::remove_dir_all(&cache).unwrap();
     fs::rename(&moved, &cache).unwrap();
+
     assert_installs_original(&fixture);
     assert_eq!(fixture.downloads("acme/net", "1.0.0"), 0);
 }
@@ -213,15 +218,17 @@ fn mirror_notices_a_tampered_archive() {
     let fixture = with_warm_cache();
     let (archive, _) = fixture.cached("1.0.0");
     flip_byte(&archive);
+
     let address = format!("{HOST}/acme/net@1.0.0");
     fixture.mirror([&address]).expect_code(0);
     assert_eq!(fixture.downloads("acme/net", "1.0.0"), 1);
+
     let name = "terraform-provider-net_1.0.0_linux_amd64.zip";
     let mirrored = fs::read(fixture.mirrored("net").join(name)).unwrap();
     assert_eq!(mirrored, fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX));
 }
 
-/// Changes a byte and nothing else; not even the time of the last change tells.
+/// Changes a byte, but keeps the file's size and modification time.
 fn corrupt_silently(path: &Path) {
     let changed = path.metadata().unwrap().modified().unwrap();
     flip_byte(path);
@@ -231,11 +238,12 @@ fn corrupt_silently(path: &Path) {
 
 #[test]
 fn silent_corruption_is_found_and_removed_by_verify() {
-    for of_archive in [false, true] {
+    for in_archive in [false, true] {
         let fixture = with_warm_cache();
         let (archive, unpacked) = fixture.cached("1.0.0");
-        let file = if of_archive { archive } else { unpacked.join(EXECUTABLE) };
+        let file = if in_archive { archive } else { unpacked.join(EXECUTABLE) };
         corrupt_silently(&file);
+
         fixture.run(["cache", "verify"]).expect_code(10);
         assert_installs_original(&fixture);
     }
@@ -246,8 +254,9 @@ fn corrupt_cache_entry_does_not_replace_a_mismatched_installation() {
     let fixture = with_warm_cache();
     let (_, unpacked) = fixture.cached("1.0.0");
     corrupt_silently(&unpacked.join(EXECUTABLE));
-    // The very same file, so that the cache does not know better.
+    // The installed package is damaged too, so `install` has to replace it.
     fs::write(fixture.installed_in("a", "1.0.0", LICENSE), "other").unwrap();
+
     fixture.install_in("a", []).expect_code(0);
     assert_is_original(&fixture, "a");
 }

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::PathBuf;
 
 use crate::commands::fixture::{Fixture, module};
-use crate::commands::install::modules::{call, far, file, scene};
+use crate::commands::install::modules::{call, far, file, registry_with_modules};
 use crate::commands::lock::modules::{LOCK, lock};
 use crate::support::Reply;
 use crate::support::archive::zip;
@@ -12,7 +12,7 @@ use crate::support::archive::zip;
 const ARCHIVE: &str = "/v1/modules/acme/far/any/1.0.0/module.zip";
 
 fn locked_fixture() -> Fixture {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fixture.cx.write("main.tf", far());
     lock(&fixture, &[]).expect_code(0);
     fixture
@@ -49,7 +49,7 @@ fn changed_package_is_downloaded_again_instead_of_read() {
 
 #[test]
 fn errors_do_not_show_the_path_in_the_cache() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let inner = call("inner", fixture.registry.url("/inner.zip").as_str());
     fixture.registry.route(ARCHIVE, Reply::body(zip(&[file("main.tf", &inner)])));
     fixture.registry.route("/inner.zip", Reply::body(zip(&[file("main.tf", "")])));

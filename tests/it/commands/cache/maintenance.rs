@@ -10,13 +10,14 @@ use crate::support::tree;
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// A scene whose cache holds `acme/net` 1.0.0, 1.1.0 and 2.0.0, used in this order.
+/// A fixture whose cache holds `acme/net` 1.0.0, 1.1.0 and 2.0.0, used in this order.
 fn with_filled_cache() -> Fixture {
     let fixture = Fixture::standard();
     for version in ["1.0.0", "1.1.0", "2.0.0"] {
         fixture.root_in(version, [("acme/net", version)]);
         fixture.install_in(version, []).expect_code(0);
     }
+
     for (version, days) in [("1.0.0", 30), ("1.1.0", 20), ("2.0.0", 0)] {
         set_last_used(&fixture, version, days);
     }
@@ -35,7 +36,7 @@ fn versions(fixture: &Fixture) -> Vec<String> {
     let packages =
         fixture.run(["cache", "info", "--json"]).expect_code(0).result()["packages"].clone();
     let packages = packages.as_array().unwrap().iter();
-    packages.map(|it| it["version"].as_str().unwrap().to_owned()).collect()
+    packages.map(|package| package["version"].as_str().unwrap().to_owned()).collect()
 }
 
 #[test]
@@ -51,6 +52,7 @@ fn info_lists_packages_and_sizes() {
     3 archives (4.1 KiB, unpacked 3.1 KiB) in `[TEMP]/cache`
     --- stderr
     ");
+
     let json = fixture.run(["cache", "info", "--json"]).expect_code(0).result();
     assert_eq!(json["cache"]["archives"], 3);
     assert_eq!(json["packages"][0]["address"], format!("{HOST}/acme/net"));
@@ -66,6 +68,7 @@ fn empty_and_absent_caches_are_no_failure() {
     0 archives (0 B, unpacked 0 B) in `[TEMP]/cache`
     --- stderr
     ");
+
     fixture.run(["cache", "verify"]).expect_code(0);
     fixture.run(["cache", "gc", "--max-size", "0B"]).expect_code(0);
     assert_eq!(tree::names(&fixture.cx.cache()), [""; 0]);
@@ -73,7 +76,7 @@ fn empty_and_absent_caches_are_no_failure() {
 }
 
 #[test]
-fn verify_finds_every_damage_and_drops_what_is_damaged() {
+fn verify_reports_and_removes_damaged_entries() {
     let fixture = with_filled_cache();
     assert_snapshot!(fixture.run(["cache", "verify"]), @"
     code: 0
@@ -81,12 +84,14 @@ fn verify_finds_every_damage_and_drops_what_is_damaged() {
     no problems found: 3 archives (4.1 KiB, unpacked 3.1 KiB) in `[TEMP]/cache`
     --- stderr
     ");
+
     let (archive, _) = fixture.cached("1.0.0");
     fs::write(&archive, "tampered").unwrap();
     let (_, unpacked) = fixture.cached("1.1.0");
     fs::write(unpacked.join("LICENSE.txt"), "All rights reserved.").unwrap();
     let (archive, _) = fixture.cached("2.0.0");
     fs::remove_file(&archive).unwrap();
+
     let outcome = fixture.run(["cache", "verify"]).expect_code(10);
     let lines: Vec<_> = outcome.stdout.lines().collect();
     assert_eq!(lines.len(), 3, "{outcome}");
@@ -101,20 +106,22 @@ fn verify_finds_every_damage_and_drops_what_is_damaged() {
 hint: no action is needed: damaged entries were removed and will be restored when they are next needed
 "
     );
+
     let again = fixture.run(["cache", "verify"]).expect_code(0);
     assert!(again.stdout.contains("no problems found: 1 archive"), "{again}");
 }
 
 #[test]
-fn findings_as_json() {
+fn verify_prints_findings_as_json() {
     let fixture = with_filled_cache();
     let (archive, _) = fixture.cached("1.0.0");
     fs::write(&archive, "tampered").unwrap();
     fs::remove_file(fixture.cached("2.0.0").0).unwrap();
+
     let outcome = fixture.run(["cache", "verify", "--json"]).expect_code(10);
     let json = outcome.result();
-    let kinds = json["findings"].as_array().unwrap().iter();
-    let mut kinds: Vec<_> = kinds.map(|it| it["kind"].as_str().unwrap()).collect();
+    let findings = json["findings"].as_array().unwrap().iter();
+    let mut kinds: Vec<_> = findings.map(|finding| finding["kind"].as_str().unwrap()).collect();
     kinds.sort_unstable();
     assert_eq!(kinds, ["mismatch", "missing"]);
     assert_eq!(outcome.errors()[0]["exit_code"], 10);
@@ -128,7 +135,7 @@ fn missing_archive_alone_is_a_difference() {
 }
 
 #[test]
-fn gc_by_age_deletes_what_was_not_used() {
+fn gc_by_age_deletes_unused_packages() {
     let fixture = with_filled_cache();
     let dry = fixture.run(["cache", "gc", "--unused-for", "25d", "--dry-run"]);
     assert_snapshot!(dry, @"
@@ -141,6 +148,7 @@ fn gc_by_age_deletes_what_was_not_used() {
     would remain: 2 archives (2.7 KiB, unpacked 2.0 KiB) in `[TEMP]/cache`
     ");
     assert_eq!(versions(&fixture), ["1.0.0", "1.1.0", "2.0.0"]);
+
     fixture.run(["cache", "gc", "--unused-for", "25d"]).expect_code(0);
     assert_eq!(versions(&fixture), ["1.1.0", "2.0.0"]);
     let (archive, unpacked) = fixture.cached("1.0.0");
@@ -174,6 +182,7 @@ fn using_an_entry_updates_its_last_use() {
 #[test]
 fn gc_by_size_deletes_the_least_recently_used_first() {
     let fixture = with_filled_cache();
+
     let outcome = fixture.run(["cache", "gc", "--max-size", "5KiB", "--json"]);
     let json = outcome.expect_code(0).result();
     assert_eq!(json["packages"][0]["action"], "removed");
@@ -181,9 +190,11 @@ fn gc_by_size_deletes_the_least_recently_used_first() {
     assert_eq!(json["summary"]["removed"], 1);
     assert_eq!(json["cache"]["archives"], 2);
     assert_eq!(versions(&fixture), ["1.1.0", "2.0.0"]);
+
     fixture.run(["cache", "gc", "--max-size", "0B"]).expect_code(0);
     assert_eq!(versions(&fixture), [""; 0]);
-    // Only names of locks and directories are left.
+
+    // Only lock files, directories and the cache tag remain.
     let names = tree::names(&fixture.cx.cache());
     let is_content = |name: &&String| !name.ends_with('/') && !name.contains("/locks/");
     let content: Vec<_> = names.iter().filter(is_content).collect();
@@ -197,8 +208,10 @@ fn gc_by_size_counts_unfinished_downloads() {
     let name = format!("v1/archives/.provender-{digest}.part");
     let part = fixture.cx.cache().join(name);
     fs::write(&part, vec![0; 1 << 20]).unwrap();
+
     let outcome = fixture.run(["cache", "gc", "--max-size", "100KiB"]);
     outcome.expect_code(0);
+
     assert!(!part.exists());
     assert_eq!(versions(&fixture), ["1.0.0", "1.1.0", "2.0.0"]);
 }

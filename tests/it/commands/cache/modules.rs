@@ -1,4 +1,4 @@
-//! Packages of modules in the package cache: used where it is known which one is wanted, and never a wrong one.
+//! Module packages in the package cache: an entry is used only if it is known to match the source.
 
 use std::fs;
 use std::path::PathBuf;
@@ -25,27 +25,33 @@ fn tree(fixture: &ModuleFixture) -> PathBuf {
 }
 
 #[test]
-fn a_ref_that_still_leads_to_the_cached_commit_is_not_cloned_again() {
+fn ref_that_points_to_the_cached_commit_is_not_cloned_again() {
     let fixture = ModuleFixture::new();
     let repository = fixture.repository("net");
     repository.commit([("m/main.tf", "# one\n"), (".hidden", "")], "v1");
+
     for (number, query) in ["?ref=v1", "?ref=main", ""].iter().enumerate() {
         let source = repository.source(&format!("//m{query}"));
-        let [first, second] = ["a", "b"].map(|name| format!("{name}{number}"));
+        let first = format!("a{number}");
+        let second = format!("b{number}");
+
         fixture.root(&first, [("x", &source)]);
         fixture.install(&first, []).expect_code(0);
         let cold = fixture.requests();
         assert!(cold.iter().any(|line| line.contains("/objects/")), "{cold:?}");
+
         fixture.root(&second, [("x", &source)]);
         fixture.install(&second, []).expect_code(0);
         let warm = fixture.requests();
         assert!(warm.iter().all(|line| !line.contains("/objects/")), "{warm:?}");
         assert!(!warm.is_empty());
-        // All of it is there, as after a clone.
+
+        // The package is complete, as after a clone.
         assert_eq!(fixture.content(&second, "x/m/main.tf"), "# one\n");
         assert!(fixture.installed(&second, "x/.hidden").is_file());
         assert!(!fixture.installed(&second, "x/.git").exists());
     }
+
     // The branch and the tag move.
     repository.commit([("m/main.tf", "# two\n")], "v1");
     for (number, query) in ["?ref=v1", "?ref=main", ""].iter().enumerate() {
@@ -65,27 +71,32 @@ fn full_commit_makes_no_request_and_offline_uses_the_last_fetch() {
     let branch = repository.source("?ref=main");
     fixture.root("a", [("commit", &commit), ("branch", &branch)]);
     fixture.install("a", []).expect_code(0);
+
     repository.commit([("main.tf", "# two\n")], "v2");
     fixture.root("b", [("branch", &branch)]);
     fixture.install("b", []).expect_code(0);
+
     fixture.requests();
     fixture.root("c", [("commit", &commit)]);
     fixture.install("c", []).expect_code(0);
     assert_eq!(fixture.content("c", "commit/main.tf"), "# one\n");
+
     fixture.root("d", [("commit", &commit), ("branch", &branch)]);
     fixture.install("d", ["--offline"]).expect_code(0);
     assert_eq!(fixture.content("d", "commit/main.tf"), "# one\n");
     assert_eq!(fixture.content("d", "branch/main.tf"), "# two\n");
     assert_eq!(fixture.requests(), [""; 0]);
+
     let unknown = repository.source("?ref=v2");
     fixture.root("e", [("x", &unknown)]);
     fixture.install("e", ["--offline"]).expect_code(12);
+
     fixture.root("f", [("commit", &commit)]);
     fixture.install("f", ["--offline", "--no-cache"]).expect_code(12);
 }
 
 #[test]
-fn a_cached_tree_that_was_changed_is_never_installed() {
+fn modified_cache_entry_is_never_installed() {
     type Damage = fn(PathBuf);
     let damages: [Damage; 4] = [
         |tree| fs::write(tree.join("main.tf"), "# evil\n").unwrap(),
@@ -93,6 +104,7 @@ fn a_cached_tree_that_was_changed_is_never_installed() {
         |tree| fs::remove_file(tree.join("main.tf")).unwrap(),
         |tree| fs::remove_dir_all(tree).unwrap(),
     ];
+
     for damage in damages {
         let fixture = ModuleFixture::new();
         let repository = fixture.repository("net");
@@ -100,13 +112,16 @@ fn a_cached_tree_that_was_changed_is_never_installed() {
         repository.commit([("main.tf", "# one\n")], "v1");
         fixture.root("a", [("x", &source)]);
         fixture.install("a", []).expect_code(0);
+
         damage(tree(&fixture));
         fixture.root("b", [("x", &source)]);
         fixture.install("b", ["--offline"]).expect_code(12);
         assert!(!fixture.installed("b", "x").exists());
+
         fixture.install("b", []).expect_code(0);
         assert_eq!(fixture.content("b", "x/main.tf"), "# one\n");
-        // And the cache has it whole again.
+
+        // The cache entry is repaired too.
         fixture.requests();
         fixture.root("c", [("x", &source)]);
         fixture.install("c", ["--offline"]).expect_code(0);
@@ -123,20 +138,25 @@ fn archives_are_downloaded_again_unless_their_checksum_is_in_the_source() {
     fixture.server.route("/a.zip", Reply::body(archive));
     let plain = fixture.server.url("/a.zip");
     let checked = fixture.server.url(&format!("/a.zip?checksum=sha256:{checksum}"));
+
     fixture.root("a", [("plain", &plain), ("checked", &checked)]);
     fixture.install("a", []).expect_code(0);
+
     fixture.requests();
     fixture.root("b", [("checked", &checked)]);
     fixture.install("b", []).expect_code(0);
     assert_eq!(fixture.requests(), [""; 0]);
+
     fixture.root("c", [("plain", &plain), ("checked", &checked)]);
     fixture.install("c", ["--offline"]).expect_code(0);
     assert_eq!(fixture.requests(), [""; 0]);
+
     let two = zip(&[file("main.tf", "# two\n")]);
     fixture.server.route("/a.zip", Reply::body(two));
     fixture.root("d", [("plain", &plain)]);
     fixture.install("d", []).expect_code(0);
     assert_eq!(fixture.content("d", "plain/main.tf"), "# two\n");
+
     for (root, name) in [("b", "checked"), ("c", "plain"), ("c", "checked")] {
         assert_eq!(fixture.content(root, &format!("{name}/main.tf")), "# one\n");
     }
@@ -150,6 +170,7 @@ fn modules_of_registries_come_from_the_cache_offline() {
     let list = format!("{{\"modules\":[{{\"versions\":[{}]}}]}}", list.join(","));
     let base = "/m/acme/far/any";
     fixture.server.route(&format!("{base}/versions"), Reply::body(list));
+
     for version in versions {
         let location = Reply::status(204).header("X-Terraform-Get", "./module.zip//inner");
         fixture.server.route(&format!("{base}/{version}/download"), location);
@@ -157,20 +178,24 @@ fn modules_of_registries_come_from_the_cache_offline() {
         let path = format!("{base}/{version}/module.zip");
         fixture.server.route(&path, Reply::body(archive));
     }
+
     let config = format!(
         "host \"{HOST}\" {{\n  services = {{ \"modules.v1\" = \"{}\" }}\n}}\n",
         fixture.server.url("/m/")
     );
     fixture.fixture.cx.config(&config);
+
     let call = |constraint: &str| {
         format!(
             "module \"far\" {{\n  source = \"{HOST}/acme/far/any\"\n  version = \"{constraint}\"\n}}\n"
         )
     };
+
     for (root, constraint) in [("a", "1.0.0"), ("b", "~> 1.0")] {
         fixture.fixture.cx.write(&format!("{root}/main.tf"), call(constraint));
         fixture.install(root, []).expect_code(0);
     }
+
     fixture.requests();
     for (root, constraint, expected) in [("c", ">= 1.0", "# 1.1.0\n"), ("d", "1.0.0", "# 1.0.0\n")]
     {
@@ -180,6 +205,7 @@ fn modules_of_registries_come_from_the_cache_offline() {
         let record = fixture.content(root, "modules.json");
         assert!(record.contains("\"Dir\":\".terraform/modules/far/inner\""), "{record}");
     }
+
     fixture.fixture.cx.write("e/main.tf", call(">= 2"));
     fixture.install("e", ["--offline"]).expect_code(12);
     assert_eq!(fixture.requests(), [""; 0]);
@@ -194,20 +220,23 @@ fn cache_holds_no_plaintext_secret_of_a_source() {
     let with_password = |url: &str| url.replace("http://", "http://user:hunter2@");
     let git = with_password(&repository.source("?ref=v1"));
     let archive = with_password(&fixture.server.url("/a.zip?token=hunter2"));
+
     fixture.root("a", [("git", &git), ("archive", &archive)]);
     fixture.install("a", []).expect_code(0);
     assert!(!fixture.cache_contains("hunter2"));
+
     fixture.root("b", [("git", &git), ("archive", &archive)]);
     fixture.install("b", ["--offline"]).expect_code(0);
 }
 
 #[test]
-fn without_a_cache_nothing_is_kept() {
+fn no_cache_stores_no_modules() {
     let fixture = ModuleFixture::new();
     let repository = fixture.repository("net");
     repository.commit([("main.tf", "")], "v1");
     let source = repository.source("?ref=v1");
     fixture.root("a", [("x", &source)]);
+
     fixture.install("a", ["--no-cache"]).expect_code(0);
     assert_eq!(names(&fixture.fixture.cx.cache()), [""; 0]);
 }
@@ -217,9 +246,11 @@ fn with_filled_cache() -> ModuleFixture {
     let mut fixture = ModuleFixture::new();
     let host = fixture.server.host();
     fixture.fixture.cx.filter(&host, "[HOST]");
+
     let repository = fixture.repository("net");
     let commit = repository.commit([("main.tf", "# one\n")], "v1");
     fixture.fixture.cx.filter(&commit, "[COMMIT]");
+
     let archive = zip(&[file("main.tf", "# two\n")]);
     fixture.server.route("/a.zip", Reply::body(archive));
     let archive = fixture.server.url("/a.zip?token=x");
@@ -228,6 +259,7 @@ fn with_filled_cache() -> ModuleFixture {
     let name = tree(&fixture).with_extension("json");
     let record = fs::File::options().write(true).open(name).unwrap();
     record.set_modified(SystemTime::now() - DAY * 30).unwrap();
+
     fixture.root("a", [("x", &repository.source("?ref=v1"))]);
     fixture.install("a", []).expect_code(0);
     fixture
@@ -241,6 +273,7 @@ fn info_lists_packages_of_modules() {
     assert_eq!(json["cache"]["modules"].as_array().unwrap().len(), 2);
     assert_eq!(json["packages"][0]["kind"], "module");
     assert_eq!(json["packages"][0]["key"], serde_json::Value::Null);
+
     let outcome = fixture.fixture.run(["cache", "info"]).expect_code(0);
     let lines: Vec<&str> = outcome.stdout.lines().collect();
     let words = |line: &str| line.split_whitespace().map(str::to_owned).collect::<Vec<_>>();
@@ -257,16 +290,19 @@ fn info_lists_packages_of_modules() {
 fn verify_finds_changed_packages_of_modules_and_drops_them() {
     let fixture = with_filled_cache();
     fixture.fixture.run(["cache", "verify"]).expect_code(0);
+
     let modules = fixture.fixture.cx.cache().join("v1/modules");
     let keys = fs::read_dir(&modules).unwrap().map(|key| key.unwrap().path());
     let trees = keys.flat_map(|key| fs::read_dir(key).unwrap());
     let trees = trees.map(|entry| entry.unwrap().path()).filter(|path| path.is_dir());
-    let of_archive = |tree: &PathBuf| fs::read(tree.join("main.tf")).unwrap() == b"# two\n";
-    let archive = trees.filter(of_archive).collect::<Vec<_>>();
+    let is_from_archive = |tree: &PathBuf| fs::read(tree.join("main.tf")).unwrap() == b"# two\n";
+    let archive = trees.filter(is_from_archive).collect::<Vec<_>>();
     fs::write(archive[0].join("main.tf"), "# evil\n").unwrap();
+
     let outcome = without_digests(&fixture.fixture.run(["cache", "verify"]).expect_code(10));
     let expected = "` of `http://[HOST]/a.zip?token=***` has `[DIGEST]`, expected `[DIGEST]`\n";
     assert!(outcome.stdout.contains(expected), "{outcome}");
+
     fixture.fixture.run(["cache", "verify"]).expect_code(0);
 }
 
@@ -275,12 +311,15 @@ fn gc_deletes_packages_of_modules_by_age_and_size() {
     let fixture = with_filled_cache();
     let gc =
         |arguments: [&str; 2]| fixture.fixture.run(["cache", "gc", arguments[0], arguments[1]]);
+
     let outcome = fixture.fixture.run(["cache", "gc", "--unused-for", "10d", "--dry-run"]);
     let outcome = outcome.expect_code(0);
     assert!(outcome.stdout.contains("http://[HOST]/a.zip?token="), "{outcome}");
     assert!(outcome.stdout.contains("would remove 1 module"), "{outcome}");
-    shows_line(&gc(["--unused-for", "10d"]).expect_code(0).stdout, "removed 1 module");
-    shows_line(&gc(["--max-size", "0B"]).expect_code(0).stdout, "removed 1 module");
+
+    assert_has_line(&gc(["--unused-for", "10d"]).expect_code(0).stdout, "removed 1 module");
+    assert_has_line(&gc(["--max-size", "0B"]).expect_code(0).stdout, "removed 1 module");
+
     assert_snapshot!(fixture.fixture.run(["cache", "info"]), @"
     code: 0
     --- stdout
@@ -289,6 +328,6 @@ fn gc_deletes_packages_of_modules_by_age_and_size() {
     ");
 }
 
-fn shows_line(text: &str, line: &str) {
-    assert!(text.lines().any(|it| it == line), "{text}");
+fn assert_has_line(text: &str, line: &str) {
+    assert!(text.lines().any(|actual| actual == line), "{text}");
 }

@@ -29,10 +29,12 @@ fn locked_package_that_is_not_cached_is_named_and_the_rest_installed() {
     ]);
     fixture.root_in("a", [("acme/dns", "2.0.0")]);
     fixture.install_in("a", []).expect_code(0);
+
     fixture.root([("acme/net", "1.0.0"), ("acme/dns", "2.0.0")]);
     fixture.install(["--no-cache"]).expect_code(0);
     fixture.uninstall_in(".");
     fixture.registry.clear_requests();
+
     assert_snapshot!(fixture.install(["--offline", "-j", "1"]), @"
     code: 12
     --- stdout
@@ -49,19 +51,21 @@ fn locked_package_that_is_not_cached_is_named_and_the_rest_installed() {
 }
 
 #[test]
-fn what_is_installed_or_mirrored_is_kept() {
+fn installed_and_mirrored_packages_are_kept() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
     fixture.install([]).expect_code(0);
     let lock = ["--lock", ".terraform.lock.hcl"];
     fixture.mirror(lock).expect_code(0);
     fixture.registry.clear_requests();
+
     assert_snapshot!(fixture.install(["--offline"]), @"
     code: 0
     --- stdout
     kept 1 provider in [TIME]
     --- stderr
     ");
+
     let [option, file] = lock;
     assert_snapshot!(fixture.mirror([option, file, "--offline"]), @"
     code: 0
@@ -73,11 +77,12 @@ fn what_is_installed_or_mirrored_is_kept() {
 }
 
 #[test]
-fn other_commands_name_what_is_missing() {
+fn other_commands_report_missing_packages() {
     let fixture = Fixture::standard();
     let address = format!("{HOST}/acme/net");
     fixture.run(["versions", &address, "--offline"]).expect_code(12);
     fixture.mirror([&address, "--offline"]).expect_code(12);
+
     let outcome = fixture.run(["--offline", "--json", "install", &address, "--dir", "d"]);
     let error = &outcome.expect_code(12).errors()[0];
     assert_eq!(error["kind"], "not_found");

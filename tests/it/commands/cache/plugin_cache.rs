@@ -1,4 +1,4 @@
-//! The tools' plugin cache: filled, linked to, and believed only as far as a lock file goes.
+//! The tools' plugin cache: `install` fills it, links to it, and trusts only entries that match a lock file.
 
 #![cfg(unix)]
 
@@ -14,7 +14,7 @@ use crate::support::{ProviderSpec, tree};
 
 const EXECUTABLE: &str = "terraform-provider-net_v1.0.0_x5";
 
-/// A scene whose user has set up an empty plugin cache, with root modules `a` and `b` that require the same.
+/// A fixture with an empty plugin cache, and root modules `a` and `b` that require the same provider.
 fn fixture() -> Fixture {
     let mut fixture = Fixture::standard();
     fs::create_dir(plugins(&fixture)).unwrap();
@@ -26,7 +26,7 @@ fn fixture() -> Fixture {
     fixture
 }
 
-/// A scene in whose root module `a` everything is installed; `b` has its lock file.
+/// Installs root module `a`, and gives root module `b` the same lock file.
 fn with_warm_cache() -> Fixture {
     let fixture = fixture();
     fixture.install_in("a", []).expect_code(0);
@@ -73,7 +73,9 @@ fn package_of_the_repository_stays_out_of_the_plugin_cache() {
     let name = paths::filename("acme/net", "1.0.0", LINUX);
     let vendored = format!("terraform.d/plugins/{HOST}/acme/net/{name}");
     fixture.cx.write(&vendored, archive);
+
     fixture.install_in("a", []).expect_code(0);
+
     assert!(install_dir(&fixture, "a").is_dir() && !install_dir(&fixture, "a").is_symlink());
     assert!(!entry(&fixture).exists());
 }
@@ -94,6 +96,7 @@ fn assert_entry_is_complete(fixture: &Fixture) {
     assert_eq!(tree::names(&entry(fixture)), files);
     let h1 = provender::archive::hash_directory(&entry(fixture)).unwrap();
     assert_eq!(h1.to_string(), fixture.registry.h1("acme/net", "1.0.0", LINUX));
+
     let temporary = |name: &String| name.contains(".provender-");
     let names = tree::names(&plugins(fixture));
     assert!(!names.iter().any(temporary), "{names:?}");
@@ -109,10 +112,12 @@ fn package_goes_into_the_plugin_cache_and_the_root_module_links_to_it() {
     --- stderr
     installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
+
     assert_linked(&fixture, "a");
     let prefix = format!("{HOST}/acme/net/1.0.0/{LINUX}");
     let expected = ["LICENSE.txt", "PLATFORM", EXECUTABLE].map(|name| format!("{prefix}/{name}"));
     assert_eq!(tree::names(&plugins(&fixture)), expected);
+
     let expected = lock_header("terraform") + &fixture.lock_block("acme/net", "1.0.0", "1.0.0");
     assert_eq!(fixture.cx.read("a/.terraform.lock.hcl"), expected);
     let executable = entry(&fixture).join(EXECUTABLE).metadata().unwrap();
@@ -120,7 +125,7 @@ fn package_goes_into_the_plugin_cache_and_the_root_module_links_to_it() {
 }
 
 #[test]
-fn entry_that_the_lock_file_knows_is_linked_without_a_request() {
+fn entry_that_matches_the_lock_file_is_linked_without_a_request() {
     let fixture = with_warm_cache();
     for arguments in [["--no-cache"], ["--offline"], ["--locked"]] {
         insta::allow_duplicates! {
@@ -135,12 +140,14 @@ fn entry_that_the_lock_file_knows_is_linked_without_a_request() {
         assert_linked(&fixture, "b");
         fixture.uninstall_in("b");
     }
+
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
-    let of = |root: &str| fixture.cx.read(&format!("{root}/.terraform.lock.hcl"));
-    assert_eq!(of("a"), of("b"));
-    // Its hash was noted when it was written, like that of the separate files in the package cache.
-    let notes = tree::names(&fixture.cx.cache().join("v1/installed"));
-    assert_eq!(notes.len(), 2, "{notes:?}");
+    let lock_file = |root: &str| fixture.cx.read(&format!("{root}/.terraform.lock.hcl"));
+    assert_eq!(lock_file("a"), lock_file("b"));
+
+    // Two hashes were recorded: one for this entry, and one for the files in the package cache.
+    let records = tree::names(&fixture.cx.cache().join("v1/installed"));
+    assert_eq!(records.len(), 2, "{records:?}");
 }
 
 #[test]
@@ -148,13 +155,15 @@ fn entry_is_not_trusted_without_a_lock_file_but_stays_if_it_is_right() {
     let fixture = with_warm_cache();
     fs::remove_file(fixture.cx.work_dir().join("b/.terraform.lock.hcl")).unwrap();
     let before = inode(&entry(&fixture));
+
     let outcome = fixture.install_in("b", []).expect_code(0);
+
     assert!(outcome.stderr.contains("(signed, "), "{outcome}");
     assert!(!fixture.registry.request_lines().is_empty());
     assert_eq!(inode(&entry(&fixture)), before);
     assert_linked(&fixture, "b");
-    let of = |root: &str| fixture.cx.read(&format!("{root}/.terraform.lock.hcl"));
-    assert_eq!(of("a"), of("b"));
+    let lock_file = |root: &str| fixture.cx.read(&format!("{root}/.terraform.lock.hcl"));
+    assert_eq!(lock_file("a"), lock_file("b"));
 }
 
 #[test]
@@ -179,11 +188,14 @@ fn wrong_entry_is_replaced_as_a_whole() {
             std::os::unix::fs::symlink("/nowhere", entry).unwrap();
         }),
     ];
+
     for (name, damage) in damages {
         for arguments in [["-q"], ["--no-cache"]] {
             let fixture = with_warm_cache();
             damage(&entry(&fixture));
+
             fixture.install_in("b", arguments).expect_code(0);
+
             assert_entry_is_complete(&fixture);
             assert_linked(&fixture, "b");
             let fetched = usize::from(arguments == ["--no-cache"]);
@@ -193,14 +205,16 @@ fn wrong_entry_is_replaced_as_a_whole() {
 }
 
 #[test]
-fn replacing_an_entry_changes_no_file_of_it() {
+fn replacing_an_entry_does_not_modify_its_old_files() {
     let fixture = with_warm_cache();
     let executable = entry(&fixture).join(EXECUTABLE);
     fs::write(&executable, "another").unwrap();
-    // As a running provider holds it.
+    // The hard link keeps the old file alive, as a running provider would.
     let running = fixture.cx.path("running");
     fs::hard_link(&executable, &running).unwrap();
+
     fixture.install_in("b", []).expect_code(0);
+
     assert_entry_is_complete(&fixture);
     assert_eq!(fs::read(running).unwrap(), b"another");
 }
@@ -212,14 +226,16 @@ fn entry_that_is_a_link_is_replaced_and_not_followed() {
     fs::rename(entry(&fixture), &elsewhere).unwrap();
     fs::write(elsewhere.join("stray"), "theirs").unwrap();
     std::os::unix::fs::symlink(&elsewhere, entry(&fixture)).unwrap();
+
     fixture.install_in("b", []).expect_code(0);
+
     assert!(!entry(&fixture).is_symlink());
     assert_entry_is_complete(&fixture);
     assert!(elsewhere.join("stray").is_file());
 }
 
 #[test]
-fn entry_that_would_take_hours_or_exhaust_the_stack_is_replaced() {
+fn huge_or_deeply_nested_entry_is_replaced() {
     type Prepare = fn(&Path);
     let endless: [(&str, Prepare); 2] = [
         ("a file of 10 TB that takes no disk", |entry| {
@@ -227,11 +243,12 @@ fn entry_that_would_take_hours_or_exhaust_the_stack_is_replaced() {
             file.set_len(10 << 40).unwrap();
         }),
         ("directories in each other", |entry| {
-            // As deep as a path can say.
+            // Close to the maximum path length.
             let deep = "d/".repeat(1800);
             fs::create_dir_all(entry.join(deep)).unwrap();
         }),
     ];
+
     for (what, prepare) in endless {
         let fixture = with_warm_cache();
         prepare(&entry(&fixture));
@@ -252,6 +269,7 @@ fn linked_package_counts_as_installed_while_its_files_are_the_locked_ones() {
     --- stderr
     ");
     assert_linked(&fixture, "a");
+
     // Without the setting the root module gets a directory of its own, and the entry is left alone.
     configure(&mut fixture, "");
     fs::write(entry(&fixture).join("stray"), "").unwrap();
@@ -266,6 +284,7 @@ fn installed_directory_is_not_replaced_by_a_link() {
     let mut fixture = with_warm_cache();
     configure(&mut fixture, "");
     fixture.install_in("b", []).expect_code(0);
+
     fixture.cx.env("TF_PLUGIN_CACHE_DIR", plugins(&fixture));
     let outcome = fixture.install_in("b", []).expect_code(0);
     assert!(outcome.stdout.contains("kept 1 provider"), "{outcome}");
@@ -278,6 +297,7 @@ fn any_entry_is_accepted_if_allowed_and_nothing_is_locked() {
     allow_any(&mut fixture);
     fs::write(entry(&fixture).join("extra"), "").unwrap();
     fs::remove_file(fixture.cx.work_dir().join("b/.terraform.lock.hcl")).unwrap();
+
     assert_snapshot!(fixture.install_in("b", []), @"
     code: 0
     --- stdout
@@ -286,8 +306,10 @@ fn any_entry_is_accepted_if_allowed_and_nothing_is_locked() {
     warning: `registry.example.test/acme/net` 1.0.0 for `linux_amd64` is used from the plugin cache without verification, as `plugin_cache_may_break_dependency_lock_file` allows; the lock file gets no hashes for other platforms
     installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (unauthenticated)
     ");
+
     assert_linked(&fixture, "b");
     assert_eq!(fixture.downloads("acme/net", "1.0.0"), 0);
+
     let lock_file = fixture.cx.read("b/.terraform.lock.hcl");
     let hashes = lock_file.matches("h1:").count() + lock_file.matches("zh:").count();
     assert_eq!(hashes, 1, "{lock_file}");
@@ -300,6 +322,7 @@ fn entry_is_rejected_if_other_hashes_are_locked() {
     let mut fixture = with_warm_cache();
     allow_any(&mut fixture);
     fs::write(entry(&fixture).join("extra"), "").unwrap();
+
     let outcome = fixture.install_in("b", []).expect_code(0);
     assert!(!outcome.stderr.contains("warning"), "{outcome}");
     assert_entry_is_complete(&fixture);
@@ -312,6 +335,7 @@ fn entry_without_a_plugin_is_always_rejected() {
     allow_any(&mut fixture);
     fs::remove_file(entry(&fixture).join(EXECUTABLE)).unwrap();
     fs::remove_file(fixture.cx.work_dir().join("b/.terraform.lock.hcl")).unwrap();
+
     let outcome = fixture.install_in("b", []).expect_code(0);
     assert!(outcome.stderr.contains("(signed, "), "{outcome}");
     assert_entry_is_complete(&fixture);
@@ -321,7 +345,9 @@ fn entry_without_a_plugin_is_always_rejected() {
 fn variable_wins_over_the_setting_and_a_relative_path_counts_from_the_root_module() {
     let mut fixture = fixture();
     fixture.cx.env("TF_PLUGIN_CACHE_DIR", "./own");
+
     fixture.install_in("a", []).expect_code(0);
+
     assert_eq!(tree::names(&plugins(&fixture)), [""; 0]);
     let own = fixture.cx.work_dir().join("a/own");
     let target = fs::read_link(install_dir(&fixture, "a")).unwrap();
@@ -333,10 +359,11 @@ fn variable_wins_over_the_setting_and_a_relative_path_counts_from_the_root_modul
 fn missing_directory_is_reported_and_created() {
     let mut fixture = fixture();
     fs::remove_dir(plugins(&fixture)).unwrap();
+
     let outcome = fixture.install_in("a", []).expect_code(0);
-    let words = ": the plugin cache directory `[TEMP]/plugins` does not exist\n";
+    let message = ": the plugin cache directory `[TEMP]/plugins` does not exist\n";
     assert!(outcome.stderr.starts_with("warning: [TEMP]/cli.tfrc:"), "{outcome}");
-    assert!(outcome.stderr.contains(words), "{outcome}");
+    assert!(outcome.stderr.contains(message), "{outcome}");
     assert_entry_is_complete(&fixture);
     assert_linked(&fixture, "a");
 
@@ -355,6 +382,7 @@ fn plugin_cache_that_cannot_be_written_is_skipped() {
         let fixture = fixture();
         fs::remove_dir(plugins(&fixture)).unwrap();
         fs::write(plugins(&fixture), "").unwrap();
+
         let outcome = fixture.install_in("a", ["--tool", tool]).expect_code(0);
         let warning = "warning: continuing without the plugin cache: cannot create the directory `[TEMP]/plugins`";
         assert!(outcome.stderr.contains(warning), "{outcome}");
@@ -375,6 +403,7 @@ fn plugin_cache_that_is_the_install_directory_is_not_linked_to_itself() {
             allow_any(&mut fixture);
             fs::remove_file(fixture.cx.work_dir().join("a/.terraform.lock.hcl")).unwrap();
         }
+
         fixture.install_in("a", []).expect_code(0);
         assert!(!install_dir(&fixture, "a").is_symlink(), "{step}");
         assert!(install_dir(&fixture, "a").join(EXECUTABLE).is_file(), "{step}");
@@ -390,6 +419,7 @@ fn entry_that_leads_back_to_the_root_module_does_not_become_a_loop() {
     fs::rename(entry(&fixture), install_dir(&fixture, "a")).unwrap();
     std::os::unix::fs::symlink(install_dir(&fixture, "a"), entry(&fixture)).unwrap();
     fs::remove_file(fixture.cx.work_dir().join("a/.terraform.lock.hcl")).unwrap();
+
     fixture.install_in("a", []).expect_code(0);
     assert!(install_dir(&fixture, "a").join(EXECUTABLE).is_file());
 }
@@ -398,6 +428,7 @@ fn entry_that_leads_back_to_the_root_module_does_not_become_a_loop() {
 fn install_into_a_directory_does_not_use_the_plugin_cache() {
     let fixture = fixture();
     let address = format!("{HOST}/acme/net@1.0.0");
+
     fixture.install(["--dir", "own", &address]).expect_code(0);
     assert_eq!(tree::names(&plugins(&fixture)), [""; 0]);
     let installed = fixture.cx.work_dir().join(format!("own/{HOST}/acme/net/1.0.0/{LINUX}"));
@@ -419,13 +450,15 @@ fn concurrent_runs_share_one_plugin_cache() {
             for root in ROOTS {
                 fixture.root_in(root, [("acme/net", "1.0.0")]);
             }
+
             let running = ROOTS.map(|root| {
-                let usual = ["install", "--platform", LINUX, "--tool", tool, "--chdir"];
-                fixture.cx.spawn(usual.into_iter().chain([root]))
+                let base_arguments = ["install", "--platform", LINUX, "--tool", tool, "--chdir"];
+                fixture.cx.spawn(base_arguments.into_iter().chain([root]))
             });
             for process in running {
                 process.wait().expect_code(0);
             }
+
             assert_entry_is_complete(&fixture);
             for root in ROOTS {
                 assert_linked(&fixture, root);

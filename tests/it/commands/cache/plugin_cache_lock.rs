@@ -29,7 +29,7 @@ fn version_dir(fixture: &Fixture) -> PathBuf {
     plugins.join(format!("{HOST}/acme/net/1.0.0"))
 }
 
-/// What stands in the plugin cache, beside the lock file.
+/// The files in the plugin cache, except the lock file.
 fn names(fixture: &Fixture) -> Vec<String> {
     let mut names = tree::names(&version_dir(fixture));
     names.retain(|name| name != "linux_amd64.lock");
@@ -43,7 +43,7 @@ fn lock(fixture: &Fixture) -> FcntlLock {
     lock.unwrap().expect("nobody else has it")
 }
 
-/// An installation that has said that it waits.
+/// An `install` process that has reported that it is waiting for the lock.
 struct BlockedInstall {
     child: Child,
     stderr: BufReader<Box<dyn Read>>,
@@ -57,12 +57,14 @@ impl BlockedInstall {
         let mut child = command.spawn().unwrap();
         let stderr = child.stderr.take().unwrap();
         let mut stderr = BufReader::new(Box::new(stderr) as Box<dyn Read>);
+
         let mut line = String::new();
         while !line.contains(WAITS) {
             line.clear();
             let length = stderr.read_line(&mut line).unwrap();
             assert!(length > 0, "it ended without waiting");
         }
+
         Self { child, stderr }
     }
 
@@ -77,8 +79,10 @@ impl BlockedInstall {
 fn install_waits_for_tofu_and_then_fills() {
     let fixture = fixture();
     let held = lock(&fixture);
+
     let waiting = BlockedInstall::start(&fixture, "tofu");
     assert_eq!(names(&fixture), [""; 0]);
+
     drop(held);
     let (code, stderr) = waiting.finish();
     assert_eq!(code, Some(0), "{stderr}");
@@ -92,8 +96,10 @@ fn waiting_for_the_lock_can_be_interrupted() {
     let fixture = fixture();
     let _held = lock(&fixture);
     let waiting = BlockedInstall::start(&fixture, "tofu");
+
     crate::support::process::send_signal(&waiting.child, "INT");
     let (code, stderr) = waiting.finish();
+
     assert_eq!(code, Some(130), "{stderr}");
     assert_eq!(names(&fixture), [""; 0]);
     assert_eq!(fixture.lock_file(), None);
@@ -107,10 +113,12 @@ fn install_waits_for_an_entry_being_written_if_any_entry_is_accepted() {
     let held = lock(&fixture);
     let entry = version_dir(&fixture).join(LINUX);
     fs::create_dir(&entry).unwrap();
+
     let waiting = BlockedInstall::start(&fixture, "tofu");
     fs::write(entry.join("terraform-provider-net"), "whole").unwrap();
     drop(held);
     let (code, stderr) = waiting.finish();
+
     assert_eq!(code, Some(0), "{stderr}");
     assert!(stderr.contains("(unauthenticated)"), "{stderr}");
     assert_eq!(names(&fixture), ["linux_amd64/terraform-provider-net"]);
@@ -120,9 +128,11 @@ fn install_waits_for_an_entry_being_written_if_any_entry_is_accepted() {
 fn terraform_takes_no_lock() {
     let fixture = fixture();
     let path = version_dir(&fixture).join("linux_amd64.lock");
+
     let held = lock(&fixture);
     fixture.install(["--tool", "terraform"]).expect_code(0);
     drop(held);
+
     fs::remove_file(&path).unwrap();
     fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")).unwrap();
     fs::remove_dir_all(version_dir(&fixture).join(LINUX)).unwrap();

@@ -10,12 +10,13 @@ use crate::commands::lock::modules::lock;
 
 /// A root module with a module and a provider, locked and installed.
 fn installed(plugin_cache: Option<&str>) -> Fixture {
-    let mut fixture = install_modules::scene();
+    let mut fixture = install_modules::registry_with_modules();
     fs::create_dir(fixture.cx.work_dir().join(".git")).unwrap();
     if let Some(dir) = plugin_cache {
         fs::create_dir(fixture.cx.work_dir().join(dir)).unwrap();
         fixture.cx.env("TF_PLUGIN_CACHE_DIR", dir);
     }
+
     fixture.cx.write("main.tf", far());
     lock(&fixture, &[]).expect_code(0);
     fixture.install([]).expect_code(0);
@@ -23,19 +24,21 @@ fn installed(plugin_cache: Option<&str>) -> Fixture {
     fixture
 }
 
-/// Gives everything in `path` to another user, if this one may, and sets the modes.
-fn restore(path: &Path, of_files: u32, of_dirs: u32) {
+/// Gives everything in `path` to another user, if the test has the permission, and sets the modes.
+fn restore(path: &Path, file_mode: u32, dir_mode: u32) {
     if path.is_symlink() {
         return;
     }
+
     for entry in fs::read_dir(path).into_iter().flatten() {
-        restore(&entry.unwrap().path(), of_files, of_dirs);
+        restore(&entry.unwrap().path(), file_mode, dir_mode);
     }
     if let Err(error) = lchown(path, Some(4321), Some(4321)) {
         assert!(!rustix::process::geteuid().is_root(), "cannot change the owner: {error}");
         crate::support::programs::report_skipped("root, to give files to another user");
     }
-    let mode = if path.is_dir() { of_dirs } else { of_files };
+
+    let mode = if path.is_dir() { dir_mode } else { file_mode };
     fs::set_permissions(path, PermissionsExt::from_mode(mode)).unwrap();
 }
 
@@ -62,6 +65,7 @@ fn restored_plugin_cache_is_linked_wherever_it_is() {
         fs::remove_dir_all(fixture.cx.cache()).unwrap();
         fs::remove_dir_all(fixture.cx.work_dir().join(".terraform/providers")).unwrap();
         restore(&fixture.cx.work_dir().join(dir), 0o666, 0o777);
+
         works_offline(&fixture);
         let package = format!(".terraform/providers/{HOST}/acme/net/1.0.0/{LINUX}");
         assert!(fixture.cx.work_dir().join(package).is_symlink(), "{dir}");
@@ -80,9 +84,10 @@ fn package_cache_on_a_volume_of_a_group_serves_providers_and_modules() {
 fn copies_from_the_cache_get_the_umask_of_this_run() {
     use std::os::unix::fs::PermissionsExt as _;
 
-    let fixture = crate::commands::install::modules::scene();
+    let fixture = crate::commands::install::modules::registry_with_modules();
     let configuration = crate::commands::install::modules::far()
         + &crate::commands::fixture::module([("acme/net", "")]);
+
     for (root, umask) in [("lax", "000"), ("strict", "022")] {
         fixture.cx.write(&format!("{root}/main.tf"), &configuration);
         let install = fixture.cx.command([
@@ -93,6 +98,7 @@ fn copies_from_the_cache_get_the_umask_of_this_run() {
             "--platform",
             crate::commands::fixture::LINUX,
         ]);
+
         let mut shell = std::process::Command::new("/bin/sh");
         shell.args(["-c", &format!("umask {umask}; exec \"$@\""), "sh"]);
         shell
@@ -102,6 +108,7 @@ fn copies_from_the_cache_get_the_umask_of_this_run() {
         shell.env_clear().envs(install.get_envs().filter_map(|(name, value)| Some((name, value?))));
         assert!(shell.output().unwrap().status.success());
     }
+
     let installed = fixture.cx.work_dir().join("strict/.terraform");
     for name in crate::support::tree::names(&installed) {
         let mode = installed.join(&name).metadata().unwrap().permissions().mode();

@@ -1,4 +1,4 @@
-//! The package cache where all goes well: nothing is fetched twice, and nothing is asked that is known.
+//! An intact package cache: no package is downloaded twice, and locked packages need no request.
 
 use std::fs;
 
@@ -10,7 +10,7 @@ use crate::support::{ProviderSpec, tree};
 
 const EXECUTABLE: &str = "terraform-provider-net_v1.0.0_x5";
 
-/// A scene in whose root module `a` everything is installed.
+/// Installs root module `a`, and writes a root module `b` that requires the same provider.
 fn with_warm_cache() -> Fixture {
     let fixture = Fixture::standard();
     fixture.root_in("a", [("acme/net", "1.0.0")]);
@@ -37,19 +37,21 @@ fn second_root_module_downloads_no_package() {
     --- stderr
     installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
+
     assert_eq!(fixture.downloads("acme/net", "1.0.0"), 0);
     assert!(!fixture.registry.request_lines().is_empty(), "its metadata is asked for");
-    let of = |dir: &str| tree::tree_with_digests(&fixture.cx.work_dir().join(dir));
-    assert_eq!(of("a"), of("b"));
+    let files_in = |dir: &str| tree::tree_with_digests(&fixture.cx.work_dir().join(dir));
+    assert_eq!(files_in("a"), files_in("b"));
 }
 
 #[test]
 fn lock_file_and_cache_together_need_no_request() {
     let fixture = with_warm_cache();
     let lock_file = share_lock_file(&fixture);
+
     for arguments in [[].as_slice(), &["--locked"], &["--offline"]] {
-        let usual = ["install", "--platform", LINUX, "--chdir", "b"];
-        let arguments = usual.iter().chain(arguments).copied();
+        let base_arguments = ["install", "--platform", LINUX, "--chdir", "b"];
+        let arguments = base_arguments.iter().chain(arguments).copied();
         insta::allow_duplicates! {
             assert_snapshot!(fixture.cx.run(arguments), @"
             code: 0
@@ -59,6 +61,7 @@ fn lock_file_and_cache_together_need_no_request() {
             installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
             ");
         }
+
         assert_eq!(fixture.registry.request_lines(), [""; 0]);
         assert_eq!(fixture.cx.read("b/.terraform.lock.hcl"), lock_file);
         fixture.uninstall_in("b");
@@ -70,18 +73,20 @@ fn one_matching_hash_suffices_and_the_lock_file_is_as_after_a_download() {
     for scheme in ["zh", "h1"] {
         let fixture = with_warm_cache();
         let h1 = fixture.registry.h1("acme/net", "1.0.0", LINUX);
-        let fitting = match scheme {
+        let matching = match scheme {
             "zh" => fixture.registry.zh("acme/net", "1.0.0", LINUX),
             _ => h1.clone(),
         };
         let lock_file = format!(
-            "{}\nprovider \"{HOST}/acme/net\" {{\n  version     = \"1.0.0\"\n  constraints = \"1.0.0\"\n  hashes = [\n    \"{fitting}\",\n  ]\n}}\n",
+            "{}\nprovider \"{HOST}/acme/net\" {{\n  version     = \"1.0.0\"\n  constraints = \"1.0.0\"\n  hashes = [\n    \"{matching}\",\n  ]\n}}\n",
             lock_header("terraform")
         );
+
         fixture.cx.write("b/.terraform.lock.hcl", &lock_file);
         fixture.install_in("b", []).expect_code(0);
         assert_eq!(fixture.registry.request_lines(), [""; 0]);
         let written = fixture.cx.read("b/.terraform.lock.hcl");
+
         fixture.uninstall_in("b");
         fixture.cx.write("b/.terraform.lock.hcl", &lock_file);
         fixture.install_in("b", ["--no-cache"]).expect_code(0);
@@ -94,12 +99,15 @@ fn one_matching_hash_suffices_and_the_lock_file_is_as_after_a_download() {
 fn link_method_is_reported_with_verbose() {
     let fixture = with_warm_cache();
     let outcome = fixture.install_in("b", ["-v"]).expect_code(0);
-    let ways = ["reflink", "hard link"];
-    let told = |way: &&str| {
-        let line = format!("installed the files of `{HOST}/acme/net` 1.0.0 for `{LINUX}` by {way}");
+
+    let methods = ["reflink", "hard link"];
+    let reported = methods.iter().filter(|method| {
+        let line =
+            format!("installed the files of `{HOST}/acme/net` 1.0.0 for `{LINUX}` by {method}");
         outcome.stderr.contains(&line)
-    };
-    assert_eq!(ways.iter().filter(|way| told(way)).count(), 1, "{outcome}");
+    });
+    assert_eq!(reported.count(), 1, "{outcome}");
+
     let kind = fs::symlink_metadata(fixture.installed_in("b", "1.0.0", EXECUTABLE)).unwrap();
     assert!(kind.is_file());
 }
@@ -110,6 +118,7 @@ fn link_mode_decides_whether_installed_files_are_the_cached_files() {
     let fixture = with_warm_cache();
     let installed = fixture.installed_in("b", "1.0.0", EXECUTABLE);
     let cached = fixture.cached("1.0.0").1.join(EXECUTABLE);
+
     for (mode, is_linked) in [("hardlink", true), ("copy", false), ("hardlink", true)] {
         fixture.install_in("b", ["--link-mode", mode]).expect_code(0);
         assert_eq!(is_same_file(&installed, &cached), is_linked, "{mode}");
@@ -127,8 +136,10 @@ fn write_through_a_hard_link_does_not_reach_later_installs() {
         !installed.metadata().unwrap().permissions().readonly(),
         "`terraform init` writes to it"
     );
+
     fs::write(&installed, vec![0; original.len()]).unwrap();
     fixture.install_in("b", ["--offline"]).expect_code(0);
+
     assert!(fs::read(&installed).unwrap() == original);
     fixture.run(["cache", "verify"]).expect_code(0);
 }
@@ -163,20 +174,24 @@ fn no_cache_neither_reads_nor_fills() {
     let fixture = with_warm_cache();
     let before = tree::tree_with_digests(&fixture.cx.cache());
     let lock_file = share_lock_file(&fixture);
+
     fixture.install_in("b", ["--no-cache"]).expect_code(0);
     assert_eq!(fixture.downloads("acme/net", "1.0.0"), 1);
     assert_eq!(tree::tree_with_digests(&fixture.cx.cache()), before);
     assert_eq!(fixture.cx.read("b/.terraform.lock.hcl"), lock_file);
+
     fixture.root_in("c", [("acme/net", "1.1.0")]);
     fixture.install_in("c", ["--no-cache"]).expect_code(0);
     assert_eq!(tree::tree_with_digests(&fixture.cx.cache()), before);
 }
 
 #[test]
-fn option_names_another_directory() {
+fn cache_dir_option_selects_another_cache() {
     let fixture = with_warm_cache();
     let before = tree::names(&fixture.cx.cache());
+
     fixture.install_in("b", ["--cache-dir", "own"]).expect_code(0);
+
     assert_eq!(fixture.downloads("acme/net", "1.0.0"), 1);
     assert_eq!(tree::names(&fixture.cx.cache()), before);
     let own = tree::names(&fixture.cx.work_dir().join("b/own"));
@@ -186,16 +201,17 @@ fn option_names_another_directory() {
 #[cfg(target_os = "linux")]
 #[test]
 fn cache_is_in_the_users_cache_directory() {
-    for (variable, place) in [(None, "home/.cache"), (Some("xdg"), "xdg")] {
+    for (variable, cache_home) in [(None, "home/.cache"), (Some("xdg"), "xdg")] {
         let mut fixture = Fixture::standard();
         fixture.cx.env_remove("PROVENDER_CACHE_DIR");
         if let Some(name) = variable {
             fixture.cx.env("XDG_CACHE_HOME", fixture.cx.path(name));
         }
         fixture.root([("acme/net", "1.0.0")]);
+
         fixture.install([]).expect_code(0);
-        let tag = fixture.cx.path(place).join("provender/v1/CACHEDIR.TAG");
-        assert!(tag.is_file(), "{place}");
+        let tag = fixture.cx.path(cache_home).join("provender/v1/CACHEDIR.TAG");
+        assert!(tag.is_file(), "{cache_home}");
     }
 }
 
@@ -208,21 +224,26 @@ fn mirror_takes_from_the_cache_and_does_not_fill_it() {
     fixture.registry.clear_requests();
     let before = tree::tree_with_digests(&fixture.cx.cache());
     let address = |version: &str| format!("{HOST}/acme/net@{version}");
+
     fixture.mirror([&address("1.0.0")]).expect_code(0);
-    // The server shows that it has the package by sending its end.
+
+    // Only the end of the archive is requested, to check that the server has the package.
     let path = paths::archive("acme/net", "1.0.0", LINUX);
     let requests = fixture.registry.requests_for(&path);
     let size = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX).len();
     let range = format!("bytes={}-", size - (64 << 10));
-    let ranges: Vec<_> = requests.iter().map(|it| it.header("range")).collect();
+    let ranges: Vec<_> = requests.iter().map(|request| request.header("range")).collect();
     assert_eq!(ranges, [Some(&*range)]);
+
     fixture.mirror([&address("1.1.0")]).expect_code(0);
     assert_eq!(fixture.downloads("acme/net", "1.1.0"), 1);
     assert_eq!(tree::tree_with_digests(&fixture.cx.cache()), before);
+
     let archive = fixture.mirrored("net").join("terraform-provider-net_1.0.0_linux_amd64.zip");
     let (cached, _) = fixture.cached("1.0.0");
     assert_eq!(fs::read(&archive).unwrap(), fs::read(&cached).unwrap());
     assert!(!is_same_file(&archive, &cached), "a mirror may be written to");
+
     let hashes = fixture.mirror_json("1.0.0.json")["archives"][LINUX]["hashes"].clone();
     let h1 = fixture.registry.h1("acme/net", "1.0.0", LINUX);
     let zh = fixture.registry.zh("acme/net", "1.0.0", LINUX);
@@ -247,22 +268,27 @@ fn verification_of_one_address_does_not_cover_another_with_the_same_bytes() {
     ]);
     let zh = fixture.registry.zh("acme/net", "1.0.0", LINUX);
     assert_eq!(fixture.registry.zh("other/net", "1.0.0", LINUX), zh);
+
     fixture.root_in("a", [("acme/net", "1.0.0")]);
     fixture.install_in("a", []).expect_code(0);
     let lock_file = fixture.cx.read("a/.terraform.lock.hcl");
+
     fixture.root_in("b", [("other/net", "1.0.0")]);
     fixture.cx.write("b/.terraform.lock.hcl", lock_file.replace("acme/", "other/"));
-    // Nobody has proved it yet, so the lock file's hash does not suffice ...
+
+    // The package was never verified for this address, so the lock file's hash does not suffice.
     fixture.install_in("b", ["--offline"]).expect_code(12);
     fixture.registry.clear_requests();
     fixture.install_in("b", []).expect_code(0);
     assert!(!fixture.registry.request_lines().is_empty());
     assert_eq!(fixture.downloads("other/net", "1.0.0"), 0, "the bytes are there");
-    // ... and then each is known for itself.
+
+    // Now the package is verified for both addresses.
     for dir in ["a", "b"] {
         fixture.uninstall_in(dir);
         fixture.install_in(dir, ["--offline"]).expect_code(0);
     }
+
     fixture.root_in("c", [("third/net", "1.0.0")]);
     fixture.cx.write("c/.terraform.lock.hcl", lock_file.replace("acme/", "third/"));
     fixture.install_in("c", ["--offline"]).expect_code(12);
@@ -275,11 +301,14 @@ fn same_bytes_for_another_type_are_checked_again() {
     let bytes = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX);
     let dns = ProviderSpec::new("acme/dns").version("1.0.0");
     fixture.registry.publish(&dns.archive(LINUX, bytes));
+
     fixture.root_in("a", [("acme/net", "1.0.0")]);
     fixture.install_in("a", []).expect_code(0);
+
     fixture.root_in("b", [("acme/dns", "1.0.0")]);
     let outcome = fixture.install_in("b", []).expect_code(10);
     assert!(outcome.stderr.contains("terraform-provider-dns"), "{outcome}");
+
     fixture.uninstall_in("a");
     fixture.install_in("a", ["--offline"]).expect_code(0);
 }
@@ -301,6 +330,7 @@ fn cache_that_cannot_be_made_is_skipped() {
     fixture.root([("acme/net", "1.0.0")]);
     let file = fixture.cx.write("file", "");
     let file = file.to_str().unwrap();
+
     let outcome = fixture.install(["--cache-dir", file]).expect_code(0);
     assert!(outcome.stderr.contains("not using the package cache"), "{outcome}");
 }

@@ -1,4 +1,4 @@
-//! What users read when something is wrong with a host, a registry or what it offers.
+//! Error messages for problems with a host, a registry or its packages.
 
 use std::net::{TcpListener, TcpStream};
 
@@ -12,13 +12,14 @@ use crate::support::{Fault, ProviderSpec, Reply, TestRegistry, TestServer, When}
 const NET: &str = "registry.example.test/acme/net";
 
 #[test]
-fn host_that_refuses_connections() {
+fn refused_connection_is_reported() {
     let fixture = Fixture::standard();
-    // The near end of a connection: taken as long as it lives, and nobody listens there.
+    // Use the client port of an open connection: it stays reserved, and nothing listens on it.
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let taken = TcpStream::connect(listener.local_addr().unwrap()).unwrap();
     let port = taken.local_addr().unwrap().port();
     let address = format!("localhost:{port}/acme/net");
+
     assert_snapshot!(fixture.run(["versions", &address]), @"
     code: 13
     --- stdout
@@ -35,10 +36,11 @@ fn host_that_refuses_connections() {
 }
 
 #[test]
-fn dead_host_is_asked_once_and_reported_once() {
+fn dead_host_is_discovered_once_and_reported_once() {
     let fixture = Fixture::standard();
     let server = TestServer::empty();
     server.fault(paths::DISCOVERY, Fault::retry_after(503, "0"));
+
     let host = server.host();
     let names = ["a", "b", "c"];
     let providers =
@@ -48,11 +50,13 @@ fn dead_host_is_asked_once_and_reported_once() {
         "terraform {{\n  required_providers {{\n{providers}  }}\n}}\nmodule \"m\" {{\n  source = \"{host}/acme/m/any\"\n}}\n"
     );
     fixture.cx.write("main.tf", &text);
+
     for (arguments, verb) in
         [(&["lock"][..], ""), (&["lock", "--recursive"], "cannot lock the root modules `.`, `b`: ")]
     {
         server.clear_requests();
         let outcome = fixture.cx.run(arguments).expect_code(13);
+
         let causes = outcome.stderr.matches("responded with status 503").count();
         assert_eq!(causes, 1, "{outcome}");
         for name in names {
@@ -63,17 +67,19 @@ fn dead_host_is_asked_once_and_reported_once() {
         let module = outcome.stderr.matches("cannot lock module `m`").count();
         assert_eq!(module, 1, "{outcome}");
         assert_eq!(server.requests_for(paths::DISCOVERY).len(), 2);
+
         fixture.cx.write("b/main.tf", &text);
     }
 }
 
 #[test]
-fn host_without_a_provider_registry() {
+fn host_without_a_provider_registry_is_reported() {
     let fixture = Fixture::standard();
     let server = TestServer::empty();
     let document = serde_json::json!({ "modules.v1": "/v1/modules/" });
     server.route(paths::DISCOVERY, Reply::json(&document));
     let address = format!("{}/acme/net", server.host());
+
     assert_snapshot!(fixture.run(["versions", &address]), @r#"
     code: 12
     --- stdout
@@ -99,21 +105,24 @@ fn discovery_is_tried_four_times() {
     let mut fixture = Fixture::standard();
     fixture.cx.env_remove("TF_REGISTRY_DISCOVERY_RETRY");
     let address = format!("{}/acme/net", fixture.registry.host());
+
     for (failures, code) in [(3, 0), (4, 13)] {
         fixture.registry.clear_requests();
         fixture.registry.clear_faults();
         let busy = Fault::retry_after(503, "0");
         fixture.registry.fault_when(paths::DISCOVERY, When::First(failures), busy);
+
         fixture.run(["versions", &address]).expect_code(code);
         assert_eq!(fixture.registry.requests_for(paths::DISCOVERY).len(), 4);
     }
 }
 
 #[test]
-fn certificate_of_an_unknown_authority() {
+fn certificate_of_an_unknown_authority_is_refused() {
     let builder = TestRegistry::builder().transport(Transport::UntrustedTls);
     let fixture =
         Fixture::from_builder(builder.provider(ProviderSpec::new("acme/net").version("1.0.0")));
+
     assert_snapshot!(fixture.run(["versions", NET]), @"
     code: 13
     --- stdout
@@ -129,7 +138,7 @@ fn certificate_of_an_unknown_authority() {
 }
 
 #[test]
-fn provider_that_the_registry_does_not_know() {
+fn unknown_provider_is_reported() {
     assert_snapshot!(Fixture::standard().mirror(["registry.example.test/acme/dns"]), @"
     code: 12
     --- stdout
@@ -143,7 +152,7 @@ fn provider_that_the_registry_does_not_know() {
 }
 
 #[test]
-fn no_version_that_meets_the_constraint() {
+fn unmatched_constraint_is_reported_with_the_newest_version() {
     assert_snapshot!(Fixture::standard().mirror(["registry.example.test/acme/net@~>3.0"]), @"
     code: 12
     --- stdout
@@ -156,7 +165,7 @@ fn no_version_that_meets_the_constraint() {
 }
 
 #[test]
-fn only_prereleases() {
+fn provider_with_only_prereleases_gets_a_hint() {
     let net = ProviderSpec::new("acme/net").version("1.0.0-beta1");
     assert_snapshot!(Fixture::with_providers([net]).mirror([NET]), @"
     code: 12
@@ -171,7 +180,7 @@ fn only_prereleases() {
 }
 
 #[test]
-fn platform_that_only_an_older_version_has() {
+fn missing_platform_is_reported_with_an_older_version() {
     let net =
         ProviderSpec::new("acme/net").version("1.0.0").version("2.0.0").platforms(["darwin_arm64"]);
     assert_snapshot!(Fixture::with_providers([net]).mirror([NET]), @"
@@ -189,7 +198,7 @@ fn platform_that_only_an_older_version_has() {
 }
 
 #[test]
-fn protocol_that_the_tools_do_not_speak() {
+fn unsupported_plugin_protocol_is_reported() {
     let net = ProviderSpec::new("acme/net").version("1.0.0").version("2.0.0").protocols(["7.0"]);
     assert_snapshot!(Fixture::with_providers([net]).mirror([NET]), @"
     code: 12
@@ -205,10 +214,11 @@ fn protocol_that_the_tools_do_not_speak() {
 }
 
 #[test]
-fn malformed_response_of_a_registry() {
+fn malformed_registry_response_is_reported() {
     let fixture = Fixture::standard();
     let html = Reply::body("<html>").header("Content-Type", "text/html");
     fixture.registry.fault(&paths::versions("acme/net"), Fault::Reply(html));
+
     assert_snapshot!(fixture.run(["versions", NET]), @"
     code: 13
     --- stdout
@@ -223,7 +233,7 @@ fn malformed_response_of_a_registry() {
 }
 
 #[test]
-fn registry_with_server_errors() {
+fn registry_server_error_is_retried_and_reported() {
     let fixture = Fixture::standard();
     fixture.registry.fault(&paths::versions("acme/net"), Fault::status(502));
     assert_snapshot!(fixture.run(["versions", NET]), @"

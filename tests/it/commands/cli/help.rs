@@ -14,7 +14,8 @@ fn short_help_fits_a_screen_and_long_help_has_everything() {
 
 fn check_help(fixture: &Fixture, command: &Command, path: &[&str]) {
     let help = |option| fixture.cx.run([path, &[option]].concat()).expect_code(0).stdout;
-    let (short, long) = (help("-h"), help("--help"));
+    let short = help("-h");
+    let long = help("--help");
     let max_lines = if path.is_empty() { 57 } else { 42 };
     assert!(short.lines().count() <= max_lines, "{short}");
     assert!(short.lines().all(|line| line.chars().count() <= 100), "{short}");
@@ -29,6 +30,7 @@ fn check_help(fixture: &Fixture, command: &Command, path: &[&str]) {
     for option in options.filter_map(clap::Arg::get_long) {
         assert!(long.contains(&format!("--{option}")), "`--{option}` is missing:\n{long}");
     }
+
     for subcommand in visible_subcommands(command) {
         let name = subcommand.get_name();
         assert!(short.contains(&format!("\n  {name} ")), "`{name}` is missing:\n{short}");

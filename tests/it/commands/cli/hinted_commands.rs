@@ -3,7 +3,7 @@
 use std::fs;
 
 use crate::commands::fixture::{Fixture, HOST, only_file};
-use crate::commands::install::modules::{far, scene};
+use crate::commands::install::modules::{far, registry_with_modules};
 use crate::support::{Outcome, ProviderSpec, TestRegistry};
 
 const NET: &str = "registry.example.test/acme/net";
@@ -59,7 +59,7 @@ fn hint_locks_a_new_provider_in_its_root_module() {
 
 #[test]
 fn hint_locks_a_new_module() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fixture.cx.write("main.tf", far());
 
     assert_hint_works(&fixture, "lock --check", 11, "module `far`");
@@ -91,7 +91,7 @@ fn hint_replaces_a_denied_version() {
 
 #[test]
 fn hint_installs_a_missing_module() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fixture.cx.write("main.tf", far());
 
     assert_hint_works(&fixture, "providers lock", 1, "is not installed");
@@ -99,7 +99,7 @@ fn hint_installs_a_missing_module() {
 
 #[test]
 fn hint_adds_a_provider_to_the_mirror() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     run(&fixture, &format!("mirror {NET} --to mirror")).expect_code(0);
     fixture.root([("acme/dns", "")]);
 
@@ -108,7 +108,7 @@ fn hint_adds_a_provider_to_the_mirror() {
 
 #[test]
 fn hint_adds_a_module_to_the_mirror() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     run(&fixture, &format!("mirror {NET} --to mirror")).expect_code(0);
     fixture.cx.write("main.tf", far());
 

@@ -13,6 +13,7 @@ fn provider_without_a_source_is_explained() {
     fixture.root([("acme/net", "")]);
     fixture.cx.write("calls.tf", call("m", "./m"));
     fixture.cx.write("m/main.tf", "resource \"net_x\" \"a\" {}\n");
+
     let outcome = fixture.install(["--tool=terraform"]).expect_code(12);
     let expected = format!("hint: if you mean `{HOST}/acme/net`, add it to `required_providers`");
     assert!(outcome.stderr.contains(&expected) && !outcome.stderr.contains("token"), "{outcome}");
@@ -24,6 +25,7 @@ fn version_zero_is_explained() {
     let name =
         format!("terraform.d/plugins/{HOST}/acme/net/terraform-provider-net_0.0.0_{LINUX}.zip");
     fixture.cx.write(&name, zip(&[file("terraform-provider-net", "")]));
+
     for constraint in ["", "0.0.0"] {
         fixture.root([("acme/net", constraint)]);
         let outcome = fixture.install([]).expect_code(12);
@@ -36,12 +38,15 @@ fn lock_repairs_constraints_as_the_hint_says() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", ">= 1.0")]);
     fixture.run(["lock"]).expect_code(0);
-    let right = fixture.lock_file().unwrap();
-    for (odd, command) in [(">= 1.0", "lock"), (">=1.0.0", "lock --upgrade"), ("^1", "lock")] {
-        fixture.cx.write(".terraform.lock.hcl", right.replace(">= 1.0.0", odd));
+    let canonical = fixture.lock_file().unwrap();
+
+    for (constraint, command) in [(">= 1.0", "lock"), (">=1.0.0", "lock --upgrade"), ("^1", "lock")]
+    {
+        fixture.cx.write(".terraform.lock.hcl", canonical.replace(">= 1.0.0", constraint));
         fixture.install([]).expect_code(1);
         fixture.run(["lock", "--check"]).expect_code(11);
+
         fixture.cx.run(command.split(' ')).expect_code(0);
-        assert_eq!(fixture.lock_file().unwrap(), right, "{odd}");
+        assert_eq!(fixture.lock_file().unwrap(), canonical, "{constraint}");
     }
 }

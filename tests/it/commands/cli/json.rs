@@ -49,6 +49,7 @@ fn commands_print_the_envelope_with_documented_keys() {
         assert!(document["result"].is_object() && document["warnings"].is_array(), "{document}");
         collect_keys(&document, &mut keys);
     }
+
     collect_keys(&fixture.run(["verify", "--json", "--bogus"]).json(), &mut keys);
 
     let manual = sections(None).into_iter().find(|section| section.title == "JSON DOCUMENT");

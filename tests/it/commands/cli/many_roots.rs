@@ -18,6 +18,7 @@ fn five_roots() -> Fixture {
 fn root_modules_share_rows_and_are_counted() {
     let fixture = five_roots();
     let run = |command| fixture.cx.run([command, "--recursive", "--platform", LINUX]);
+
     assert_snapshot!(run("lock"), @"
     code: 0
     --- stdout
@@ -27,12 +28,14 @@ fn root_modules_share_rows_and_are_counted() {
     action  address                         versions      roots
     locked  registry.example.test/acme/net  2.0.0, 1.1.0  5
     ");
+
     assert_snapshot!(run("verify"), @"
     code: 11
     --- stdout
     --- stderr
     error: nothing is installed; run `provender install --recursive` first
     ");
+
     fixture
         .cx
         .run(["install", "-C", "accounts/production/app-1", "--platform", LINUX])
@@ -50,6 +53,7 @@ fn root_modules_share_rows_and_are_counted() {
 
     hint: after finding the cause, run with `--fix` to restore what is changed or missing
     ");
+
     assert_snapshot!(fixture.cx.run(["list", "--recursive"]), @"
     code: 0
     --- stdout
@@ -67,6 +71,7 @@ fn root_modules_share_rows_and_are_counted() {
     ");
     let verbose = fixture.cx.run(["list", "--recursive", "-v"]);
     assert_eq!(verbose.stdout.matches("accounts/production/app-2, ").count(), 1, "{verbose}");
+
     run("install").expect_code(0);
     assert_snapshot!(run("verify"), @"
     code: 0
@@ -99,6 +104,7 @@ fn no_line_is_wider_than_the_terminal() {
     use rustix::termios::{Winsize, tcsetwinsize};
 
     const WIDTH: u16 = 50;
+
     let fixture = five_roots();
     for command in ["verify", "lock", "install", "outdated", "list"] {
         let flags = OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC;
@@ -107,15 +113,18 @@ fn no_line_is_wider_than_the_terminal() {
         let size = Winsize { ws_row: 40, ws_col: WIDTH, ws_xpixel: 0, ws_ypixel: 0 };
         tcsetwinsize(&screen, size).unwrap();
         let terminal = ioctl_tiocgptpeer(&screen, flags).unwrap();
+
         let mut process =
             fixture.cx.command([command, "--recursive", "--no-progress", "--color=never"]);
         let mut child =
             process.stdout(terminal.try_clone().unwrap()).stderr(terminal).spawn().unwrap();
         drop(process);
+
         let mut shown = Vec::new();
         // Linux reports the end of a terminal as an error.
         let _end = screen.read_to_end(&mut shown);
         child.wait().unwrap();
+
         let shown = String::from_utf8(shown).unwrap();
         let fits = |line: &str| line.len() <= usize::from(WIDTH) || !line.trim().contains(' ');
         assert!(shown.lines().count() > 2 && shown.lines().all(fits), "{command}:\n{shown}");

@@ -8,9 +8,11 @@ use crate::commands::fixture::{Fixture, HOST, LINUX, module};
 fn providers_lock_takes_the_options_of_terraform() {
     let fixture = Fixture::standard();
     fixture.root_in("a", [("acme/net", "1.0.0")]);
+
     let platforms = [format!("-platform={LINUX}"), "-platform=darwin_arm64".to_owned()];
     let arguments = ["-chdir=a", "providers", "lock", &platforms[0], &platforms[1]];
     fixture.run(arguments).expect_code(0);
+
     let lock = fixture.cx.read("a/.terraform.lock.hcl");
     for platform in [LINUX, "darwin_arm64"] {
         assert!(lock.contains(&fixture.registry.h1("acme/net", "1.0.0", platform)), "{lock}");
@@ -22,7 +24,7 @@ fn providers_lock_takes_the_options_of_terraform() {
 fn providers_lock_writes_no_module_lock() {
     use crate::commands::install::modules;
 
-    let fixture = modules::scene();
+    let fixture = modules::registry_with_modules();
     let module_lock = fixture.cx.work_dir().join(".provender.lock.hcl");
     fixture.cx.write("main.tf", modules::far());
     fixture.install([]).expect_code(0);
@@ -38,6 +40,7 @@ fn providers_lock_writes_no_module_lock() {
 fn providers_mirror_takes_the_target_directory() {
     let fixture = Fixture::standard();
     fixture.root_in("a", [("acme/net", "1.0.0")]);
+
     let platform = format!("-platform={LINUX}");
     fixture.run(["-chdir=a", "providers", "mirror", &platform, "../mirror"]).expect_code(0);
     let archive = format!("{HOST}/acme/net/terraform-provider-net_1.0.0_{LINUX}.zip");
@@ -49,6 +52,7 @@ fn providers_commands_need_installed_modules() {
     let fixture = Fixture::standard();
     let call = format!("module \"far\" {{\n  source = \"{HOST}/acme/far/any\"\n}}\n");
     fixture.cx.write("main.tf", call + &module([("acme/net", "")]));
+
     assert_snapshot!(fixture.run(["providers", "lock"]), @r#"
     code: 1
     --- stdout
@@ -63,6 +67,7 @@ fn providers_commands_need_installed_modules() {
     hint: run `provender install --modules-only` first
     "#);
     assert_eq!(fixture.lock_file(), None);
+
     let outcome = fixture.run(["providers", "mirror", "mirror"]).expect_code(1);
     assert!(outcome.stderr.contains("cannot use module `far`"), "{outcome}");
 }

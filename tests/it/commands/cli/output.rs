@@ -12,9 +12,10 @@ use crate::support::ProviderSpec;
 const NET: &str = "registry.example.test/acme/net";
 
 #[test]
-fn mirror_as_json() {
+fn mirror_json_lists_packages_and_summary() {
     let fixture = Fixture::standard();
     let outcome = fixture.mirror(["--json", NET]).expect_code(0);
+
     let size = fixture.registry.archive_bytes("acme/net", "2.0.0", LINUX).len();
     assert_eq!(
         outcome.json(),
@@ -42,7 +43,7 @@ fn mirror_as_json() {
 }
 
 #[test]
-fn install_as_json() {
+fn install_json_reports_installed_and_kept_packages() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
     let document = fixture.install(["--json"]).expect_code(0).json();
@@ -50,13 +51,14 @@ fn install_as_json() {
     assert_eq!(document["result"]["packages"][0]["action"], "installed");
     assert_eq!(document["result"]["packages"][0]["verdict"], "signed");
     assert_eq!(document["result"]["summary"]["installed"], 1);
+
     let document = fixture.install(["--json"]).expect_code(0).json();
     assert_eq!(document["result"]["packages"][0]["action"], "kept");
     assert_eq!(document["result"]["summary"]["kept"], 1);
 }
 
 #[test]
-fn dry_run_as_json() {
+fn dry_run_json_reports_planned_downloads() {
     let document = Fixture::standard().mirror(["--json", "--dry-run", NET]).expect_code(0).json();
     assert_eq!(document["result"]["packages"][0]["action"], "would_fetch");
     assert!(
@@ -71,10 +73,12 @@ fn partial_failure_as_json_has_packages_and_error() {
     let good = ProviderSpec::new("acme/good").version("1.0.0");
     let bad = ProviderSpec::new("acme/bad").version("1.0.0").tampered();
     let fixture = Fixture::with_providers([good, bad]);
-    let addresses = ["registry.example.test/acme/bad", "registry.example.test/acme/good"];
-    let [bad, good] = addresses;
+    let bad = "registry.example.test/acme/bad";
+    let good = "registry.example.test/acme/good";
+
     let outcome = fixture.mirror(["--json", bad, good]).expect_code(10);
     let document = outcome.json();
+
     let actions: Vec<_> = document["result"]["packages"]
         .as_array()
         .unwrap()
@@ -92,7 +96,7 @@ fn partial_failure_as_json_has_packages_and_error() {
 }
 
 #[test]
-fn errors_as_json() {
+fn errors_are_reported_as_json() {
     let fixture = Fixture::standard();
     for (arguments, kind, code) in [
         (&["mirror", "--to", "m", "registry.example.test/acme/dns"][..], "not_found", 12),
@@ -102,6 +106,7 @@ fn errors_as_json() {
     ] {
         let outcome = fixture.cx.run(arguments.iter().copied().chain(["--json"]));
         let outcome = outcome.expect_code(code);
+
         let document = outcome.json();
         assert_eq!(document["format_version"], "1.0", "{outcome}");
         assert_eq!(document["command"], arguments[0]);
@@ -115,7 +120,7 @@ fn errors_as_json() {
 }
 
 #[test]
-fn usage_errors_as_json() {
+fn usage_errors_are_reported_as_json() {
     let fixture = Fixture::standard();
     let outcome = fixture.run(["versions", "--json"]).expect_code(2);
     let document = outcome.json();
@@ -124,6 +129,7 @@ fn usage_errors_as_json() {
     let message = "the following required arguments were not provided: <ADDRESS>";
     assert_eq!(document["errors"][0]["message"], message);
     assert_eq!(outcome.stderr, "");
+
     let help = fixture.run(["--json", "--help"]).expect_code(0);
     assert!(help.stdout.contains("Usage:"), "{help}");
 }
@@ -132,11 +138,13 @@ fn usage_errors_as_json() {
 fn quiet_prints_only_the_result() {
     let net = ProviderSpec::new("acme/net").version("1.0.0").warning("old");
     let fixture = Fixture::with_providers([net]);
+
     assert_snapshot!(fixture.mirror(["-q", NET]), @"
     code: 0
     --- stdout
     --- stderr
     ");
+
     assert_snapshot!(fixture.run(["versions", "-q", NET]), @"
     code: 0
     --- stdout
@@ -158,15 +166,17 @@ fn verbose_shows_the_requests() {
     ] {
         assert!(outcome.stderr.contains(path), "{path} is not in\n{outcome}");
     }
+
     let quiet = fixture.mirror([NET]).expect_code(0);
     assert!(!quiet.stderr.contains("/v1/providers/"), "{quiet}");
 }
 
 #[test]
 fn verbose_lines_start_with_their_package() {
-    let fixture = modules::scene();
+    let fixture = modules::registry_with_modules();
     fixture.cx.write("main.tf", modules::far() + &module([("acme/dns", "")]));
     let outcome = fixture.install(["-v"]).expect_code(0);
+
     for (text, label) in [
         ("/acme/far/any/versions`", "registry.example.test/acme/far/any"),
         ("/module.zip`", "registry.example.test/acme/far/any"),
@@ -190,26 +200,33 @@ fn verbose_lines_start_with_their_package() {
 fn labels_are_coloured_only_on_request() {
     let mut fixture = Fixture::standard();
     let absent = "registry.example.test/acme/dns";
+
     let plain = fixture.run(["versions", absent]).expect_code(12);
     assert!(!plain.stderr.contains('\u{1b}'), "{plain}");
-    let painted = fixture.run(["versions", "--color", "always", absent]).expect_code(12);
-    assert!(painted.stderr.starts_with("\u{1b}[31;1merror:\u{1b}[0m "), "{painted}");
-    assert_eq!(painted.stdout, "");
+
+    let coloured = fixture.run(["versions", "--color", "always", absent]).expect_code(12);
+    assert!(coloured.stderr.starts_with("\u{1b}[31;1merror:\u{1b}[0m "), "{coloured}");
+    assert_eq!(coloured.stdout, "");
+
     fixture.cx.env("CLICOLOR_FORCE", "1");
     let forced = fixture.run(["versions", absent]);
-    assert_eq!(forced.stderr, painted.stderr);
+    assert_eq!(forced.stderr, coloured.stderr);
+
     fixture.cx.env("NO_COLOR", "1");
     assert_eq!(fixture.run(["versions", absent]).stderr, plain.stderr);
-    let painted_answer = fixture.run(["versions", "--color", "always", NET]).expect_code(0);
-    assert!(!painted_answer.stdout.contains('\u{1b}'), "{painted_answer}");
+
+    let listing = fixture.run(["versions", "--color", "always", NET]).expect_code(0);
+    assert!(!listing.stdout.contains('\u{1b}'), "{listing}");
 }
 
 #[test]
 fn output_that_cannot_be_written_is_a_failure() {
     let fixture = Fixture::standard();
     let full = std::fs::File::options().write(true).open("/dev/full").unwrap();
+
     let mut command = fixture.cx.command(["versions", NET, "--json"]);
     let output = command.stdout(full).output().unwrap();
+
     assert_eq!(output.status.code(), Some(1));
     let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
     assert!(stderr.starts_with("error: cannot write to standard output\n"), "{stderr}");
@@ -220,6 +237,7 @@ fn untrusted_text_stays_on_one_line_and_is_truncated() {
     let net = ProviderSpec::new("acme/net").version("1.0.0");
     let forged = format!("moved\nerror: forged {}", "x".repeat(9999));
     let fixture = Fixture::with_providers([net.warning(&forged)]);
+
     let outcome = fixture.run(["versions", NET]).expect_code(0);
     let start =
         format!("warning: the registry has a warning about `{NET}`: moved error: forged xxx");

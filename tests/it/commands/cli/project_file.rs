@@ -38,6 +38,7 @@ fn locked_version(fixture: &Fixture) -> Option<String> {
 fn a_typo_is_reported_with_its_line_and_nothing_changes() {
     let fixture = fixture("platforms = [\"linux_amd64\"]\ndney \"acme/net\" {}\n\nmin_agee = 1\n");
     fixture.root([("acme/net", "")]);
+
     assert_snapshot!(fixture.install([]), @r#"
     code: 2
     --- stdout
@@ -62,12 +63,15 @@ fn mirror_warns_of_rules_that_match_nothing() {
     let file = format!(
         "deny \"{HOST}/acme/net@1.2.3\" {{}}\nallow \"{HOST}/acme/ent\" {{}}\n\n  deny \"{HOST}/amce/net@~> 1.0\" {{}}\n"
     );
-    // These may be precautions, or are right.
+    // These rules get no warning: the first two may be precautions, and the third matches a
+    // version.
     let others = format!(
         "deny \"{HOST}/acme/net@>= 3\" {{}}\ndeny \"{HOST}/evil/x\" {{}}\ndeny \"{HOST}/acme/net@1.2.0\" {{}}\n"
     );
     let fixture = fixture(&(file + &others));
+
     let outcome = fixture.mirror([NET]).expect_code(0);
+
     let warnings: Vec<&str> =
         outcome.stderr.lines().filter(|line| line.contains("matches no")).collect();
     let warning = |rest: &str| format!("warning: provender.hcl:{rest}");
@@ -86,29 +90,35 @@ fn mirror_warns_of_rules_that_match_nothing() {
 }
 
 #[test]
-fn the_file_is_looked_for_up_to_the_top_of_the_repository_unless_it_is_named() {
+fn project_file_is_searched_up_to_the_repository_root_unless_named() {
     let mut fixture = fixture("tol = 1\n");
     fixture.root_in("infra/prod", [("acme/net", "")]);
     let list = ["-C", "infra/prod", "list"];
     fixture.run(list).expect_code(0);
+
     fs::create_dir(fixture.cx.work_dir().join(".git")).unwrap();
     fixture.run(list).expect_code(2);
+
     fixture.cx.write("other.hcl", "");
     fixture.run(["-C", "infra/prod", "--config", "../../other.hcl", "list"]).expect_code(0);
     fixture.run(["-C", "infra/prod", "--config", "other.hcl", "list"]).expect_code(1);
+
     fixture.cx.env("PROVENDER_CONFIG", "other.hcl");
     fixture.run(list).expect_code(0);
 }
 
 #[test]
-fn the_tool_is_detected_from_the_file_and_not_chosen_by_the_user() {
+fn tool_from_the_project_file_does_not_count_as_explicit() {
     let fixture = fixture("tool = \"tofu\"\n");
     fixture.cx.write("main.tf", "variable \"v\" {}\nmodule \"m\" {\n  source = var.v\n}\n");
     let reason = "using `tofu` because of `[TEMP]/place/provender.hcl`";
+
     let outcome = fixture.run(["-v", "lock", "--var", "v=./m"]);
     assert!(outcome.stderr.contains(reason), "{outcome}");
+
     let outcome = fixture.run(["-v", "--tool", "terraform", "list"]);
     assert!(!outcome.stderr.contains(reason), "{outcome}");
+
     // The variable might be sent to a server that the author of the file has chosen.
     let mut fixture = fixture;
     fixture.cx.env("TF_VAR_v", "./m");
@@ -120,14 +130,16 @@ fn the_tool_is_detected_from_the_file_and_not_chosen_by_the_user() {
 }
 
 #[test]
-fn platforms_are_those_of_the_file_unless_an_option_names_them() {
+fn platform_option_overrides_the_project_file() {
     let fixture = fixture("platforms = [\"linux_amd64\", \"darwin_arm64\"]\n");
     fixture.root([("acme/net", "1.0.0")]);
     let hashes = |fixture: &Fixture| fixture.lock_file().unwrap().matches("\"h1:").count();
+
     fixture.run(["lock", "--platform", LINUX]).expect_code(0);
     assert_eq!(hashes(&fixture), 1);
     fixture.run(["lock"]).expect_code(0);
     assert_eq!(hashes(&fixture), 2);
+
     fixture.run(["mirror", "--to", "mirror", "--platform", LINUX, NET]).expect_code(0);
     let lock = ["mirror", "verify", "--mirror", "mirror", "--lock", ".terraform.lock.hcl"];
     fixture.run(["mirror", "--to", "mirror", "--lock", ".terraform.lock.hcl"]).expect_code(0);
@@ -136,9 +148,11 @@ fn platforms_are_those_of_the_file_unless_an_option_names_them() {
         ["1.0.0_darwin_arm64", "1.0.0_linux_amd64", "2.1.0_linux_amd64"]
     );
     fixture.run(lock).expect_code(0);
+
     fs::remove_file(fixture.mirrored("net").join("terraform-provider-net_1.0.0_darwin_arm64.zip"))
         .unwrap();
     fixture.run(lock).expect_code(11);
+
     // A root module is installed for this machine alone.
     fixture.run(["install", "--platform", LINUX]).expect_code(0);
     fixture.run(["verify", "--platform", LINUX]).expect_code(0);
@@ -151,11 +165,13 @@ fn excluded_directories_are_relative_to_the_file() {
     for dir in ["infra/new", "infra/old", "infra/old/older"] {
         fixture.root_in(dir, [("acme/net", "")]);
     }
+
     let roots = |arguments: &[&str]| {
         let usual = ["outdated", "--recursive", "--json"];
         let outcome = fixture.cx.run(usual.iter().chain(arguments)).expect_code(0);
         outcome.result()["outdated"].as_array().unwrap().len()
     };
+
     assert_eq!(roots(&[]), 1);
     assert_eq!(roots(&["-C", "infra"]), 1);
     assert_eq!(roots(&["-C", "infra/old"]), 2);
@@ -168,26 +184,31 @@ fn mirror_without_addresses_gets_what_the_file_and_the_root_modules_require() {
         "provider \"{NET}\" {{\n  versions = \">= 1.1\"\n  latest = 2\n  per = \"major\"\n}}\nprovider \"{HOST}/*/*\" {{ min_age = \"0d\" }}\n"
     );
     let fixture = fixture(&file);
-    // Nothing but packages.
+
+    // There is no root module yet, so only the packages in the project file are mirrored.
     fixture.mirror([]).expect_code(0);
-    let expected = ["1.1.0", "1.2.0", "2.0.0", "2.1.0"].map(|it| format!("{it}_{LINUX}"));
+    let expected = ["1.1.0", "1.2.0", "2.0.0", "2.1.0"].map(|version| format!("{version}_{LINUX}"));
     assert_eq!(mirrored_archives(&fixture, "net"), expected);
     assert_eq!(mirrored_archives(&fixture, "dns"), [""; 0]);
+
     fixture.root_in("infra", [("acme/dns", "")]);
     fixture.mirror([]).expect_code(0);
     assert_eq!(mirrored_archives(&fixture, "dns"), [format!("0.1.0_{LINUX}")]);
+
     fs::remove_dir_all(fixture.cx.work_dir().join("mirror")).unwrap();
     fixture.mirror(["--latest", "1"]).expect_code(0);
     assert_eq!(mirrored_archives(&fixture, "net"), [format!("2.1.0_{LINUX}")]);
+
     fixture.mirror([&format!("{HOST}/acme/dns")]).expect_code(0);
     assert_eq!(mirrored_archives(&fixture, "net").len(), 1);
 }
 
 #[test]
 fn modules_of_the_file_are_mirrored_with_their_own_count() {
-    let fixture = mirror_modules::scene();
+    let fixture = mirror_modules::registry_with_modules();
     let app = mirror_modules::app();
     fixture.cx.write("provender.hcl", format!("module \"{app}\" {{ latest = 2 }}\n"));
+
     let outcome = fixture.mirror([]).expect_code(0);
     for version in ["1.0.0", "0.9.0"] {
         let line = format!("mirrored module `{app}` {version}\n");
@@ -215,7 +236,7 @@ fn deny() -> String {
     format!("deny \"{NET}@2.1.0\" {{ reason = \"deletes buckets\" }}\n")
 }
 
-/// Whether a run succeeded and reported that 2.1.0 was left out.
+/// Asserts that a run succeeded and reported that 2.1.0 was left out.
 #[track_caller]
 fn assert_denial_reported(outcome: &Outcome) {
     assert_eq!(outcome.code, 0, "{outcome}");
@@ -223,20 +244,25 @@ fn assert_denial_reported(outcome: &Outcome) {
 }
 
 #[test]
-fn a_denied_version_is_never_a_new_choice() {
+fn denied_version_is_never_selected() {
     let fixture = fixture(&deny());
     fixture.root([("acme/net", "")]);
+
     assert_denial_reported(&fixture.install([]));
     assert_eq!(locked_version(&fixture).as_deref(), Some("2.0.0"));
+
     assert_denial_reported(&fixture.run(["lock", "--upgrade", "--platform", LINUX]));
     assert_eq!(locked_version(&fixture).as_deref(), Some("2.0.0"));
+
     let outcome = fixture.run(["outdated", "--check", "--all"]);
     assert_denial_reported(&outcome);
     assert!(!outcome.stdout.contains("2.1.0"), "{outcome}");
+
     let outcome = fixture.mirror([NET]).expect_code(0);
     let line = format!("`{NET}` 2.1.0 is denied: deletes buckets\n");
     assert!(outcome.stdout.starts_with(&line) && !outcome.stderr.contains("warning"), "{outcome}");
     assert_eq!(mirrored_archives(&fixture, "net"), [format!("2.0.0_{LINUX}")]);
+
     assert_denial_reported(&fixture.install(["--dir", "providers", NET]));
     assert_denial_reported(&fixture.run(["explain", "--platform", LINUX, NET]));
 }
@@ -248,6 +274,7 @@ fn a_locked_version_that_is_denied_is_an_error_until_it_is_allowed_again() {
     fixture.install([]).expect_code(0);
     let lock_file = fixture.lock_file();
     assert_eq!(locked_version(&fixture).as_deref(), Some("2.1.0"));
+
     fixture.cx.write("provender.hcl", deny());
     assert_snapshot!(fixture.install([]), @r#"
     code: 12
@@ -259,6 +286,7 @@ fn a_locked_version_that_is_denied_is_an_error_until_it_is_allowed_again() {
     hint: run `provender lock --upgrade` to select another version if the lock file has this one
     hint: to use it anyway, add `allow "registry.example.test/acme/net@2.1.0" {}` to the end of the project file
     "#);
+
     for arguments in [
         &["install", "--locked", "--platform", LINUX][..],
         &["lock", "--platform", LINUX],
@@ -269,11 +297,14 @@ fn a_locked_version_that_is_denied_is_an_error_until_it_is_allowed_again() {
         assert!(outcome.stderr.contains(DENIED), "{outcome}");
     }
     assert_eq!(fixture.lock_file(), lock_file);
+
     let outcome = fixture.run(["outdated", "--check"]).expect_code(11);
     assert!(outcome.stderr.contains(DENIED), "{outcome}");
+
     let allow = format!("{}allow \"{NET}@2.1.0\" {{ reason = \"fixed\" }}\n", deny());
     fixture.cx.write("provender.hcl", allow);
     fixture.install([]).expect_code(0);
+
     fixture.cx.write("provender.hcl", deny());
     assert_denial_reported(&fixture.run(["lock", "--upgrade", "--platform", LINUX]));
     assert_eq!(locked_version(&fixture).as_deref(), Some("2.0.0"));
@@ -283,6 +314,7 @@ fn a_locked_version_that_is_denied_is_an_error_until_it_is_allowed_again() {
 fn error_explains_that_all_matching_versions_are_denied() {
     let fixture = fixture(&format!("deny \"{NET}@~> 2.0\" {{ reason = \"no\" }}\n"));
     fixture.root([("acme/net", ">= 2.0")]);
+
     let outcome = fixture.install([]).expect_code(12);
     let expected = "error: `registry.example.test/acme/net` 2.1.0 is denied: no (";
     assert!(outcome.stderr.contains(expected), "{outcome}");
@@ -290,22 +322,25 @@ fn error_explains_that_all_matching_versions_are_denied() {
 
 #[test]
 fn denied_modules_are_replaced_and_refused_where_they_are_locked() {
-    let fixture = mirror_modules::scene();
+    let fixture = mirror_modules::registry_with_modules();
     let base = format!("{HOST}/acme/base/any");
     fixture.cx.write("main.tf", format!("module \"b\" {{\n  source = \"{base}\"\n}}\n"));
     let install = || fixture.install(["--modules-only"]);
+
     install().expect_code(0);
     let version = || {
         let manifest = fixture.cx.read(".terraform/modules/modules.json");
         ["1.0.0", "1.1.0"].into_iter().find(|version| manifest.contains(version))
     };
     assert_eq!(version(), Some("1.1.0"));
+
     let denied = format!("`{base}` 1.1.0 is denied (");
     // Registries ignore the case of names, and so must the rule.
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/Acme/base/any@1.1.0\" {{}}\n"));
     let outcome = install().expect_code(0);
     assert!(outcome.stderr.contains(&denied), "{outcome}");
     assert_eq!(version(), Some("1.0.0"));
+
     fs::remove_file(fixture.cx.work_dir().join("provender.hcl")).unwrap();
     fixture.run(["lock", "--modules-only", "--upgrade"]).expect_code(0);
     fixture.cx.write("provender.hcl", format!("deny \"{base}@1.1.0\" {{}}\n"));
@@ -314,6 +349,7 @@ fn denied_modules_are_replaced_and_refused_where_they_are_locked() {
     {
         assert!(outcome.expect_code(12).stderr.contains(&denied));
     }
+
     let outcome = fixture.mirror([&base]).expect_code(0);
     assert!(outcome.stderr.contains(&format!("mirrored module `{base}` 1.0.0\n")), "{outcome}");
 }

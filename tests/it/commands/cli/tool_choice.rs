@@ -1,4 +1,5 @@
-//! Which tool a command works for, and where that shows: the registry, the lock file, the messages.
+//! How a command chooses between `terraform` and `tofu`, and how the choice affects the registry,
+//! the lock file and the messages.
 
 use std::fs;
 
@@ -13,7 +14,7 @@ struct Fixture {
     tofu: TestRegistry,
 }
 
-/// What a run showed of its tool: the registry that was asked, and whether a line said what was assumed.
+/// The tool whose registry a run used, and whether the run warned that it had assumed the tool.
 type Choice = (&'static str, bool);
 
 const TERRAFORM: Choice = ("terraform", false);
@@ -23,7 +24,9 @@ const ASSUMED: Choice = ("terraform", true);
 impl Fixture {
     fn new() -> Self {
         let registry = || TestRegistry::new([ProviderSpec::new("hashicorp/net").version("1.0.0")]);
-        let (terraform, tofu) = (registry(), registry());
+        let terraform = registry();
+        let tofu = registry();
+
         let mut cx = TestContext::new(env!("CARGO_BIN_EXE_provender"));
         cx.config(
             &[
@@ -34,34 +37,38 @@ impl Fixture {
         );
         cx.write(".git/HEAD", "");
         cx.write("root/main.tf", REQUIRED);
+
         Self { cx, terraform, tofu }
     }
 
-    /// Runs a command for `root`, and looks which tool it was for.
-    fn check(&self, command: &str, expected: Choice, signs: &str) {
+    /// Runs a command for `root`, and checks which tool it chose.
+    fn check(&self, command: &str, expected: Choice, hints: &str) {
         let arguments = match command {
             "mirror" => vec!["mirror", "--root", "root", "--to", "mirror"],
             _ => vec!["-C", "root", command],
         };
         let arguments = arguments.into_iter().chain(["--platform", LINUX]);
         let outcome = self.cx.run(arguments).expect_code(0);
-        let case = format!("{command} with {signs}: {outcome}");
+
+        let case = format!("{command} with {hints}: {outcome}");
         assert_eq!(self.detected_choice(&outcome), expected, "{case}");
         if command != "mirror" {
-            let header = lock_header(expected.0);
+            let (tool, _) = expected;
+            let header = lock_header(tool);
             assert!(self.cx.read(LOCK_FILE).starts_with(&header), "{case}");
         }
     }
 
     fn detected_choice(&self, outcome: &Outcome) -> Choice {
-        let asked =
+        let has_requests =
             [&self.terraform, &self.tofu].map(|registry| !registry.request_lines().is_empty());
-        let registry = match asked {
+        let registry = match has_requests {
             [true, false] => "terraform",
             [false, true] => "tofu",
             [false, false] => "neither",
             [true, true] => "both",
         };
+
         let line = "warning: assuming `terraform`; for `tofu`, use `--tool tofu` or set `PROVENDER_TOOL=tofu`\n";
         assert_eq!(
             outcome.stderr.matches("assuming").count(),
@@ -77,7 +84,7 @@ const REQUIRED: &str =
 const LOCK_FILE: &str = "root/.terraform.lock.hcl";
 
 /// Files of a repository, and the choice that they lead to.
-const SIGNS: &[(&[(&str, &str)], Choice)] = &[
+const TOOL_HINTS: &[(&[(&str, &str)], Choice)] = &[
     (&[], ASSUMED),
     (&[("root/more.tofu", "")], TOFU),
     (&[("root/a.tofutest.hcl", "")], TOFU),
@@ -96,7 +103,7 @@ const SIGNS: &[(&[(&str, &str)], Choice)] = &[
 
 #[test]
 fn tool_hints_choose_the_registry_and_the_lock_file() {
-    for (files, expected) in SIGNS {
+    for (files, expected) in TOOL_HINTS {
         for command in ["install", "lock", "mirror"] {
             let fixture = Fixture::new();
             for (path, text) in *files {
@@ -113,6 +120,7 @@ fn lock_files_decide_for_a_whole_repository() {
         for command in [&["lock", "hashicorp/net"][..], &["mirror", "--to", "mirror"]] {
             let fixture = Fixture::new();
             fixture.cx.write(LOCK_FILE, lock_header(tool));
+
             let arguments = command.iter().chain(&["--recursive", "--platform", LINUX]);
             let outcome = fixture.cx.run(arguments).expect_code(0);
             assert_eq!(fixture.detected_choice(&outcome), (tool, false), "{outcome}");
@@ -146,6 +154,7 @@ fn tofu_is_chosen_if_only_its_settings_exist() {
     let settings = fs::read_to_string(fixture.cx.path("cli.tfrc")).expect("it is written");
     fixture.cx.env_remove("TF_CLI_CONFIG_FILE");
     fs::write(fixture.cx.home().join(".tofurc"), settings).expect("the home is there");
+
     let outcome = fixture.cx.run(["-C", "root", "install", "--platform", LINUX]).expect_code(0);
     assert_eq!(fixture.detected_choice(&outcome), TOFU, "{outcome}");
 }
@@ -156,17 +165,19 @@ fn irrelevant_tool_assumption_is_not_reported() {
     let host = "registry.example.test";
     fixture.cx.config(&fixture.terraform.host_block(host));
     fixture.cx.write("root/main.tf", REQUIRED.replace("hashicorp/", &format!("{host}/hashicorp/")));
+
     let outcome = fixture.cx.run(["-C", "root", "install", "--platform", LINUX]).expect_code(0);
     assert_eq!(fixture.detected_choice(&outcome), TERRAFORM, "{outcome}");
 }
 
 #[test]
-fn a_repository_gets_one_tool_where_its_roots_say_nothing() {
+fn root_modules_without_tool_hints_share_one_tool() {
     let fixture = Fixture::new();
     fixture.cx.write("other/main.tf", REQUIRED);
     let outcome = fixture.cx.run(["install", "--recursive", "--platform", LINUX]).expect_code(0);
     assert_eq!(fixture.detected_choice(&outcome), ASSUMED, "{outcome}");
     assert_eq!(outcome.stderr.matches("assuming").count(), 1, "{outcome}");
+
     let fixture = Fixture::new();
     fixture.cx.write("other/main.tofu", REQUIRED);
     let outcome = fixture.cx.run(["install", "--recursive", "--platform", LINUX]).expect_code(0);
@@ -177,6 +188,7 @@ fn a_repository_gets_one_tool_where_its_roots_say_nothing() {
 fn a_repository_moves_from_one_tool_to_the_other_and_back() {
     let fixture = Fixture::new();
     fixture.cx.write("other/main.tf", REQUIRED);
+
     for tool in ["terraform", "tofu", "terraform"] {
         let arguments = ["lock", "--recursive", "--platform", LINUX, "--tool", tool];
         fixture.cx.run(arguments).expect_code(0);
@@ -185,10 +197,12 @@ fn a_repository_moves_from_one_tool_to_the_other_and_back() {
             assert!(lock_file.starts_with(&lock_header(tool)), "{lock_file}");
             assert_eq!(lock_file.matches("provider \"").count(), 1, "{lock_file}");
         }
+
         // From now on the lock files decide.
         let check = ["install", "--recursive", "--locked", "--platform", LINUX];
         fixture.cx.run(check).expect_code(0);
     }
+
     let arguments = ["mirror", "--recursive", "--to", "mirror", "--platform", LINUX];
     fixture.cx.run(arguments).expect_code(0);
     let index = "mirror/registry.terraform.io/hashicorp/net/index.json";
@@ -206,7 +220,8 @@ fn one_mirror_serves_both_tools() {
         let index = format!("mirror/{host}/hashicorp/net/index.json");
         assert!(fixture.cx.read(&index).contains("1.0.0"), "{host}");
     }
-    // A lock file of one of them stands for both.
+
+    // The lock file of one tool selects the packages of both registries.
     fixture.cx.run(["-C", "root", "lock", "--platform", LINUX]).expect_code(0);
     let lock_file =
         ["mirror", "--lock", "root/.terraform.lock.hcl", "--to", "second", "--tool", "both"];
@@ -214,6 +229,7 @@ fn one_mirror_serves_both_tools() {
     assert!(
         fixture.cx.read("second/registry.opentofu.org/hashicorp/net/index.json").contains("1.0.0")
     );
+
     let outcome = fixture.cx.run(["lock", "--tool", "both"]).expect_code(2);
     assert!(outcome.stderr.contains("`--tool both` works only with `mirror`"), "{outcome}");
 }

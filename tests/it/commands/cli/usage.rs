@@ -1,4 +1,4 @@
-//! What users read when the command line makes no sense.
+//! Error messages for invalid command lines.
 
 use insta::assert_snapshot;
 
@@ -7,7 +7,7 @@ use crate::commands::fixture::Fixture;
 const NET: &str = "registry.example.test/acme/net";
 
 #[test]
-fn constraint_that_does_not_parse() {
+fn invalid_constraint_is_a_usage_error() {
     assert_snapshot!(Fixture::standard().run(["versions", "registry.example.test/acme/net@=>1"]), @"
     code: 2
     --- stdout
@@ -20,7 +20,7 @@ fn constraint_that_does_not_parse() {
 }
 
 #[test]
-fn module_address() {
+fn lock_rejects_a_module_address() {
     assert_snapshot!(Fixture::standard().run(["lock", "terraform-aws-modules/vpc/aws"]), @"
     code: 2
     --- stdout
@@ -32,7 +32,7 @@ fn module_address() {
 }
 
 #[test]
-fn invalid_address() {
+fn invalid_address_is_a_usage_error() {
     assert_snapshot!(Fixture::standard().run(["versions", "registry.example.test/acme/n_t"]), @"
     code: 2
     --- stdout
@@ -45,7 +45,7 @@ fn invalid_address() {
 }
 
 #[test]
-fn invalid_platform() {
+fn invalid_platform_is_a_usage_error() {
     assert_snapshot!(Fixture::standard().run(["mirror", "--to", "m", "--platform", "linux", NET]), @"
     code: 2
     --- stdout
@@ -57,7 +57,7 @@ fn invalid_platform() {
 }
 
 #[test]
-fn invalid_command_lines() {
+fn invalid_command_lines_fail_without_a_request() {
     let fixture = Fixture::standard();
     for arguments in [
         &["mirror", NET][..],
@@ -74,11 +74,12 @@ fn invalid_command_lines() {
         assert_eq!(outcome.stdout, "", "{arguments:?}");
         assert!(!outcome.stderr.is_empty(), "{arguments:?}");
     }
+
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 
 #[test]
-fn variable_with_an_unknown_tool() {
+fn unknown_tool_in_the_environment_is_a_usage_error() {
     let mut fixture = Fixture::standard();
     fixture.cx.env("PROVENDER_TOOL", "pulumi");
     assert_snapshot!(fixture.run(["versions", NET]), @"
@@ -91,7 +92,7 @@ fn variable_with_an_unknown_tool() {
 }
 
 #[test]
-fn missing_directory() {
+fn missing_directory_is_reported() {
     assert_snapshot!(Fixture::standard().run(["-C", "nowhere", "install"]), @"
     code: 1
     --- stdout
@@ -114,6 +115,7 @@ fn help_and_version_succeed() {
         assert!(outcome.stdout.contains("Usage:"), "{outcome}");
         assert_eq!(outcome.stderr, "");
     }
+
     let outcome = fixture.run(["--version"]).expect_code(0);
     assert_eq!(outcome.stdout, concat!("provender ", env!("CARGO_PKG_VERSION"), "\n"));
 }
@@ -123,10 +125,11 @@ fn completions_and_manual_pages_come_from_the_program() {
     let fixture = Fixture::standard();
     let script = fixture.run(["completions", "bash"]).expect_code(0).stdout;
     assert!(script.contains("complete -F"), "{script}");
+
     assert!(fixture.run(["man"]).expect_code(0).stdout.contains(".TH provender 1"));
     assert_eq!(fixture.run(["man", "pages"]).expect_code(0).stdout, "");
     let names = fixture.names("pages");
     for name in ["provender.1", "provender-install.1", "provender-cache-gc.1"] {
-        assert!(names.iter().any(|it| it == name), "{names:?}");
+        assert!(names.iter().any(|page| page == name), "{names:?}");
     }
 }

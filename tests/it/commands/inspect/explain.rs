@@ -1,4 +1,4 @@
-//! `explain`: who would serve a provider, how its host is found, whose credentials are used.
+//! `explain`: which source would serve a provider, how its host is discovered, and which credentials are used.
 
 use insta::assert_snapshot;
 use serde_json::{Value, json};
@@ -20,6 +20,7 @@ fn registry_is_shown_with_its_host_block_and_the_variable_of_its_token() {
     let mut fixture = Fixture::standard();
     fixture.cx.env("TF_TOKEN_registry_example_test", "hunter2");
     fixture.cx.filter(&fixture.registry.host(), "[HOST]");
+
     let address = format!("{HOST}/acme/net@< 2");
     let outcome = fixture.run(["explain", &address, "--platform", LINUX]);
     assert_snapshot!(outcome, @"
@@ -42,8 +43,10 @@ fn every_hop_of_discovery_is_shown() {
     let document = json!({ "providers.v1": paths::PROVIDERS });
     fixture.registry.route(paths::DISCOVERY, Reply::redirect(moved));
     fixture.registry.route(moved, Reply::json(&document));
+
     let address = format!("{}/acme/net", fixture.registry.host());
     let outcome = fixture.run(["explain", &address, "--platform", LINUX, "--json"]).expect_code(0);
+
     let document: Value = serde_json::from_str(&outcome.stdout).expect("a JSON document");
     let host = &document["result"]["hosts"][0];
     let url = |path: &str| format!("https://localhost:[PORT]{path}");
@@ -81,18 +84,22 @@ provider_installation {{
         server.url("/")
     ));
     fixture.cx.env(format!("TF_TOKEN_{}", server.host()), "hunter2");
+
     let explanation = explain(&fixture, 0);
+
     assert_eq!(explanation["dev_override"], "/opt/net");
     assert_eq!(explanation["version"], "1.0.0");
+
     let methods = explanation["methods"].as_array().expect("a list");
-    let asked: Vec<&Value> = methods.iter().map(|method| &method["queried"]).collect();
-    assert_eq!(asked, [&json!(false), &json!(true), &json!(false)]);
+    let queried: Vec<&Value> = methods.iter().map(|method| &method["queried"]).collect();
+    assert_eq!(queried, [&json!(false), &json!(true), &json!(false)]);
     assert_eq!(methods[0]["reason"], format!("`exclude` has `{HOST}/*/*`"));
     assert_eq!(methods[2]["reason"], "`include` has no pattern for it");
     let name = methods[1]["method"].as_str().expect("text");
     assert!(name.contains("cli.tfrc:"), "{name}");
-    let place = methods[1]["package_location"].as_str().expect("text");
-    assert!(place.starts_with("https://localhost:[PORT]/"), "{place}");
+    let location = methods[1]["package_location"].as_str().expect("text");
+    assert!(location.starts_with("https://localhost:[PORT]/"), "{location}");
+
     let hosts = explanation["hosts"].as_array().expect("a list");
     assert_eq!(hosts.len(), 1);
     let credentials = hosts[0]["credentials"].as_str().expect("text");
@@ -110,7 +117,9 @@ fn failing_method_is_shown_and_the_run_fails_as_an_installation_would() {
         "{host}\nprovider_installation {{\n  network_mirror {{\n    url = \"{}\"\n  }}\n  direct {{}}\n}}\n",
         server.url("/")
     ));
+
     let explanation = explain(&fixture, 4);
+
     let failure = explanation["methods"][0]["failure"].as_str().expect("text");
     assert!(failure.contains("requires credentials"), "{failure}");
     assert_eq!(explanation["methods"][1]["versions"], 3);

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::fs;
 
 #[test]
-fn root_module_shows_what_is_locked_and_installed() {
+fn root_module_shows_locked_and_installed_versions() {
     let fixture = Fixture::standard();
     fixture.root_in("a", [("acme/net", "1.0.0")]);
     fixture.install_in("a", []).expect_code(0);
@@ -15,6 +15,7 @@ fn root_module_shows_what_is_locked_and_installed() {
     fixture.install_in("b", []).expect_code(0);
     fixture.uninstall_in("b");
     fixture.registry.clear_requests();
+
     assert_snapshot!(fixture.run(["list", "--recursive"]), @"
     code: 0
     --- stdout
@@ -27,9 +28,11 @@ fn root_module_shows_what_is_locked_and_installed() {
     b          root  has a lock file
     --- stderr
     ");
+
     let document = fixture.run(["list", "--json", "-C", "a"]).expect_code(0).result();
     assert_eq!(document["listed"][0]["locked"], "1.0.0");
     assert_eq!(document["listed"][0]["installed"][0], "1.0.0");
+
     assert_snapshot!(fixture.run(["list"]), @"
     code: 0
     --- stdout
@@ -40,7 +43,7 @@ fn root_module_shows_what_is_locked_and_installed() {
 }
 
 #[test]
-fn recursive_shows_what_each_directory_is_taken_for() {
+fn recursive_shows_the_role_of_each_directory() {
     let fixture = Fixture::standard();
     let backend = "terraform {\n  backend \"s3\" {}\n}\n";
     let call = |kind, source| format!("{kind} \"x\" {{\n  source = \"{source}\"\n}}\n");
@@ -70,6 +73,7 @@ fn recursive_shows_what_each_directory_is_taken_for() {
     ] {
         fixture.cx.write(file, text);
     }
+
     assert_snapshot!(fixture.run(["list", "--recursive"]), @"
     code: 0
     --- stdout
@@ -91,11 +95,13 @@ fn recursive_shows_what_each_directory_is_taken_for() {
     stack/inner                component  component of `stack`
     --- stderr
     ");
+
     let arguments = ["lock", "--recursive", "--exclude", "broken,example"];
     let outcome = fixture.run(arguments).expect_code(0);
     assert!(outcome.stderr.contains("skipped 2 library modules;"), "{outcome}");
     assert_eq!(fixture.names("modules/unused"), ["inner/main.tf", "main.tf"]);
     fixture.run(["lock", "-C", "modules/unused"]).expect_code(0);
+
     // Terragrunt uses the lock file of a source if the unit has none (promise 3).
     fixture.cx.write("modules/app/.terraform.lock.hcl", "x {");
     let outcome =
@@ -104,21 +110,25 @@ fn recursive_shows_what_each_directory_is_taken_for() {
 }
 
 #[test]
-fn mirror_shows_what_needs_each_version() {
+fn mirror_shows_the_dependents_of_each_version() {
     let fixture = Fixture::standard();
     let net = "registry.example.test/acme/net";
     fs::create_dir(fixture.cx.work_dir().join(".git")).unwrap();
+
     for dir in ["envs/a", "envs/b"] {
         fixture.root_in(dir, [("acme/net", "1.0.0")]);
-        // One after the other, as two repositories do.
+        // Separate runs, as if from two repositories.
         fixture.mirror(["--root", dir]).expect_code(0);
     }
+
     let lock = format!("provider \"{net}\" {{\n  version = \"1.1.0\"\n}}\n");
     fixture.cx.write("envs/a/.terraform.lock.hcl", lock);
     fixture.mirror(["--lock", "envs/a/.terraform.lock.hcl"]).expect_code(0);
+
     fixture.cx.write("provender.hcl", format!("provider \"{net}\" {{ versions = \"2.0.0\" }}\n"));
     fs::remove_dir_all(fixture.cx.work_dir().join("envs")).unwrap();
     fixture.mirror([]).expect_code(0);
+
     fixture.run(["mirror", "copy", "--from", "mirror", "--to", "far"]).expect_code(0);
     for mirror in ["mirror", "far"] {
         let outcome = fixture.run(["mirror", "list", "--mirror", mirror]).expect_code(0);
@@ -131,6 +141,7 @@ fn mirror_shows_what_needs_each_version() {
         assert_eq!(lines.len(), names.len(), "{outcome}");
         assert!(lines.iter().zip(names).all(|(line, name)| line.ends_with(name)), "{outcome}");
     }
+
     let document =
         fixture.run(["mirror", "list", "--json", "--mirror", "mirror"]).expect_code(0).result();
     assert_eq!(document["entries"][2]["required_by"], json!(["place/provender.hcl"]));
@@ -143,6 +154,7 @@ fn mirror_shows_versions_platforms_sizes_and_signers() {
     let older = format!("{address}@1.0.0");
     fixture.mirror(["--platform", "darwin_arm64", address]).expect_code(0);
     fixture.mirror([older.as_str()]).expect_code(0);
+
     let mut outcome = fixture.run(["mirror", "list", "--mirror", "mirror"]);
     let is_date = |word: &&str| word.len() == 10 && word.starts_with("20");
     let dates: BTreeSet<String> =
@@ -150,6 +162,7 @@ fn mirror_shows_versions_platforms_sizes_and_signers() {
     for date in dates {
         outcome.stdout = outcome.stdout.replace(&date, "2026-12-24");
     }
+
     assert_snapshot!(outcome, @"
     code: 0
     --- stdout
@@ -158,12 +171,15 @@ fn mirror_shows_versions_platforms_sizes_and_signers() {
     registry.example.test/acme/net  2.0.0    darwin_arm64, linux_amd64  2.7 KiB  signed by [KEY]  2026-12-24  2026-12-24
     --- stderr
     ");
+
     let document =
         fixture.run(["mirror", "list", "--json", "--mirror", "mirror"]).expect_code(0).result();
     assert_eq!(document["packages"].as_array().unwrap().len(), 3);
-    let [older, newer] = [0, 1].map(|at| &document["entries"][at]);
+    let older = &document["entries"][0];
+    let newer = &document["entries"][1];
     assert_eq!((&older["version"], &newer["version"]), (&json!("1.0.0"), &json!("2.0.0")));
     assert!(older["signed"].is_string() && newer["requested"].is_string(), "{document}");
+
     fixture.cx.write("other/file", "");
     fixture.run(["mirror", "list", "--mirror", "other"]).expect_code(1);
     fixture.run(["mirror", "list", "--mirror", "nowhere"]).expect_code(1);

@@ -1,4 +1,4 @@
-//! `outdated`: what is locked, what is allowed, what there is.
+//! `outdated`: the locked, allowed and newest versions of providers.
 
 use insta::assert_snapshot;
 use serde_json::json;
@@ -6,7 +6,7 @@ use serde_json::json;
 use crate::commands::fixture::{Fixture, HOST};
 use crate::support::ProviderSpec;
 
-/// `acme/net` up to 2.0.0 with a prerelease beyond, `acme/dns` with prereleases alone.
+/// `acme/net` up to 2.0.0 with a newer prerelease, and `acme/dns` with only a prerelease.
 fn fixture() -> Fixture {
     let net = ["1.0.0", "1.1.0", "2.0.0", "2.1.0-beta1"];
     let net = net.into_iter().fold(ProviderSpec::new("acme/net"), ProviderSpec::version);
@@ -20,11 +20,12 @@ fn locked(fixture: &Fixture, dir: &str, version: &str) {
 }
 
 #[test]
-fn versions_of_all_required_providers_as_one_block() {
+fn all_lists_every_required_provider_in_one_table() {
     let fixture = fixture();
     fixture.root([("acme/net", "~> 1.0"), ("acme/dns", "0.9.0-rc1")]);
     locked(&fixture, ".", "1.0.0");
     let before = fixture.lock_file();
+
     assert_snapshot!(fixture.run(["outdated", "--all"]), @"
     code: 0
     --- stdout
@@ -34,9 +35,10 @@ fn versions_of_all_required_providers_as_one_block() {
     1 of 2 providers can be upgraded; 1 has a version that needs `--major`
     --- stderr
     ");
+
     assert_eq!(fixture.lock_file(), before);
-    let asked = fixture.registry.request_lines();
-    assert!(asked.iter().all(|line| !line.contains("download")), "{asked:?}");
+    let requests = fixture.registry.request_lines();
+    assert!(requests.iter().all(|line| !line.contains("download")), "{requests:?}");
 }
 
 #[test]
@@ -46,6 +48,7 @@ fn providers_that_are_up_to_date_are_left_out_and_root_modules_counted() {
         fixture.root_in(dir, [("acme/net", "~> 1.0"), ("acme/dns", "0.9.0-rc1")]);
         locked(&fixture, dir, version);
     }
+
     assert_snapshot!(fixture.run(["outdated", "--recursive"]), @"
     code: 0
     --- stdout
@@ -62,6 +65,7 @@ fn new_major_version_does_not_hide_the_minor_upgrade_of_a_pin() {
     let fixture = fixture();
     fixture.root([("acme/net", "1.0.0")]);
     locked(&fixture, ".", "1.0.0");
+
     assert_snapshot!(fixture.run(["outdated"]).expect_code(0).stdout, @"
     address                         current  allowed  compatible  newest
     registry.example.test/acme/net  1.0.0    1.0.0    1.1.0       2.0.0, 2.1.0-beta1 (prerelease)
@@ -74,9 +78,11 @@ fn check_fails_where_a_newer_version_is_allowed() {
     let fixture = fixture();
     fixture.root([("acme/net", "~> 1.0")]);
     fixture.run(["outdated", "--check"]).expect_code(0);
+
     locked(&fixture, ".", "1.0.0");
     let behind = fixture.run(["outdated", "--check"]).expect_code(11);
     assert!(behind.stderr.contains("`provender upgrade`"), "{behind}");
+
     locked(&fixture, ".", "1.1.0");
     fixture.run(["outdated", "--check"]).expect_code(0);
 }
@@ -90,7 +96,9 @@ fn root_modules_are_distinguished_and_a_provider_is_requested_once() {
     }
     fixture.root_in("c", [("acme/gone", "")]);
     fixture.backend_in("c");
+
     let outcome = fixture.run(["outdated", "--recursive", "--json"]).expect_code(12);
+
     let document = outcome.result();
     let row = |root: &str, constraints: &str, locked: &str, allowed: &str| {
         json!({
@@ -103,6 +111,7 @@ fn root_modules_are_distinguished_and_a_provider_is_requested_once() {
     assert_eq!(document["outdated"].as_array().unwrap()[1..], expected);
     assert_eq!(document["outdated"][0]["held_back"]["reason"], "its versions cannot be listed");
     assert_eq!(outcome.errors()[0]["kind"], "not_found");
+
     let lines = fixture.registry.request_lines();
     assert_eq!(lines.iter().filter(|line| line.ends_with("acme/net/versions")).count(), 1);
 }
@@ -115,5 +124,6 @@ fn provider_without_available_versions_is_not_outdated() {
     let path = crate::support::registry::paths::versions("acme/net");
     let none = crate::support::Reply::json(&json!({ "versions": [] }));
     fixture.registry.route(&path, none);
+
     fixture.run(["outdated", "--check"]).expect_code(0);
 }

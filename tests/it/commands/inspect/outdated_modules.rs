@@ -1,4 +1,4 @@
-//! `outdated` for calls of modules of registries.
+//! `outdated` for registry modules.
 
 use std::fs;
 
@@ -14,14 +14,16 @@ fn fixture() -> Fixture {
     let mut fixture = Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0")]);
     publish_module(&fixture, "far", &[("1.0.0", ""), ("1.2.0", ""), ("2.0.0", "")]);
     publish_module(&fixture, "deep", &[("0.3.0", "")]);
-    let answers = [
+
+    let version_lists = [
         ("far", "{\"version\":\"1.0.0\"},{\"version\":\"v1.2\"},{\"version\":\"2.0.0\"}"),
         ("deep", "{\"version\":\"0.3.0\"},{\"version\":\"0.4.0-rc1\"}"),
     ];
-    for (name, versions) in answers {
-        let answer = format!("{{\"modules\":[{{\"versions\":[{versions}]}}]}}");
-        fixture.registry.route(&versions_path(name), Reply::body(answer));
+    for (name, versions) in version_lists {
+        let response = format!("{{\"modules\":[{{\"versions\":[{versions}]}}]}}");
+        fixture.registry.route(&versions_path(name), Reply::body(response));
     }
+
     let config = format!(
         "host \"{HOST}\" {{\n  services = {{\n    \"modules.v1\" = \"{}\"\n    \"providers.v1\" = \"{}\"\n  }}\n}}\n",
         fixture.registry.url("/v1/modules/"),
@@ -40,21 +42,22 @@ fn call(name: &str, module: &str, constraint: &str) -> String {
     format!("module \"{name}\" {{\n  source  = \"{source}\"\n  version = \"{constraint}\"\n}}\n")
 }
 
-/// Makes modules installed: key, module, version, and the configuration of each.
+/// Fakes installed modules. Each tuple has the key, module, version and configuration.
 fn mark_installed(fixture: &Fixture, dir: &str, modules: &[(&str, &str, &str, String)]) {
     let mut records = vec![json!({"Key": "", "Source": "", "Dir": "."})];
     for (key, module, version, configuration) in modules {
-        let place = format!(".terraform/modules/{key}");
-        fixture.cx.write(&format!("{dir}/{place}/main.tf"), configuration);
+        let module_dir = format!(".terraform/modules/{key}");
+        fixture.cx.write(&format!("{dir}/{module_dir}/main.tf"), configuration);
         let source = format!("{HOST}/acme/{module}");
-        records.push(json!({"Key": key, "Source": source, "Version": version, "Dir": place}));
+        records.push(json!({"Key": key, "Source": source, "Version": version, "Dir": module_dir}));
     }
+
     let manifest = json!({ "Modules": records }).to_string();
     let path = format!("{dir}/.terraform/modules/modules.json");
     fixture.cx.write(&path, manifest);
 }
 
-/// What the registry was asked, apart from where its services are.
+/// The number of requests for the version list of a module.
 fn requests(fixture: &Fixture, name: &str) -> usize {
     fixture.registry.requests_for(&versions_path(name)).len()
 }
@@ -67,6 +70,7 @@ fn modules_are_listed_with_providers_and_installed_calls_are_followed() {
     let below = call("inner", "deep/any", "< 1.0");
     mark_installed(&fixture, ".", &[("far", "far/any", "1.0.0", below)]);
     let manifest = fixture.cx.read(".terraform/modules/modules.json");
+
     assert_snapshot!(fixture.run(["outdated", "--all"]), @"
     code: 0
     --- stdout
@@ -77,6 +81,7 @@ fn modules_are_listed_with_providers_and_installed_calls_are_followed() {
     1 of 2 modules can be upgraded; 1 has a version that needs `--major`
     --- stderr
     ");
+
     assert_eq!(fixture.cx.read(".terraform/modules/modules.json"), manifest);
     assert_eq!((requests(&fixture, "far"), requests(&fixture, "deep")), (1, 1));
 }
@@ -86,14 +91,17 @@ fn check_fails_for_modules_that_are_installed_and_older() {
     let fixture = fixture();
     fixture.cx.write("main.tf", call("far", "far/any", "~> 1.0"));
     fixture.run(["outdated", "--check"]).expect_code(0);
+
     mark_installed(&fixture, ".", &[("far", "far/any", "1.0.0", String::new())]);
     let outcome = fixture.run(["outdated", "--check"]).expect_code(11);
     let expected = "error: 1 package can be upgraded within the constraints\n\nhint: run `provender upgrade`, then commit the changes\n";
     assert_eq!(outcome.stderr, expected);
-    // The registry writes the version shorter than the record does.
+
+    // The registry lists `v1.2`, which equals the `1.2.0` in `modules.json`.
     mark_installed(&fixture, ".", &[("far", "far/any", "1.2.0", String::new())]);
     fixture.run(["outdated", "--check"]).expect_code(0);
-    // What the call no longer allows is told as installed, and nothing below it is followed.
+
+    // A version that the call no longer allows is still shown as current, but its calls are not followed.
     let below = call("inner", "deep/any", "< 1.0");
     mark_installed(&fixture, ".", &[("far", "far/any", "2.0.0", below)]);
     let outcome = fixture.run(["outdated", "--check"]).expect_code(11);
@@ -102,22 +110,25 @@ fn check_fails_for_modules_that_are_installed_and_older() {
 }
 
 #[test]
-fn the_module_lock_counts_before_what_is_installed() {
+fn locked_version_takes_precedence_over_the_installed_one() {
     let fixture = fixture();
     let locked = |version: &str| {
         fixture.cx.write("main.tf", call("far", "far/any", version));
         fixture.run(["lock"]).expect_code(0);
         fixture.cx.write("main.tf", call("far", "far/any", "~> 1.0"));
     };
+
     // In a fresh checkout nothing is installed.
     locked("1.0.0");
     let outcome = fixture.run(["outdated", "--check"]).expect_code(11);
     assert!(outcome.stdout.contains("1.0.0    1.2.0"), "{outcome}");
+
     mark_installed(&fixture, ".", &[("far", "far/any", "1.2.0", String::new())]);
     let json = fixture.run(["outdated", "--check", "--json"]).expect_code(11);
     let row = &json.result()["outdated"][0];
     assert_eq!((&row["locked"], &row["current"]), (&json!("1.0.0"), &json!("1.0.0")));
-    // What is installed comes from the lock with the next run.
+
+    // The older installed version does not matter: the next install uses the lock.
     locked("1.2.0");
     mark_installed(&fixture, ".", &[("far", "far/any", "1.0.0", String::new())]);
     fixture.run(["outdated", "--check"]).expect_code(0);
@@ -132,7 +143,9 @@ fn root_modules_share_module_requests() {
     }
     fixture.root_in("c", [("acme/net", "")]);
     fixture.cx.write("d/main.tf", call("gone", "gone/any", "1.0.0"));
+
     let outcome = fixture.run(["outdated", "--recursive", "--json"]).expect_code(12);
+
     let row = |root: &str, constraints: &str, allowed: &str| {
         json!({
             "kind": "module", "address": format!("{HOST}/acme/far/any"), "key": "far", "root": root,
@@ -151,14 +164,16 @@ fn root_modules_share_module_requests() {
 }
 
 #[test]
-fn nothing_is_counted_where_an_error_leaves_nothing_to_compare() {
+fn summary_is_omitted_if_an_error_leaves_no_rows() {
     let fixture = fixture();
     fixture.cx.write("main.tf", call("far", "far/any", "1.0.0"));
     let outcome = fixture.run(["outdated", "--offline"]).expect_code(12);
     assert_eq!(outcome.stdout, "");
+
     fs::remove_file(fixture.cx.work_dir().join("main.tf")).unwrap();
     let outcome = fixture.run(["outdated"]).expect_code(1);
     assert_eq!(outcome.stdout, "");
+
     fixture.cx.write("main.tf", "locals {}\n");
     let outcome = fixture.run(["outdated"]).expect_code(0);
     assert_eq!(outcome.stdout, "0 of 0 providers can be upgraded\n");

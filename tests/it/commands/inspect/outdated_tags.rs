@@ -16,16 +16,18 @@ fn tags_are_compared_with_those_of_their_pattern_at_the_origin_or_in_a_mirror() 
     }
     git(&repository.work, &["branch", "v2.0"]);
     repository.publish();
-    let [old, dns, newest, branch] =
-        ["?ref=v1.9.0", "//dns?ref=tags/dns/v0.1.0", "?ref=v3.0", "?ref=v2.0"]
-            .map(|it| repository.source(it));
+
+    let old = repository.source("?ref=v1.9.0");
+    let dns = repository.source("//dns?ref=tags/dns/v0.1.0");
+    let newest = repository.source("?ref=v3.0");
+    let branch = repository.source("?ref=v2.0");
     fixture.root("a", [("old", &old), ("dns", &dns), ("newest", &newest), ("branch", &branch)]);
     let cx = &fixture.fixture.cx;
 
     let outcome = cx.run(["outdated", "-C", "a", "--check"]).expect_code(0);
     let url = "git::http://localhost:[PORT]/net.git";
     let table = outcome.stdout.replace("localhost:[PORT]/net", "URL");
-    let rows = table.lines().map(|it| it.split_whitespace().collect::<Vec<_>>().join(" "));
+    let rows = table.lines().map(|line| line.split_whitespace().collect::<Vec<_>>().join(" "));
     assert_snapshot!(rows.collect::<Vec<_>>().join("\n"), @"
     address current allowed compatible newest module
     URL v1.9.0 v1.9.0 v1.10.0 v1.10.0, v2.0.0-rc1 (prerelease) old

@@ -14,6 +14,7 @@ fn write_locks(fixture: &Fixture, dir: &str, digest: &str) {
         "provider \"{HOST}/acme/net\" {{\n  version = \"1.0.0\"\n  hashes = [\"{H1}\", \"zh:{digest}\"]\n}}\n"
     );
     fixture.cx.write(&format!("{dir}/.terraform.lock.hcl"), provider);
+
     let commit = format!("commit = \"{}\"", "c".repeat(40));
     let release = format!("version = \"2.0.0\"\n  archive = \"sha256:{}\"", "d".repeat(64));
     let modules = [
@@ -31,14 +32,18 @@ fn write_locks(fixture: &Fixture, dir: &str, digest: &str) {
 fn edges(document: &Value) -> Vec<String> {
     let name = |id: &Value| {
         let mut components = document["components"].as_array().unwrap().iter();
-        let name = components.find(|it| it["bom-ref"] == *id).map_or(id, |it| &it["name"]);
+        let name = components
+            .find(|component| component["bom-ref"] == *id)
+            .map_or(id, |component| &component["name"]);
         name.as_str().unwrap().rsplit('/').next().unwrap().to_owned()
     };
+
     let mut edges = Vec::new();
     for node in document["dependencies"].as_array().unwrap() {
         let targets = node["dependsOn"].as_array().unwrap().iter();
-        edges.extend(targets.map(|it| format!("{}>{}", name(&node["ref"]), name(it))));
+        edges.extend(targets.map(|target| format!("{}>{}", name(&node["ref"]), name(target))));
     }
+
     edges.sort();
     edges
 }
@@ -53,19 +58,27 @@ fn offline_sbom_has_each_locked_package_once_with_its_dependents() {
         fixture.cx.write(&format!("{dir}/calls.tf"), calls);
         write_locks(&fixture, dir, &digit.repeat(64));
     }
+
     let document = fixture
         .run(["list", "--recursive", "--offline", "--format", "cyclonedx"])
         .expect_code(0)
         .json();
+
     assert_eq!(document["compositions"][0]["aggregate"], "incomplete");
     assert_eq!(
         edges(&document).join(" "),
         "aws>a one>Z.git one>aws one>net subject>one subject>two two>Z.git two>aws two>net"
     );
+
     let components = document["components"].as_array().unwrap();
     assert_eq!(components.len(), 6);
-    let find =
-        |end| components.iter().find(|it| it["name"].as_str().unwrap().ends_with(end)).unwrap();
+    let find = |end| {
+        components
+            .iter()
+            .find(|component| component["name"].as_str().unwrap().ends_with(end))
+            .unwrap()
+    };
+
     let hash = |digit: &str| json!({"alg": "SHA-256", "content": digit.repeat(64)});
     let provider = json!({
         "bom-ref": format!("{HOST}/acme/net@1.0.0"), "type": "library",
@@ -76,6 +89,7 @@ fn offline_sbom_has_each_locked_package_once_with_its_dependents() {
         ],
     });
     assert_eq!(*find("/net"), provider);
+
     assert_eq!(find("/aws")["hashes"], json!([hash("d")]));
     let commit = "c".repeat(40);
     assert_eq!(find("//a")["purl"], format!("pkg:github/acme/label@{commit}#a"));

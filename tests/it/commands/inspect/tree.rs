@@ -4,7 +4,7 @@ use insta::assert_snapshot;
 use serde_json::json;
 
 use crate::commands::fixture::{Fixture, HOST, LINUX, module};
-use crate::commands::install::modules::{call, file, scene};
+use crate::commands::install::modules::{call, file, registry_with_modules};
 use crate::support::archive::zip;
 use crate::support::{ProviderSpec, Reply, tree};
 
@@ -14,6 +14,7 @@ fn publish_far(fixture: &Fixture, versions: &[&str]) {
     let listed: Vec<_> = versions.iter().map(|version| json!({"version": version})).collect();
     let listed = json!({"modules": [{"versions": listed}]}).to_string();
     fixture.registry.route(&format!("{base}/versions"), Reply::body(listed));
+
     for version in versions {
         let location = Reply::status(204).header("X-Terraform-Get", "./module.zip");
         fixture.registry.route(&format!("{base}/{version}/download"), location);
@@ -24,9 +25,10 @@ fn publish_far(fixture: &Fixture, versions: &[&str]) {
 
 /// A root module with `constraint` on `acme/net`. It calls `./app` twice, which calls `acme/far/any`.
 pub(super) fn fixture(constraint: &str) -> Fixture {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fixture.registry.publish(&ProviderSpec::new("acme/net").version("1.0.0").version("2.0.0"));
     publish_far(&fixture, &["1.0.0", "2.0.0"]);
+
     let calls = call("a", "./app") + &call("b", "./app");
     fixture.cx.write("main.tf", module([("acme/net", constraint)]) + &calls);
     let far = format!("  source  = \"{HOST}/acme/far/any\"\n  version = \"~> 1.0\"\n");
@@ -38,6 +40,7 @@ pub(super) fn fixture(constraint: &str) -> Fixture {
 fn fresh_checkout_is_shown_without_changing_it() {
     let fixture = fixture(">= 1.0");
     let before = tree::names(&fixture.cx.work_dir());
+
     assert_snapshot!(fixture.run(["tree"]), @"
     code: 0
     --- stdout
@@ -51,6 +54,7 @@ fn fresh_checkout_is_shown_without_changing_it() {
     (*) its dependencies are shown above
     --- stderr
     ");
+
     assert_snapshot!(fixture.run(["tree", "--format", "mermaid"]), @r##"
     code: 0
     --- stdout
@@ -65,14 +69,17 @@ fn fresh_checkout_is_shown_without_changing_it() {
       n3 -->|"#60; 2.0.0"| n1
     --- stderr
     "##);
+
     assert_eq!(tree::names(&fixture.cx.work_dir()), before);
 }
 
 #[test]
 fn inverted_tree_names_the_constraint_that_holds_a_package_back() {
     let fixture = fixture(">= 1.0");
-    let (net, far) = (format!("{HOST}/acme/net"), format!("{HOST}/acme/far/any"));
+    let net = format!("{HOST}/acme/net");
+    let far = format!("{HOST}/acme/far/any");
     fixture.root_in("other", [("acme/dns", "")]);
+
     assert_snapshot!(fixture.run(["tree", "--invert", &net]), @"
     code: 0
     --- stdout
@@ -86,6 +93,7 @@ fn inverted_tree_names_the_constraint_that_holds_a_package_back() {
             └── the root module requires it (main.tf:13)
     --- stderr
     ");
+
     assert_snapshot!(fixture.run(["tree", "--invert", &far, "--recursive"]), @"
     code: 0
     --- stdout
@@ -96,6 +104,7 @@ fn inverted_tree_names_the_constraint_that_holds_a_package_back() {
         └── the root module requires it (main.tf:13)
     --- stderr
     ");
+
     let json = fixture.run(["tree", "--invert", &far, "--json"]).expect_code(0).result();
     let expected = json!({
         "kind": "module", "address": far, "key": "a.far", "required_by": "a",
@@ -103,6 +112,7 @@ fn inverted_tree_names_the_constraint_that_holds_a_package_back() {
         "newest": "2.0.0", "excludes_newest": true,
     });
     assert_eq!(json["dependencies"][2], expected);
+
     assert_snapshot!(fixture.run(["tree", "--invert", "acme/typo"]), @"
     code: 12
     --- stdout
@@ -120,9 +130,11 @@ fn installed_and_locked_versions_are_shown_without_network() {
     fixture.install([]).expect_code(0);
     publish_far(&fixture, &["1.0.0", "1.1.0"]);
     fixture.registry.clear_requests();
+
     assert_eq!(fixture.run(["tree"]).expect_code(0).stdout, expected);
     assert!(fixture.registry.request_lines().is_empty());
-    // The module lock counts, even before its versions are installed.
+
+    // The module lock takes precedence, even before its versions are installed.
     fixture.run(["lock", "--upgrade", "--platform", LINUX]).expect_code(0);
     let upgraded = expected.replace("far/any 1.0.0", "far/any 1.1.0");
     assert_ne!(upgraded, expected);
@@ -148,6 +160,7 @@ fn conflict_names_each_constraint_with_its_module_and_line() {
     hint: the newest version is 2.0.0; run `provender versions registry.example.test/acme/net` to list all versions
     hint: run `provender tree --invert registry.example.test/acme/net` to see all modules that require it
     ");
+
     let explanation = locked.stderr.split_once("error:").unwrap().1;
     for outcome in [fixture.install([]), fixture.run(["tree"])] {
         assert!(outcome.stderr.contains(explanation), "{outcome}");
@@ -161,6 +174,7 @@ fn locked_version_is_explained_when_a_new_module_excludes_it() {
     fixture.root([("acme/net", ">= 1.0")]);
     fixture.install([]).expect_code(0);
     fixture.cx.write("main.tf", with_modules);
+
     assert_snapshot!(fixture.install(["-q"]), @"
     code: 11
     --- stdout

@@ -16,6 +16,7 @@ fn versions_are_a_table_with_the_newest_first() {
         .version("1.10.0")
         .platforms(["linux_amd64"]);
     let fixture = Fixture::with_providers([net]);
+
     assert_snapshot!(fixture.run(["versions", NET]), @"
     code: 0
     --- stdout
@@ -28,7 +29,7 @@ fn versions_are_a_table_with_the_newest_first() {
 }
 
 #[test]
-fn constraint_leaves_out_the_rest() {
+fn constraint_filters_the_versions() {
     assert_snapshot!(Fixture::standard().run(["versions", "registry.example.test/acme/net@~>1.0"]), @"
     code: 0
     --- stdout
@@ -59,6 +60,7 @@ fn invalid_versions_and_registry_warnings_are_shown() {
         .only_listed("v2")
         .only_listed("nightly")
         .warning("This provider is no longer maintained.");
+
     assert_snapshot!(Fixture::with_providers([net]).run(["versions", NET]), @"
     code: 0
     --- stdout
@@ -83,6 +85,7 @@ fn escapes_of_a_registry_do_not_reach_the_terminal() {
 fn versions_as_json() {
     let fixture = Fixture::standard();
     let document = fixture.run(["versions", "--json", NET]).expect_code(0).result();
+
     assert_eq!(document["kind"], "provider");
     assert_eq!(document["address"], NET);
     let row = serde_json::json!({
@@ -100,8 +103,10 @@ fn default_host_follows_the_tool() {
     let mut fixture = Fixture::with_providers([net]);
     fixture.cx.config(&fixture.registry.host_block("registry.opentofu.org"));
     fixture.run(["versions", "--tool", "tofu", "net"]).expect_code(0);
+
     fixture.cx.config(&fixture.registry.host_block("registry.terraform.io"));
     fixture.run(["versions", "net"]).expect_code(0);
+
     fixture.cx.env("PROVENDER_TOOL", "tofu");
     fixture.cx.config(&fixture.registry.host_block("registry.opentofu.org"));
     fixture.run(["versions", "hashicorp/net"]).expect_code(0);

@@ -5,7 +5,7 @@ use insta::assert_snapshot;
 use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::support::tree;
 
-/// The files of packages, without the notes beside them.
+/// The files of packages, without the hidden records that `install` writes beside them.
 fn packages(names: &[String]) -> Vec<String> {
     let names =
         names.iter().filter(|name| !name.contains("/.linux_") && !name.contains("/.darwin_"));
@@ -23,6 +23,7 @@ fn packages_are_unpacked_into_the_directory() {
     --- stderr
     installed `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
+
     assert_eq!(
         packages(&fixture.names("plugins")),
         ["LICENSE.txt", "PLATFORM", "terraform-provider-net_v1.1.0_x5"]
@@ -53,21 +54,24 @@ fn several_platforms_and_addresses_are_one_run() {
     installed `registry.example.test/acme/net` 2.0.0 for `darwin_arm64` (signed, 1.3 KiB)
     installed `registry.example.test/acme/net` 2.0.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
+
     assert_eq!(packages(&fixture.names("plugins")).len(), 12);
 }
 
 #[test]
-fn package_that_is_there_is_kept() {
+fn installed_package_is_kept() {
     let fixture = Fixture::standard();
     let address = "registry.example.test/acme/net@1.0.0";
     fixture.install(["--dir", "plugins", address]).expect_code(0);
     fixture.registry.clear_requests();
+
     assert_snapshot!(fixture.install(["--dir", "plugins", address]), @"
     code: 0
     --- stdout
     kept 1 package
     --- stderr
     ");
+
     let download = format!("/v1/providers/acme/net/1.0.0/download/{}", LINUX.replace('_', "/"));
     assert_eq!(fixture.registry.requests_for(&download).len(), 0);
 }
@@ -84,6 +88,7 @@ fn address_needs_a_target_directory() {
     hint: add `--dir DIR`; without an address, `provender install` installs what the root module needs
     ");
     assert_eq!(tree::names(&fixture.cx.home()), [""; 0]);
+
     fixture.root_in("envs/dev", []);
     assert_snapshot!(fixture.install(["./envs/dev"]), @"
     code: 2
@@ -112,6 +117,7 @@ fn package_for_an_unpublished_platform_fails_and_the_rest_is_installed() {
 
     hint: 1.0.0 is published for: darwin_arm64, linux_amd64
     ");
+
     assert_eq!(packages(&fixture.names("plugins")).len(), 3);
 }
 
@@ -121,11 +127,13 @@ fn files_that_differ_from_the_package_are_replaced() {
     let install = || fixture.install(["--dir", "plugins", "registry.example.test/acme/net@1.0.0"]);
     let dir = format!("plugins/{HOST}/acme/net/1.0.0/{LINUX}");
     let plugin = format!("{dir}/terraform-provider-net_v1.0.0_x5");
-    // Made by somebody else, and without the note that `install` leaves.
+
+    // Another program created the directory, so it lacks the record that `install` writes.
     fixture.cx.write(&format!("{dir}/stray"), "stray");
     install().expect_code(0);
     assert_eq!(packages(&fixture.names("plugins")).len(), 3);
     let good = std::fs::read(fixture.cx.work_dir().join(&plugin)).unwrap();
+
     fixture.cx.write(&plugin, "corrupted");
     let outcome = install().expect_code(0);
     assert!(outcome.stdout.starts_with("installed 1 package"), "{outcome}");
@@ -139,6 +147,7 @@ fn root_module_options_conflict_with_addresses() {
     fixture.install(["--upgrade", address]).expect_code(2);
     fixture.install(["--locked", address]).expect_code(2);
     fixture.install(["--dir", "plugins"]).expect_code(2);
+
     fixture.root([("acme/net", "")]);
     assert_snapshot!(fixture.install(["--platform", "darwin_arm64"]), @"
     code: 2

@@ -6,7 +6,9 @@ use std::path::PathBuf;
 use insta::assert_snapshot;
 
 use crate::commands::fixture::{Fixture, HOST, LINUX, change, only_file};
-use crate::commands::mirror::modules::{GIT, app, commit, git, mirror_dir, repository, scene};
+use crate::commands::mirror::modules::{
+    GIT, app, commit, git, mirror_dir, registry_with_modules, repository,
+};
 use crate::commands::module_fixture::{call, file};
 use crate::support::archive::zip;
 use crate::support::oci::{OciAuth, TestOciRegistry};
@@ -14,13 +16,14 @@ use crate::support::{Outcome, Reply, TestBucket, TestServer, tree};
 
 /// A root module that calls a registry module, an archive, and a repository with a submodule.
 fn root_with_every_source() -> Fixture {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     repository(&fixture, "inner", &[("main.tf", "# inner\n")]);
     let outer = repository(&fixture, "outer", &[("main.tf", "# outer\n")]);
     let dir = fixture.cx.path("outer");
     git(&dir, &["submodule", "--quiet", "add", "../inner", "inner"]);
     commit(&dir);
     git(&dir, &["tag", "v2"]);
+
     fixture.registry.route("/files/a.zip", Reply::body(zip(&[file("main.tf", "# archive\n")])));
     let calls = [
         call("app", &app()),
@@ -31,7 +34,7 @@ fn root_with_every_source() -> Fixture {
     fixture
 }
 
-/// Leaves this machine without CLI configuration, git settings and cache.
+/// Removes the CLI configuration, the git settings and the cache, so that only a mirror can serve packages.
 fn disconnect(fixture: &mut Fixture) {
     fixture.cx.config("");
     fs::write(fixture.cx.home().join(".gitconfig"), "").unwrap();
@@ -65,15 +68,19 @@ fn catalog(fixture: &Fixture) -> PathBuf {
 }
 
 #[test]
-fn every_kind_of_mirror_serves_what_was_locked_at_the_origins() {
+fn every_kind_of_mirror_serves_packages_locked_at_their_origins() {
     let mut fixture = root_with_every_source();
-    let (bucket, oci) = (TestBucket::start(&mut fixture.cx), TestOciRegistry::start(OciAuth::None));
-    let (bucket_url, oci_url) = (bucket.url("m"), oci.url("m"));
+    let bucket = TestBucket::start(&mut fixture.cx);
+    let oci = TestOciRegistry::start(OciAuth::None);
+    let bucket_url = bucket.url("m");
+    let oci_url = oci.url("m");
+
     fixture.run(["lock", "--platform", LINUX]).expect_code(0);
     for to in ["mirror", &bucket_url, &oci_url] {
         fixture.run(["mirror", "--root", ".", "--to", to, "--platform", LINUX]).expect_code(0);
     }
     let server = TestServer::serve_directory(&mirror_dir(&fixture));
+
     for from in ["mirror", &bucket_url, &oci_url, &server.url("/")] {
         disconnect(&mut fixture);
         fixture.install(["--mirror", from, "--locked"]).expect_code(0);
@@ -87,9 +94,11 @@ fn module_lock_from_a_mirror_equals_that_from_the_origins() {
     let mut fixture = root_with_every_source();
     fixture.run(["lock", "--modules-only"]).expect_code(0);
     let expected = fixture.cx.read(".provender.lock.hcl");
+
     fixture.mirror(["--root", "."]).expect_code(0);
     disconnect(&mut fixture);
     fs::remove_file(fixture.cx.work_dir().join(".provender.lock.hcl")).unwrap();
+
     fixture.run(["lock", "--modules-only", "--mirror", "mirror"]).expect_code(0);
     assert_eq!(fixture.cx.read(".provender.lock.hcl"), expected);
 }
@@ -101,6 +110,7 @@ fn signed_provider_is_locked_as_from_its_registry_but_only_for_users_of_the_mirr
     fixture.run(["lock", "--platform", LINUX]).expect_code(0);
     let expected = fixture.lock_file();
     fixture.mirror(["--root", "."]).expect_code(0);
+
     for command in ["lock", "install"] {
         fs::remove_dir_all(fixture.cx.cache()).unwrap();
         fs::remove_file(fixture.cx.work_dir().join(".terraform.lock.hcl")).unwrap();
@@ -109,6 +119,7 @@ fn signed_provider_is_locked_as_from_its_registry_but_only_for_users_of_the_mirr
         assert!(outcome.stderr.contains("(signed, "), "{outcome}");
         assert_eq!(fixture.lock_file(), expected);
     }
+
     fixture.uninstall_in(".");
     fixture.install(["--offline", "--no-mirror"]).expect_code(12);
 }
@@ -119,6 +130,7 @@ fn search_for_newer_versions_says_that_it_sees_only_the_mirror() {
     fixture.mirror([format!("{HOST}/acme/net@1.0.0").as_str()]).expect_code(0);
     fixture.root([("acme/net", "~> 1.0")]);
     fixture.cx.env("PROVENDER_MIRROR", "mirror");
+
     let has_note = |outcome: Outcome| outcome.expect_code(0).stderr.contains("pass `--no-mirror`");
     assert!(has_note(fixture.run(["lock", "--upgrade", "--platform", LINUX])));
     assert!(has_note(fixture.run(["outdated", "--check"])));
@@ -127,11 +139,12 @@ fn search_for_newer_versions_says_that_it_sees_only_the_mirror() {
 }
 
 #[test]
-fn mirror_can_be_named_once() {
+fn mirror_setting_applies_to_all_commands() {
     let mut fixture = mirrored();
     fixture.cx.write("provender.hcl", "mirror = \"mirror\"\n");
     fixture.install(["--offline"]).expect_code(0);
     expect_installed(&fixture);
+
     fixture.cx.write("provender.hcl", "mirror = \"nowhere\"\n");
     fixture.cx.env("PROVENDER_MIRROR", "mirror");
     let net = format!("{HOST}/acme/net");
@@ -145,6 +158,7 @@ fn mirror_can_be_named_once() {
     1.0.0
     --- stderr
     ");
+
     let explained = fixture.run(["explain", &net, "--platform", LINUX]).expect_code(0);
     assert!(explained.stdout.contains("1. the mirror `"), "{explained}");
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
@@ -152,12 +166,13 @@ fn mirror_can_be_named_once() {
 
 #[test]
 fn verify_asks_the_registry_despite_the_setting() {
-    let mut fixture = scene();
+    let mut fixture = registry_with_modules();
     fixture.root([("acme/net", "")]);
     fixture.mirror(["--root", "."]).expect_code(0);
     fixture.cx.env("PROVENDER_MIRROR", "mirror");
     fixture.install([]).expect_code(0);
     fixture.registry.clear_requests();
+
     fixture.run(["verify", "--registry"]).expect_code(0);
     assert!(!fixture.registry.request_lines().is_empty());
 }
@@ -170,10 +185,12 @@ fn cache_replaces_a_remote_mirror_offline_except_for_archives() {
     fixture.install([]).expect_code(0);
     fixture.uninstall_in(".");
     server.clear_requests();
+
     let outcome = fixture.install(["--offline"]).expect_code(12);
     assert!(outcome.stderr.contains("cannot install module `archive`"), "{outcome}");
     assert!(fixture.cx.read(".terraform/modules/app.base/main.tf").contains("acme/net"));
     assert_eq!(fixture.cx.read(".terraform/modules/git/inner/main.tf"), "# inner\n");
+
     fixture.cx.write("main.tf", call("app", &app()));
     fixture.install(["--offline"]).expect_code(0);
     assert!(fixture.installed_in(".", "1.0.0", "").is_dir());
@@ -186,23 +203,26 @@ fn any_spelling_of_a_repository_is_found() {
     let host = GIT.trim_start_matches("https://");
     let source = format!("git::ssh://git@{host}/outer.git?ref=v1");
     fixture.cx.write("main.tf", call("git", &source));
+
     fixture.install(["--mirror", "mirror"]).expect_code(0);
     assert_eq!(fixture.cx.read(".terraform/modules/git/main.tf"), "# outer\n");
 }
 
 #[test]
-fn origin_is_not_asked_for_what_the_mirror_lacks() {
+fn missing_package_is_not_requested_from_its_origin() {
     let fixture = mirrored();
     let sources = [
         format!("{HOST}/acme/other/any"),
         format!("git::{GIT}/other"),
         fixture.registry.url("/files/other.zip"),
     ];
+
     for source in sources {
         fixture.cx.write("main.tf", call("other", &source));
         let outcome = fixture.install(["--mirror", "mirror"]).expect_code(12);
         assert!(outcome.stderr.contains("mirror` does not have"), "{outcome}");
     }
+
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 
@@ -210,11 +230,13 @@ fn origin_is_not_asked_for_what_the_mirror_lacks() {
 fn changed_package_of_any_kind_is_refused() {
     let fixture = mirrored();
     let dir = mirror_dir(&fixture);
-    let is_package =
-        |name: &String| [".zip", ".bin", ".bundle"].iter().any(|it| name.ends_with(it));
+    let is_package = |name: &String| {
+        [".zip", ".bin", ".bundle"].iter().any(|extension| name.ends_with(extension))
+    };
     let is_needed = |name: &String| is_package(name) && !name.contains("/dns/");
     let packages: Vec<String> = tree::names(&dir).into_iter().filter(is_needed).collect();
     assert_eq!(packages.len(), 6, "{packages:?}");
+
     for path in packages.iter().map(|name| dir.join(name)) {
         let original = fs::read(&path).unwrap();
         let mut changed = original.clone();
@@ -236,25 +258,29 @@ fn provider_that_was_replaced_along_with_its_digest_is_refused() {
         package["sha256"] = provender::hash::Sha256Digest::compute(&archive).to_string().into();
         package["size"] = archive.len().into();
     });
+
     let outcome = fixture.install(["--mirror", "mirror"]).expect_code(10);
     assert!(outcome.stderr.contains("the publisher lists SHA-256"), "{outcome}");
 }
 
 #[test]
 fn reason_for_a_denied_version_is_given_with_and_without_a_lock_file() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let base = format!("{HOST}/acme/base/any");
     fixture.root_in("provider", [("acme/net", "")]);
     fixture.cx.write("module/main.tf", call("base", &base));
     fixture.mirror([&base]).expect_code(0);
     let from = mirror_dir(&fixture).display().to_string();
+
     for root in ["provider", "module"] {
         fixture.run(["-C", root, "lock", "--mirror", &from, "--platform", LINUX]).expect_code(0);
     }
+
     let deny = |what: &str| format!("deny \"{what}\" {{\n  reason = \"CVE-1\"\n}}\n");
     let rules = [deny(&format!("{HOST}/acme/net@1.0.0")), deny(&format!("{base}@1.1.0"))];
     fixture.cx.write("rules.hcl", rules.concat());
     fixture.mirror([&format!("{HOST}/acme/dns"), "--config", "rules.hcl"]).expect_code(0);
+
     for (root, lock) in [("provider", ".terraform.lock.hcl"), ("module", ".provender.lock.hcl")] {
         let locked = fixture.install_in(root, ["--mirror", &from]).expect_code(12);
         fs::remove_file(fixture.cx.work_dir().join(root).join(lock)).unwrap();
@@ -267,32 +293,38 @@ fn reason_for_a_denied_version_is_given_with_and_without_a_lock_file() {
 
 #[test]
 fn directory_without_catalogs_has_only_providers() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fixture.cx.write("main.tf", call("app", &app()));
     fixture.mirror(["--root", "."]).expect_code(0);
     fs::remove_dir_all(mirror_dir(&fixture).join("catalogs")).unwrap();
     fixture.registry.clear_requests();
+
     fixture.install(["--mirror", "mirror", "--no-cache"]).expect_code(0);
+
     assert_eq!(fixture.downloads("acme/net", "1.0.0"), 0);
-    assert!(fixture.registry.request_lines().iter().any(|it| it.ends_with("module.zip")));
+    assert!(fixture.registry.request_lines().iter().any(|line| line.ends_with("module.zip")));
 }
 
 #[test]
 fn archives_without_a_catalog_are_found_beside_one_and_in_buckets_and_web_servers() {
     let mut fixture = Fixture::standard();
     let bucket = TestBucket::start(&mut fixture.cx);
-    let (net, name) =
-        (format!("{HOST}/acme/net"), format!("terraform-provider-net_2.0.0_{LINUX}.zip"));
+    let net = format!("{HOST}/acme/net");
+    let name = format!("terraform-provider-net_2.0.0_{LINUX}.zip");
+
     fixture.run(["mirror", &net, "--to", "plain", "--platform", LINUX]).expect_code(0);
     let plain = fixture.cx.work_dir().join("plain");
     fs::remove_file(plain.join(&net).join("catalog.json")).unwrap();
     let archive = fs::read(plain.join(&net).join(&name)).unwrap();
+
     fixture.mirror([&format!("{net}@1.0.0")]).expect_code(0);
     fs::write(fixture.mirrored("net").join(&name), &archive).unwrap();
     bucket.put(&format!("m/{net}/{name}"), archive);
+
     let server = TestServer::serve_directory(&plain);
     fixture.root([("acme/net", "")]);
     disconnect(&mut fixture);
+
     for from in ["mirror", &bucket.url("m"), &server.url("/")] {
         fixture.install(["--mirror", from, "--no-cache", "--upgrade"]).expect_code(0);
         assert!(fixture.installed_in(".", "2.0.0", "").is_dir(), "{from}");

@@ -2,13 +2,13 @@
 
 use std::os::unix::fs::symlink;
 
-use super::modules::{call, far, scene};
+use super::modules::{call, far, registry_with_modules};
 use crate::commands::fixture::module;
 
 #[test]
 fn all_commands_follow_links_with_or_without_git() {
     for has_git in [false, true] {
-        let fixture = scene();
+        let fixture = registry_with_modules();
         if has_git {
             fixture.cx.write(".git/HEAD", "");
         }
@@ -22,11 +22,13 @@ fn all_commands_follow_links_with_or_without_git() {
             let link = fixture.cx.work_dir().join("envs/a").join(link);
             symlink(fixture.cx.path("store").join(target), link).unwrap();
         }
+
         for command in ["lock", "install", "install --locked", "lock --check", "verify"] {
             for scope in ["--chdir=envs/a", "--recursive"] {
                 fixture.cx.run(command.split(' ').chain([scope])).expect_code(0);
             }
         }
+
         let lock = fixture.cx.read("envs/a/.terraform.lock.hcl");
         assert!(lock.contains("acme/dns") && lock.contains("acme/net"), "{lock}");
     }
@@ -34,12 +36,13 @@ fn all_commands_follow_links_with_or_without_git() {
 
 #[test]
 fn variable_of_a_linked_file_takes_its_value_from_the_repository() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let variable = "variable \"v\" {\n  type = string\n  default = \"b\"\n}\n";
     symlink(fixture.cx.write("../common.tf", variable), fixture.cx.work_dir().join("common.tf"))
         .unwrap();
     fixture.cx.write("a/main.tf", "");
     fixture.cx.write("main.tf", call("m", "./${var.v}"));
     fixture.cx.write("terraform.tfvars", "v = \"a\"\n");
+
     fixture.install(["--tool=tofu"]).expect_code(0);
 }

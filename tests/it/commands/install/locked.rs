@@ -1,4 +1,4 @@
-//! `install` and the lock file's say: hashes that must fit, and `--locked`.
+//! How `install` enforces the lock file: hashes that must match, and `--locked`.
 
 use insta::assert_snapshot;
 
@@ -14,7 +14,7 @@ fn lock_with_hash(hash: &str) -> String {
     )
 }
 
-/// A scene whose lock file was made by `install` for `constraint`.
+/// A fixture whose lock file was written by `install` for `constraint`.
 fn installed(constraint: &str) -> Fixture {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", constraint)]);
@@ -29,6 +29,7 @@ fn package_that_matches_no_locked_hash_is_refused() {
     fixture.cx.filter(&fixture.registry.h1("acme/net", "1.0.0", "linux_amd64"), "[H1]");
     fixture.cx.filter(&fixture.registry.zh("acme/net", "1.0.0", "linux_amd64"), "[ZH]");
     fixture.cx.write(".terraform.lock.hcl", lock_with_hash(WRONG));
+
     assert_snapshot!(fixture.install([]), @"
     code: 10
     --- stdout
@@ -40,6 +41,7 @@ fn package_that_matches_no_locked_hash_is_refused() {
 
     hint: if the publisher replaced the package, find out why before you delete its entry from the lock file; if only other platforms are locked, add this one with `provender lock`
     ");
+
     assert_eq!(fixture.lock_file(), Some(lock_with_hash(WRONG)));
     let files = fixture.names(".terraform/providers");
     assert!(files.iter().all(|name| name.ends_with('/')), "{files:?}");
@@ -50,6 +52,7 @@ fn package_that_matches_no_locked_hash_is_a_difference_under_locked() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
     fixture.cx.write(".terraform.lock.hcl", lock_with_hash(WRONG));
+
     fixture.install(["--locked"]).expect_code(11);
     assert_eq!(fixture.lock_file(), Some(lock_with_hash(WRONG)));
 }
@@ -59,17 +62,19 @@ fn hashes_of_unknown_schemes_are_enforced_only_under_locked() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
     fixture.cx.write(".terraform.lock.hcl", lock_with_hash("h9:abc"));
+
     fixture.install(["--locked"]).expect_code(11);
     fixture.install([]).expect_code(0);
     assert!(!fixture.lock_file().unwrap().contains("h9:abc"));
 }
 
 #[test]
-fn locked_installs_what_the_lock_file_names_and_leaves_it() {
+fn locked_installs_without_changing_the_lock_file() {
     let fixture = installed("1.0.0");
     let zh = fixture.registry.zh("acme/net", "1.0.0", "linux_amd64");
     fixture.cx.write(".terraform.lock.hcl", lock_with_hash(&zh));
     std::fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")).unwrap();
+
     assert_snapshot!(fixture.install(["--locked"]), @"
     code: 0
     --- stdout
@@ -78,7 +83,8 @@ fn locked_installs_what_the_lock_file_names_and_leaves_it() {
     note: providers without a locked `h1:` hash are copied, and `init` unpacks them again; run `provender lock --platform linux_amd64` to make both faster
     installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
-    // The `h1:` is new, but that is neither written nor an error.
+
+    // The lock file lacks the `h1:` hash, but `--locked` neither adds it nor fails.
     assert_eq!(fixture.lock_file(), Some(lock_with_hash(&zh)));
 }
 
@@ -86,6 +92,7 @@ fn locked_installs_what_the_lock_file_names_and_leaves_it() {
 fn locked_refuses_a_provider_that_is_not_locked() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
+
     assert_snapshot!(fixture.install(["--locked"]), @"
     code: 11
     --- stdout
@@ -94,6 +101,7 @@ fn locked_refuses_a_provider_that_is_not_locked() {
 
     hint: run `provender lock`, with `--platform` if several are locked, then commit the lock files
     ");
+
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
     assert_eq!(fixture.lock_file(), None);
     assert_eq!(fixture.names(".terraform"), [""; 0]);
@@ -104,6 +112,7 @@ fn locked_refuses_a_version_that_the_constraints_no_longer_allow() {
     let fixture = installed("1.0.0");
     let lock_file = fixture.lock_file();
     fixture.root([("acme/net", "~> 2.0")]);
+
     assert_snapshot!(fixture.install(["--locked"]), @"
     code: 11
     --- stdout
@@ -112,6 +121,7 @@ fn locked_refuses_a_version_that_the_constraints_no_longer_allow() {
 
     hint: run `provender lock --upgrade registry.example.test/acme/net`, then commit the lock file
     ");
+
     assert_snapshot!(fixture.install([]), @"
     code: 11
     --- stdout
@@ -144,6 +154,7 @@ fn lock_file_stays_if_any_provider_fails() {
     let dns = ProviderSpec::new("acme/dns").version("1.0.0").tampered();
     let fixture = Fixture::with_providers([net, dns]);
     fixture.root([("acme/net", ""), ("acme/dns", "")]);
+
     let outcome = fixture.install(["-j1"]);
     assert_snapshot!(without_digests(&outcome), @"
     code: 10
@@ -157,6 +168,7 @@ fn lock_file_stays_if_any_provider_fails() {
 
     hint: a proxy or artifact store may have changed the package; if the error persists, report it to the operator of the source
     ");
+
     assert_eq!(fixture.lock_file(), None);
     let files = fixture.names(".terraform/providers");
     assert!(!files.iter().any(|name| name.contains("provider-dns")), "{files:?}");
@@ -167,6 +179,7 @@ fn unreadable_lock_file_is_reported_with_its_line() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "")]);
     fixture.cx.write(".terraform.lock.hcl", "provider \"x\" {\n");
+
     let outcome = fixture.install([]);
     assert_snapshot!(outcome, @r#"
     code: 1

@@ -5,11 +5,11 @@ use std::fs;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::symlink;
 
-use super::modules::{far, scene};
+use super::modules::{far, registry_with_modules};
 use crate::commands::fixture::{Fixture, HOST, LINUX, module};
 use crate::commands::module_fixture::call;
 
-/// Runs all checks of a tree; all have to refuse it, and to say why.
+/// Asserts that `install --locked` and `lock --check` both fail with `reason`.
 fn is_refused_by_checks(fixture: &Fixture, reason: &str) {
     for check in [&["install", "--locked"][..], &["lock", "--check"]] {
         let outcome = fixture.cx.run(check.iter().chain(&["--recursive"]));
@@ -19,7 +19,7 @@ fn is_refused_by_checks(fixture: &Fixture, reason: &str) {
 
 #[test]
 fn directories_whose_tests_call_each_other_are_checked() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let run =
         |dir: &str| format!("run \"r\" {{\n  module {{\n    source = \"../{dir}\"\n  }}\n}}\n");
     fixture.cx.write("ok/main.tf", "");
@@ -27,26 +27,29 @@ fn directories_whose_tests_call_each_other_are_checked() {
     fixture.cx.write("b/main.tf", far());
     fixture.cx.write("a/tests/t.tftest.hcl", run("b"));
     fixture.cx.write("b/tests/t.tftest.hcl", run("a"));
+
     is_refused_by_checks(&fixture, "far");
 }
 
 #[test]
-fn a_file_whose_name_is_not_text_is_checked() {
-    let fixture = scene();
+fn file_with_a_non_utf8_name_is_checked() {
+    let fixture = registry_with_modules();
     fixture.cx.write("main.tf", "");
     let name = OsStr::from_bytes(b"m\xff.tf");
     fs::write(fixture.cx.work_dir().join(name), far()).unwrap();
+
     is_refused_by_checks(&fixture, "far");
 }
 
 #[test]
 fn root_module_that_is_only_behind_a_link_causes_a_warning() {
     for (hidden, link) in [(".prod", "prod"), (".envs/prod", "envs")] {
-        let fixture = scene();
+        let fixture = registry_with_modules();
         fixture.cx.write("ok/main.tf", "");
         fixture.cx.write(&format!("{hidden}/main.tf"), far());
         let target = hidden.split('/').next().unwrap();
         symlink(target, fixture.cx.work_dir().join(link)).unwrap();
+
         let reason = format!("the link `{link}` to configuration in `{target}` is not followed");
         let outcome = fixture.install(["--locked", "--recursive"]).expect_code(0);
         assert!(outcome.stderr.contains(&reason), "{outcome}");
@@ -54,11 +57,12 @@ fn root_module_that_is_only_behind_a_link_causes_a_warning() {
 }
 
 #[test]
-fn a_state_hides_no_provider_from_a_check() {
+fn providers_in_the_state_are_checked() {
     let fixture = Fixture::standard();
     fixture.cx.write("main.tf", "");
     let provider = format!("provider[\\\"{HOST}/acme/net\\\"]");
     let state = format!("{{\"version\":4,\"resources\":[{{\"provider\":\"{provider}\"}}]}}");
+
     for (member, other) in [
         ("resources", "resources"),
         ("resources", "Resources"),
@@ -73,7 +77,8 @@ fn a_state_hides_no_provider_from_a_check() {
             assert!(outcome.stderr.contains("acme/net"), "{outcome}");
         }
     }
-    // The backend `local` also keeps it in the checkout.
+
+    // The `local` backend also keeps the state in the checkout.
     for (dir, backend) in [("", ""), ("sub/", "path = \"sub/terraform.tfstate\"")] {
         fixture.cx.write(".terraform/environment", "default");
         fs::remove_file(fixture.cx.work_dir().join("terraform.tfstate")).unwrap();
@@ -85,7 +90,7 @@ fn a_state_hides_no_provider_from_a_check() {
 }
 
 #[test]
-fn a_state_is_read_as_the_tools_would_find_it() {
+fn state_is_located_as_by_the_tools() {
     let fixture = Fixture::standard();
     let provider = format!("provider[\\\"{HOST}/acme/net\\\"]");
     let state = format!(r#"{{"version":4,"resources":[{{"provider":"{provider}"}}]"#);
@@ -95,21 +100,27 @@ fn a_state_is_read_as_the_tools_would_find_it() {
         let outcome = fixture.install(["--locked"]).expect_code(code);
         assert!(outcome.stderr.contains(reason), "{outcome}");
     };
+
     fixture.cx.write("twice", format!(r#"{state},"Resources":[{{}}]}}"#));
     refused("path = \"twice\"", 1, "duplicate field `resources`");
+
     for path in ["1e40", "\"$${p}\""] {
         refused(&format!("path = {path}"), 0, "is not a plain string");
     }
+
     fixture.cx.write("plain", format!("{state}}}"));
     if cfg!(target_os = "linux") {
         refused("path = \"/proc/self/cwd/plain\"", 1, "/proc");
     }
+
     fixture.cx.write("odd", format!(r#"{state},"encrypted_data":1}}"#));
     refused("path = \"odd\"", 11, "acme/net");
+
     // `init` replaces a workspace that does not exist.
     fixture.cx.write(".terraform/environment", "missing");
     fixture.cx.write("\u{e9}", format!("{state}}}"));
     refused("path = \"e\u{301}\"", 11, "acme/net");
+
     let saved = r#"{"version":3,"backend":{"type":"local","config":{"path":"plain"}}}"#;
     fixture.cx.write(".terraform/terraform.tfstate", saved);
     refused("", 11, "acme/net` is not locked");
@@ -123,15 +134,17 @@ fn configuration_that_may_differ_when_the_tools_run_fails_a_check() {
         ("terraform.tfstate", ".terraform/modules/m/later"),
         ("tests", ".terraform/modules/m/later"),
     ] {
-        let fixture = scene();
+        let fixture = registry_with_modules();
         for file in [".git/HEAD", "main.tf", "decoy", ".terraform/modules/m/main.tf"] {
             fixture.cx.write(file, "");
         }
         fixture.install(["--locked", "--recursive"]).expect_code(0);
+
         symlink(target, fixture.cx.work_dir().join(link)).unwrap();
         assert_eq!(fixture.install(["--locked", "--recursive"]).code, 1, "{link} -> {target}");
     }
-    let fixture = scene();
+
+    let fixture = registry_with_modules();
     fixture.cx.write(".terraform/modules/m/main.tf", "");
     fixture.cx.write("main.tf", call("x", "./.terraform/modules/m"));
     let outcome = fixture.install([]).expect_code(1);
@@ -139,13 +152,15 @@ fn configuration_that_may_differ_when_the_tools_run_fails_a_check() {
 }
 
 #[test]
-fn a_provider_that_only_a_remote_state_may_require_is_checked() {
-    let fixture = scene();
+fn provider_that_only_a_remote_state_may_require_is_checked() {
+    let fixture = registry_with_modules();
     fixture.root([("acme/net", "1.0.0")]);
     fixture.install([]).expect_code(0);
+
     fixture.cx.write("main.tf", "terraform {\n  backend \"http\" {}\n}\n");
     let planted =
         fixture.cx.write(&format!(".terraform/providers/{HOST}/acme/net/1.0.0/{LINUX}/evil"), "");
+
     fixture.install(["--locked"]).expect_code(0);
     assert!(!planted.exists());
 }
@@ -162,7 +177,7 @@ fn locked_install_agrees_with_lock_check_after_an_edit() {
         ("locals {}\n".to_owned(), false),
     ];
 
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fixture.cx.write("main.tf", net + &far());
     fixture.run(["lock", "--platform", LINUX]).expect_code(0);
 

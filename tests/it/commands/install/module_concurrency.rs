@@ -1,4 +1,4 @@
-//! Many processes, and modules of one root module or of one source.
+//! Concurrent processes that install modules into one root module, or from one source.
 
 use std::fs::{self, File};
 
@@ -12,6 +12,7 @@ fn concurrent_runs_in_one_root_module_give_the_same_result_as_one() {
     let names = ["a", "b", "c", "d"].map(|name| format!("m/{name}.tf"));
     let files = names.each_ref().map(|name| (name.as_str(), "# x\n"));
     repository.commit(files, "v1");
+
     let source = repository.source("//m?ref=v1");
     let calls = ["c1", "c2", "c3", "c4", "c5", "c6"].map(|name| (name, source.as_str()));
     for dir in ["one", "many"] {
@@ -19,19 +20,22 @@ fn concurrent_runs_in_one_root_module_give_the_same_result_as_one() {
     }
     fixture.install("one", ["--no-cache"]).expect_code(0);
     fixture.requests();
+
     let arguments = ["install", "--modules-only", "--no-cache", "-C", "many"];
     let running = [(); 4].map(|()| fixture.fixture.cx.spawn(arguments));
     for process in running {
         process.wait().expect_code(0);
     }
-    let of = |dir: &str| {
+
+    let files_in = |dir: &str| {
         let mut names = tree::tree(&fixture.installed(dir, ""));
         names.retain(|line| !line.contains(".git/") && !line.starts_with("modules.json"));
         names
     };
-    assert_eq!(of("many"), of("one"));
+    assert_eq!(files_in("many"), files_in("one"));
     assert_eq!(fixture.content("many", "modules.json"), fixture.content("one", "modules.json"));
-    // Who came later found everything in place.
+
+    // Only the first process cloned; the others found the modules installed.
     let clones = fixture.requests();
     let clones = clones.iter().filter(|line| line.contains("/info/refs"));
     assert_eq!(clones.count(), 1);
@@ -47,10 +51,12 @@ fn concurrent_runs_in_separate_root_modules_share_one_cache() {
     for root in roots {
         fixture.root(root, [("x", &source)]);
     }
+
     let start = |root| fixture.fixture.cx.spawn(["install", "--modules-only", "-C", root]);
     for process in roots.map(start) {
         process.wait().expect_code(0);
     }
+
     for root in roots {
         assert_eq!(fixture.content(root, "x/main.tf"), "# x\n");
     }
@@ -67,12 +73,14 @@ fn readers_of_a_root_module_cannot_block_its_installation() {
     fixture.root("a", [("m", &source)]);
     let modules = fixture.installed("a", "");
     fs::create_dir_all(&modules).unwrap();
-    // All who can open a directory can lock it.
+
+    // Any user who can open a directory can lock it.
     let held =
         [fixture.fixture.cx.work_dir().join("a"), modules].map(|dir| File::open(dir).unwrap());
     for dir in &held {
         dir.lock().unwrap();
     }
+
     fixture.install("a", []).expect_code(0);
 }
 
@@ -87,7 +95,9 @@ fn modules_of_two_root_modules_do_not_share_a_directory() {
     fixture.root("b", [("m", &sources[1])]);
     let data = fixture.fixture.cx.work_dir().join("data");
     fixture.fixture.cx.env("TF_DATA_DIR", &data);
+
     let outcome = fixture.install(".", ["--recursive"]).expect_code(1);
+
     assert!(outcome.stderr.contains("have the same data directory"), "{outcome}");
     assert!(!data.exists());
 }

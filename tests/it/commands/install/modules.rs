@@ -17,10 +17,11 @@ pub(crate) fn call(name: &str, source: &str) -> String {
 }
 
 /// A registry of providers and modules: `acme/far/any` 1.0.0, which requires `acme/net`.
-pub(crate) fn scene() -> Fixture {
+pub(crate) fn registry_with_modules() -> Fixture {
     let net = ProviderSpec::new("acme/net").version("1.0.0");
     let mut fixture =
         Fixture::with_providers([net, ProviderSpec::new("acme/dns").version("1.0.0")]);
+
     let base = "/v1/modules/acme/far/any";
     let versions = "{\"modules\":[{\"versions\":[{\"version\":\"1.0.0\"},{\"version\":\"v0.9\"},{\"version\":\"2.0.0-rc1\"}]}]}";
     fixture.registry.route(&format!("{base}/versions"), Reply::body(versions));
@@ -28,6 +29,7 @@ pub(crate) fn scene() -> Fixture {
     fixture.registry.route(&format!("{base}/1.0.0/download"), location);
     let members = [file("main.tf", &module([("acme/net", "")]))];
     fixture.registry.route(&format!("{base}/1.0.0/module.zip"), Reply::body(zip(&members)));
+
     let config = format!(
         "host \"{HOST}\" {{\n  services = {{\n    \"modules.v1\" = \"{}\"\n    \"providers.v1\" = \"{}\"\n  }}\n}}\n",
         fixture.registry.url("/v1/modules/"),
@@ -43,8 +45,9 @@ pub(crate) fn far() -> String {
 
 #[test]
 fn modules_and_their_providers_are_installed() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fixture.cx.write("main.tf", far());
+
     assert_snapshot!(fixture.install(["-j1"]), @"
     code: 0
     --- stdout
@@ -53,9 +56,11 @@ fn modules_and_their_providers_are_installed() {
     installed module `far` from `registry.example.test/acme/far/any` 1.0.0
     installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
+
     let expected = "{\"Modules\":[{\"Key\":\"\",\"Source\":\"\",\"Dir\":\".\"},{\"Key\":\"far\",\"Source\":\"registry.example.test/acme/far/any\",\"Version\":\"1.0.0\",\"Dir\":\".terraform/modules/far\"}]}";
     assert_eq!(fixture.cx.read(MANIFEST), expected);
     assert!(fixture.lock_file().unwrap().contains("acme/net"));
+
     fixture.registry.clear_requests();
     assert_snapshot!(fixture.install(["--offline"]), @"
     code: 0
@@ -63,20 +68,22 @@ fn modules_and_their_providers_are_installed() {
     kept 1 provider and 1 module in [TIME]
     --- stderr
     ");
+
     let json = fixture.install(["--json", "--upgrade"]).expect_code(0).result();
-    let modules = json["packages"].as_array().unwrap().iter();
-    let of_far = modules.filter(|it| it["kind"] == "module").collect::<Vec<_>>();
-    assert_eq!(of_far[0]["key"], "far");
-    assert_eq!(of_far[0]["action"], "installed");
-    assert_eq!(of_far[0]["version"], "1.0.0");
+    let packages = json["packages"].as_array().unwrap().iter();
+    let modules = packages.filter(|package| package["kind"] == "module").collect::<Vec<_>>();
+    assert_eq!(modules[0]["key"], "far");
+    assert_eq!(modules[0]["action"], "installed");
+    assert_eq!(modules[0]["version"], "1.0.0");
 }
 
 #[test]
-fn one_module_that_cannot_be_fetched_stops_no_other_module() {
-    let fixture = scene();
+fn failed_module_does_not_stop_the_others() {
+    let fixture = registry_with_modules();
     let git = "git::https://localhost:1/x.git?ref=--upload-pack=evil";
     let calls = far() + &call("mercurial", "hg::https://hg.example.test/x") + &call("option", git);
     fixture.cx.write("main.tf", calls);
+
     assert_snapshot!(fixture.install(["-j1"]), @"
     code: 1
     --- stdout
@@ -90,14 +97,16 @@ fn one_module_that_cannot_be_fetched_stops_no_other_module() {
     error: cannot install module `option` (main.tf:7)
       caused by: refused the git source: its ref starts with `-`
     ");
+
     assert_eq!(fixture.lock_file(), None);
     assert!(!fixture.cx.read(MANIFEST).contains("mercurial"));
 }
 
 #[test]
-fn either_kind_can_be_installed_alone() {
-    let fixture = scene();
+fn providers_and_modules_can_be_installed_separately() {
+    let fixture = registry_with_modules();
     fixture.cx.write("main.tf", far() + &module([("acme/dns", "")]));
+
     assert_snapshot!(fixture.install(["--providers-only"]), @"
     code: 0
     --- stdout
@@ -107,6 +116,7 @@ fn either_kind_can_be_installed_alone() {
     installed `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
     assert!(!fixture.cx.work_dir().join(MANIFEST).exists());
+
     let lock = fixture.lock_file();
     assert_snapshot!(fixture.install(["--modules-only"]), @"
     code: 0
@@ -116,6 +126,7 @@ fn either_kind_can_be_installed_alone() {
     installed module `far` from `registry.example.test/acme/far/any` 1.0.0
     ");
     assert_eq!(fixture.lock_file(), lock);
+
     fixture.install(["--providers-only"]).expect_code(0);
     assert!(fixture.lock_file().unwrap().contains("acme/net"));
     fixture.install(["--providers-only", "--modules-only"]).expect_code(2);
@@ -123,8 +134,9 @@ fn either_kind_can_be_installed_alone() {
 
 #[test]
 fn refuses_a_location_on_the_local_disk() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let secret = fixture.cx.write("secret.zip", zip(&[file("main.tf", "")]));
+
     for location in [format!("file://{}", secret.display()), format!("git::{}", secret.display())] {
         let reply = Reply::status(204).header("X-Terraform-Get", &location);
         fixture.registry.route("/v1/modules/acme/far/any/1.0.0/download", reply);
@@ -132,16 +144,19 @@ fn refuses_a_location_on_the_local_disk() {
         let outcome = fixture.install(["--modules-only"]).expect_code(13);
         assert!(outcome.stderr.contains("it is a path on this machine"), "{outcome}");
     }
+
     assert!(!fixture.cx.work_dir().join(".terraform/modules/far").exists());
 }
 
 #[test]
 fn rejects_archives_with_path_traversal_and_leaves_nothing() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let archive = zip(&[file("main.tf", ""), file("../evil.tf", "")]);
     fixture.registry.route("/v1/modules/acme/far/any/1.0.0/module.zip", Reply::body(archive));
     fixture.cx.write("main.tf", far());
+
     let outcome = fixture.install(["--modules-only"]).expect_code(10);
+
     assert!(outcome.stderr.contains("leads out of its directory"), "{outcome}");
     assert!(!fixture.cx.work_dir().join(".terraform/modules/far").exists());
     assert!(!fixture.cx.work_dir().join(".terraform/modules/evil.tf").exists());
@@ -149,15 +164,19 @@ fn rejects_archives_with_path_traversal_and_leaves_nothing() {
 
 #[test]
 fn repository_is_cloned_at_its_ref_without_password_prompts() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let dir = fixture.cx.path("repository");
     std::fs::create_dir_all(&dir).unwrap();
     let git = |arguments: &[&str]| {
-        let usual = ["-c", "user.name=t", "-c", "user.email=t@example.test"];
-        let status =
-            crate::support::programs::git().args(usual).args(arguments).current_dir(&dir).status();
+        let base_arguments = ["-c", "user.name=t", "-c", "user.email=t@example.test"];
+        let status = crate::support::programs::git()
+            .args(base_arguments)
+            .args(arguments)
+            .current_dir(&dir)
+            .status();
         assert!(status.unwrap().success(), "{arguments:?}");
     };
+
     git(&["init", "--quiet", "--initial-branch=main"]);
     for (content, tag) in [("# one\n", "v1"), ("# two\n", "v2")] {
         std::fs::write(dir.join("main.tf"), content).unwrap();
@@ -166,6 +185,7 @@ fn repository_is_cloned_at_its_ref_without_password_prompts() {
         git(&["tag", tag]);
     }
     git(&["branch", "feature/x", "v1"]);
+
     let url = format!("git::file://{}", dir.display());
     let calls = [
         ("tag", "?ref=v1"),
@@ -176,7 +196,9 @@ fn repository_is_cloned_at_its_ref_without_password_prompts() {
     let calls: String =
         calls.iter().map(|(name, query)| call(name, &format!("{url}{query}"))).collect();
     fixture.cx.write("main.tf", calls + &call("gone", &format!("{url}-nope")));
+
     let outcome = fixture.install(["--modules-only"]).expect_code(12);
+
     assert!(outcome.stderr.contains("there is no git repository at"), "{outcome}");
     for (name, content) in
         [("tag", "# one\n"), ("head", "# two\n"), ("branch", "# one\n"), ("shallow", "# one\n")]
@@ -193,25 +215,28 @@ fn repository_is_cloned_at_its_ref_without_password_prompts() {
 
 #[test]
 fn each_use_of_a_local_directory_is_a_link() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fixture.cx.write("../elsewhere/main.tf", "");
     let dir = fixture.cx.path("elsewhere");
     let calls = call("a", &dir.display().to_string()) + &call("b", &dir.display().to_string());
     fixture.cx.write("main.tf", calls);
+
     fixture.install(["--modules-only", "--offline"]).expect_code(0);
     let modules = fixture.cx.work_dir().join(".terraform/modules");
     assert!(modules.join("a").is_symlink() && modules.join("b").is_symlink());
     assert!(modules.join("b/main.tf").is_file());
+
     fixture.install(["--modules-only", "--upgrade"]).expect_code(0);
     assert!(dir.join("main.tf").is_file());
 }
 
 #[test]
 fn broken_manifest_is_an_error_with_a_hint() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fixture.cx.write("main.tf", far());
     let record = r#"{"Key":"a","Dir":"a"}"#;
     fixture.cx.write(MANIFEST, format!(r#"{{"Modules":[{record},{record}]}}"#));
+
     assert_snapshot!(fixture.install([]), @"
     code: 1
     --- stdout
@@ -225,7 +250,7 @@ fn broken_manifest_is_an_error_with_a_hint() {
 
 #[test]
 fn versions_of_modules_are_listed_with_the_newest_first() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let far = format!("{HOST}/acme/far/any");
     assert_snapshot!(fixture.run(["versions", &far]), @"
     code: 0
@@ -236,6 +261,7 @@ fn versions_of_modules_are_listed_with_the_newest_first() {
     0.9.0
     --- stderr
     ");
+
     let json = fixture.run(["versions", "--json", &format!("{far}@~>0")]).expect_code(0).result();
     assert_eq!(json["versions"][0]["version"], "1.0.0");
     fixture.run(["versions", &format!("{far}@>=3")]).expect_code(12);

@@ -5,22 +5,23 @@ use serde_json::Value;
 
 use crate::commands::fixture::{Fixture, module};
 
-/// The keys in the record of modules.
+/// The keys in `modules.json`.
 fn installed(fixture: &Fixture) -> Vec<String> {
     let manifest = fixture.cx.read(".terraform/modules/modules.json");
     let manifest: Value = serde_json::from_str(&manifest).unwrap();
     let records = manifest["Modules"].as_array().unwrap().iter();
-    records.map(|it| it["Key"].as_str().unwrap().to_owned()).collect()
+    records.map(|record| record["Key"].as_str().unwrap().to_owned()).collect()
 }
 
 #[test]
-fn modules_are_called_by_configuration_alone() {
+fn only_real_module_blocks_are_installed() {
     let fixture = Fixture::standard();
     for dir in ["real", "planted"] {
         fixture.cx.write(&format!("{dir}/main.tf"), "");
     }
     // A directory without configuration is a module, too.
     fixture.cx.write("empty/README.md", "");
+
     let planted = "module \"planted\" {\n  source = \"./planted\"\n}\n";
     for (what, text) in [
         (
@@ -46,6 +47,7 @@ fn modules_are_called_by_configuration_alone() {
     ] {
         let calls = "module \"empty\" {\n  source = \"./empty\"\n}\nmodule \"real\" {\n  source  = \"./real\"\n  version = null\n}\n";
         fixture.cx.write("main.tf", format!("{text}{calls}"));
+
         let outcome = fixture.install(["--modules-only"]);
         assert_eq!(outcome.code, 0, "{what}\n{outcome}");
         assert_eq!(installed(&fixture), ["", "empty", "real"], "{what}");
@@ -57,6 +59,7 @@ fn blocks_of_newer_releases_are_noted() {
     let fixture = Fixture::standard();
     fixture.cx.write("main.tf", "output \"a\" {}\n\nsymbols \"a\" {}\n");
     fixture.cx.write("a.tf.json", "{\"//\": \"x\", \"symbols\": {}}");
+
     assert_snapshot!(fixture.install(["-v", "--modules-only", "--tool", "terraform"]), @"
     code: 0
     --- stdout
@@ -75,9 +78,11 @@ fn tests_may_call_examples_of_the_module() {
     fixture.cx.write("tests/a.tftest.hcl", run);
     let example = "module \"this\" {\n  source = \"../../\"\n}\n";
     fixture.cx.write("examples/basic/main.tf", example);
+
     fixture.install([]).expect_code(0);
     let keys = ["", "test.tests.a.basic", "test.tests.a.basic.this"];
     assert_eq!(installed(&fixture), keys);
+
     fixture.run(["lock"]).expect_code(0);
     fixture.mirror(["--root", "."]).expect_code(0);
 }

@@ -18,9 +18,11 @@ fn providers_come_only_from_the_plugin_directories() {
     provide(&fixture, "t wo", "0.9.0");
     fixture.cx.env("TF_CLI_ARGS", "--plugin-dir 't wo'");
     fixture.cx.env("TF_CLI_ARGS_init", "-upgrade -plugin-dir=one");
+
     fixture.install([]).expect_code(0);
     assert!(fixture.lock_file().unwrap().contains("\"0.9.0\""));
     fixture.run(["verify"]).expect_code(0);
+
     let outcome = fixture.run(["explain", &format!("{HOST}/acme/net")]).expect_code(0);
     assert!(outcome.stdout.contains("2. `-plugin-dir=t wo` in `TF_CLI_ARGS`"), "{outcome}");
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
@@ -35,7 +37,9 @@ fn relative_plugin_directory_starts_from_each_root_module() {
         fixture.root_in(root, [("acme/net", "")]);
         provide(&fixture, &format!("{root}/plugins"), version);
     }
+
     fixture.install(["--recursive"]).expect_code(0);
+
     for (root, version) in roots {
         assert!(fixture.cx.read(&format!("{root}/.terraform.lock.hcl")).contains(version));
     }
@@ -46,10 +50,12 @@ fn installed_providers_can_be_the_plugin_directory() {
     let mut fixture = Fixture::standard();
     fixture.root([("acme/net", "")]);
     fixture.install([]).expect_code(0);
+
     std::fs::remove_file(fixture.cx.work_dir().join(".terraform.lock.hcl")).unwrap();
     fixture.cx.env("TF_CLI_ARGS_init", "-plugin-dir=.terraform/providers");
     fixture.install([]).expect_code(0);
     fixture.run(["verify"]).expect_code(0);
+
     fixture.root([("acme/dns", "")]);
     let outcome = fixture.install([]).expect_code(12);
     assert!(outcome.stderr.contains("searched: `-plugin-dir=.terraform/providers`"), "{outcome}");

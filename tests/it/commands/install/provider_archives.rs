@@ -12,19 +12,21 @@ pub(crate) fn entry(name: &str, mode: u32, content: &[u8]) -> ArchiveEntry {
     ArchiveEntry { name: name.to_owned(), mode, content: content.to_vec() }
 }
 
-/// A scene whose `acme/net` is this archive on Linux.
+/// A fixture that serves this archive as `acme/net` for Linux.
 pub(crate) fn with_archive(archive: Vec<u8>) -> Fixture {
     let net = ProviderSpec::new("acme/net").version("1.0.0");
     Fixture::with_providers([net.archive(LINUX, archive)])
 }
 
-/// Installs and mirrors the archive; both must refuse it and leave no file anywhere but the list of what
-/// the run wanted, names of locks and the cache's tag.
+/// Installs and mirrors the archive. Both commands must reject it, and leave no files except file
+/// locks and the cache's tag.
 pub(crate) fn assert_rejected_by_install_and_mirror(archive: Vec<u8>) -> Outcome {
     let fixture = with_archive(archive);
     let before = tree::names(&fixture.cx.path(""));
+
     let outcome = fixture.install(["--dir", "plugins", NET]).expect_code(10);
     fixture.mirror([NET]).expect_code(10);
+
     let files: Vec<String> = tree::names(&fixture.cx.path(""))
         .into_iter()
         .filter(|name| !name.ends_with('/') && !before.contains(name))
@@ -36,7 +38,7 @@ pub(crate) fn assert_rejected_by_install_and_mirror(archive: Vec<u8>) -> Outcome
 }
 
 #[test]
-fn invalid_archive() {
+fn invalid_archive_is_rejected() {
     let outcome = assert_rejected_by_install_and_mirror(b"this is no zip".to_vec());
     assert_snapshot!(without_random_names(&outcome), @"
     code: 10
@@ -53,7 +55,7 @@ fn invalid_archive() {
 }
 
 #[test]
-fn archive_without_files() {
+fn archive_without_files_is_rejected() {
     assert_snapshot!(assert_rejected_by_install_and_mirror(zip(&[]).to_vec()), @"
     code: 10
     --- stdout
@@ -68,7 +70,7 @@ fn archive_without_files() {
 }
 
 #[test]
-fn archive_without_the_executable() {
+fn archive_without_the_executable_is_rejected() {
     let archive = zip(&[entry("README.md", 0o644, b"x")]).to_vec();
     assert_snapshot!(assert_rejected_by_install_and_mirror(archive), @"
     code: 10
@@ -89,6 +91,7 @@ fn odd_entries_are_installed_kept_and_verified() {
     let mut members = crate::support::archive::release_entries("net", "1.0.0", "5", 64);
     let names = ["./LICENSE.txt", "license.txt", "docs\\a.md", "Icon\r", "caf@@@@"];
     members.extend(names.map(|name| entry(name, 0o644, b"x")));
+
     // The zip writer only takes UTF-8.
     let mut archive = zip(&members).to_vec();
     while let Some(at) = archive.windows(4).position(|part| part == b"@@@@") {
@@ -96,6 +99,7 @@ fn odd_entries_are_installed_kept_and_verified() {
     }
     let fixture = with_archive(archive);
     fixture.root([("acme/net", "")]);
+
     fixture.install([]).expect_code(0);
     fixture.run(["verify", "--platform", LINUX]).expect_code(0);
     let again = fixture.install([]).expect_code(0);

@@ -4,12 +4,12 @@ use std::fs;
 use std::os::unix::fs::MetadataExt;
 
 use crate::commands::fixture::Fixture;
-use crate::commands::install::modules::scene;
+use crate::commands::install::modules::registry_with_modules;
 
 const ROOTS: [&str; 3] = ["a", "b", "c"];
 
 fn with_roots() -> Fixture {
-    let mut fixture = scene();
+    let mut fixture = registry_with_modules();
     fixture.cx.env("PROVENDER_LINK_MODE", "hardlink");
     for root in ROOTS {
         fixture.root_in(root, [("acme/net", "")]);

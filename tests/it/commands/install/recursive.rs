@@ -1,4 +1,4 @@
-//! `install --recursive`: which root modules there are, what each gets, and that nothing is fetched twice.
+//! `install --recursive`: finding root modules, installing into each, and downloading each package once.
 
 use std::fs;
 use std::path::PathBuf;
@@ -10,7 +10,7 @@ use crate::commands::fixture::{Fixture, HOST, LINUX, lock_header, module, withou
 use crate::support::registry::paths;
 use crate::support::{Outcome, ProviderSpec, tree};
 
-/// Root modules `a` and `b/c`, which share `acme/net` 1.1.0, and of which the second has `acme/dns`, too.
+/// Root modules `a` and `b/c`, which share `acme/net` 1.1.0. `b/c` also requires `acme/dns`.
 fn two_roots() -> Fixture {
     let net = ProviderSpec::new("acme/net").version("1.0.0").version("1.1.0").version("2.0.0");
     let fixture = Fixture::with_providers([net, ProviderSpec::new("acme/dns").version("1.0.0")]);
@@ -20,17 +20,16 @@ fn two_roots() -> Fixture {
 }
 
 fn recursive<const N: usize>(fixture: &Fixture, arguments: [&str; N]) -> Outcome {
-    let usual = ["install", "--recursive", "--platform", LINUX];
-    fixture.cx.run(usual.into_iter().chain(arguments))
+    let base_arguments = ["install", "--recursive", "--platform", LINUX];
+    fixture.cx.run(base_arguments.into_iter().chain(arguments))
 }
 
-/// How often each of these was asked for.
+/// The number of requests for each path.
 fn requests(fixture: &Fixture, paths: &[String]) -> Vec<usize> {
-    let count = |path: &String| fixture.registry.requests_for(path).len();
-    paths.iter().map(count).collect()
+    paths.iter().map(|path| fixture.registry.requests_for(path).len()).collect()
 }
 
-/// Everything that the registry has of `acme/net` 1.1.0.
+/// All registry paths that an install of `acme/net` 1.1.0 requests.
 fn net_paths() -> [String; 5] {
     [
         paths::versions("acme/net"),
@@ -61,6 +60,7 @@ fn every_root_module_gets_its_packages_and_its_lock_file() {
     installed  registry.example.test/acme/dns  1.0.0     1
     installed  registry.example.test/acme/net  1.1.0     2
     ");
+
     let header = lock_header("terraform");
     let expected = header.clone() + &fixture.lock_block("acme/net", "1.1.0", "~> 1.0");
     assert_eq!(lock_file_in(&fixture, "a"), Some(expected));
@@ -68,25 +68,28 @@ fn every_root_module_gets_its_packages_and_its_lock_file() {
         + &fixture.lock_block("acme/dns", "1.0.0", "")
         + &fixture.lock_block("acme/net", "1.1.0", "< 2.0.0");
     assert_eq!(lock_file_in(&fixture, "b/c"), Some(expected));
-    let of = |dir: &str| tree::tree_with_digests(&net_in(&fixture, dir));
-    assert!(!of("a").is_empty());
-    assert_eq!(of("a"), of("b/c"));
+
+    let files_in = |dir: &str| tree::tree_with_digests(&net_in(&fixture, dir));
+    assert!(!files_in("a").is_empty());
+    assert_eq!(files_in("a"), files_in("b/c"));
 }
 
 #[test]
-fn same_result_as_one_run_in_each() {
+fn recursive_run_equals_separate_runs() {
     let fixture = two_roots();
     let all = |fixture: &Fixture| {
-        let of = |dir: &str| tree::tree_with_digests(&fixture.cx.work_dir().join(dir));
-        [of("a"), of("b")]
+        ["a", "b"].map(|dir| tree::tree_with_digests(&fixture.cx.work_dir().join(dir)))
     };
+
     recursive(&fixture, []).expect_code(0);
     let together = all(&fixture);
+
     for dir in ["a", "b/c"] {
         fixture.uninstall_in(dir);
         fs::remove_file(fixture.cx.work_dir().join(dir).join(".terraform.lock.hcl")).unwrap();
         fixture.install_in(dir, []).expect_code(0);
     }
+
     assert_eq!(together, all(&fixture));
 }
 
@@ -97,20 +100,24 @@ fn each_package_is_requested_once() {
         for number in 0..12 {
             fixture.root_in(&format!("more/{number}"), [("acme/net", "1.1.0")]);
         }
-        let usual = ["install", "--recursive", "--platform", LINUX];
-        let outcome = fixture.cx.run(usual.iter().chain(arguments));
+
+        let base_arguments = ["install", "--recursive", "--platform", LINUX];
+        let outcome = fixture.cx.run(base_arguments.iter().chain(arguments));
         let outcome = outcome.expect_code(0);
+
         assert_eq!(requests(&fixture, &net_paths()), [1; 5], "{outcome}");
         assert_eq!(fixture.downloads("acme/dns", "1.0.0"), 1);
         for dir in ["a", "b/c", "more/11"] {
             assert!(net_in(&fixture, dir).is_dir(), "{dir}");
         }
-        // Nothing is left of the place where the package was kept meanwhile.
+
+        // No temporary directory is left behind.
         for number in 0..12 {
             let names = fixture.names(&format!("more/{number}/.terraform"));
             let is_left = |name: &String| !name.starts_with("providers/registry.example.test");
             assert!(!names.iter().any(is_left), "{names:?}");
         }
+
         let is_cached = !tree::names(&fixture.cx.cache()).is_empty();
         assert_eq!(is_cached, arguments.is_empty());
     }
@@ -124,14 +131,16 @@ fn jobs_limits_downloads_across_all_root_modules() {
     for ty in types {
         fixture.root_in(ty, [(&format!("acme/{ty}"), "")]);
     }
+
     recursive(&fixture, ["-j1"]).expect_code(0);
-    // One archive, while the sums of another package and their signature are asked for.
+
+    // At most one archive, plus the checksums and the signature of another package.
     let peak = fixture.registry.peak_requests();
     assert!(peak <= 3, "{peak}");
 }
 
 #[test]
-fn one_data_directory_cannot_serve_all() {
+fn shared_data_directory_is_rejected() {
     let mut fixture = two_roots();
     let data = fixture.cx.work_dir().join("data");
     fixture.cx.env("TF_DATA_DIR", &data);
@@ -148,6 +157,7 @@ fn second_run_keeps_everything_and_makes_no_request() {
     let fixture = two_roots();
     recursive(&fixture, []).expect_code(0);
     fixture.registry.clear_requests();
+
     assert_snapshot!(recursive(&fixture, []), @"
     code: 0
     --- stdout
@@ -158,11 +168,12 @@ fn second_run_keeps_everything_and_makes_no_request() {
 }
 
 #[test]
-fn what_is_missing_in_one_comes_from_the_cache() {
+fn missing_packages_come_from_the_cache() {
     let fixture = two_roots();
     recursive(&fixture, []).expect_code(0);
     fixture.uninstall_in("b/c");
     fixture.registry.clear_requests();
+
     assert_snapshot!(recursive(&fixture, ["--offline", "-j1"]), @"
     code: 0
     --- stdout
@@ -181,6 +192,7 @@ fn failing_root_module_does_not_stop_the_others() {
     fixture.root_in("b/c", [("acme/net", "1.1.0"), ("acme/none", "")]);
     fixture.cx.write("d/main.tf", "x {");
     fixture.root_in("e", [("acme/net", ">= 9.0.0")]);
+
     assert_snapshot!(recursive(&fixture, []), @"
     code: 12
     --- stdout
@@ -205,6 +217,7 @@ fn failing_root_module_does_not_stop_the_others() {
 
     hint: the newest version is 2.0.0; run `provender versions registry.example.test/acme/net` to list all versions
     ");
+
     assert!(lock_file_in(&fixture, "a").is_some());
     assert_eq!(lock_file_in(&fixture, "b/c"), None);
     assert!(!net_in(&fixture, "b/c").exists(), "all packages or none");
@@ -219,7 +232,9 @@ fn package_that_fails_is_tried_once_and_reported_once_for_all_root_modules() {
         fixture.root_in("a", [("acme/net", ""), ("acme/dns", "")]);
         fixture.root_in("b", [("acme/net", "")]);
         fixture.root_in("c", [("acme/dns", "")]);
+
         let outcome = recursive(&fixture, ["-j1", option]);
+
         let reason = "  caused by: cannot install `registry.example.test/acme/net` 1.1.0 for `linux_amd64`
   caused by: the archive has SHA-256 `[DIGEST]`, expected `[DIGEST]`
 
@@ -248,7 +263,9 @@ fn typo_in_several_root_modules_is_reported_once_with_all_locations() {
     for dir in ["a", "b"] {
         fixture.root_in(dir, [("acme/nett", "")]);
     }
+
     let outcome = recursive(&fixture, []).expect_code(12);
+
     let expected = "error: cannot install the root modules `a`, `b`
   caused by: cannot use the provider that is required in `a/main.tf:3, b/main.tf:3`
   caused by: cannot find the versions of `registry.example.test/acme/nett`
@@ -267,7 +284,9 @@ fn failure_of_one_root_module_does_not_affect_the_next() {
         lock_header("terraform")
     );
     fixture.cx.write("a/.terraform.lock.hcl", &locked);
+
     let outcome = recursive(&fixture, ["--no-cache", "-v"]).expect_code(10);
+
     assert!(outcome.stdout.contains("`a`: 1 failure\n`b/c`: installed 2"), "{outcome}");
     assert_eq!(fixture.downloads("acme/net", "1.1.0"), 1, "{outcome}");
     assert_eq!(lock_file_in(&fixture, "a"), Some(locked));
@@ -279,6 +298,7 @@ fn locked_applies_to_each_root_module() {
     fixture.backend_in("b/c");
     fixture.install_in("a", []).expect_code(0);
     fixture.uninstall_in("a");
+
     let outcome = recursive(&fixture, ["--locked"]);
     assert_snapshot!(outcome, @"
     code: 11
@@ -296,16 +316,18 @@ fn locked_applies_to_each_root_module() {
 }
 
 #[test]
-fn upgrade_asks_once_for_all() {
+fn upgrade_requests_each_version_list_once() {
     let fixture = two_roots();
     fixture.root_in("a", [("acme/net", "1.0.0")]);
     fixture.root_in("b/c", [("acme/net", "1.0.0")]);
     recursive(&fixture, []).expect_code(0);
+
     fixture.root_in("a", [("acme/net", "~> 1.0")]);
     fixture.root_in("b/c", [("acme/net", "")]);
     fixture.registry.clear_requests();
     recursive(&fixture, []).expect_code(0);
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
+
     recursive(&fixture, ["--upgrade"]).expect_code(0);
     assert_eq!(fixture.registry.requests_for(&net_paths()[0]).len(), 1);
     for (dir, version) in [("a", "1.1.0"), ("b/c", "2.0.0")] {
@@ -327,7 +349,9 @@ fn called_hidden_and_linked_directories_are_no_root_modules() {
     fixture.cx.write("a/.terraform/modules/x/main.tf", &net);
     #[cfg(unix)]
     std::os::unix::fs::symlink("b", fixture.cx.work_dir().join("link")).unwrap();
+
     let outcome = recursive(&fixture, []).expect_code(0);
+
     assert_eq!(outcome.stdout, "installed 2 providers into `a`, `b/c` in [TIME]\n");
     assert!(net_in(&fixture, "a").is_dir(), "the local module counts");
     assert_eq!(lock_file_in(&fixture, "modules/near"), None);
@@ -337,6 +361,7 @@ fn called_hidden_and_linked_directories_are_no_root_modules() {
 fn directory_of_chdir_is_a_root_module_too() {
     let fixture = two_roots();
     fixture.root_in("b", [("acme/net", "1.1.0")]);
+
     let outcome = recursive(&fixture, ["--chdir", "b"]).expect_code(0);
     let expected = "installed 2 providers into `.`, `c`";
     assert!(outcome.stdout.starts_with(expected), "{outcome}");
@@ -351,7 +376,9 @@ fn each_root_module_has_the_tool_that_it_is_written_for() {
     fixture.backend_in("b/c");
     let lock_file = lock_header("terraform");
     fixture.cx.write("a/.terraform.lock.hcl", lock_file);
+
     let outcome = recursive(&fixture, ["--no-cache"]).expect_code(0);
+
     let header = |dir: &str| {
         let text = lock_file_in(&fixture, dir).unwrap();
         text.lines().next().map(str::to_owned)
@@ -359,8 +386,9 @@ fn each_root_module_has_the_tool_that_it_is_written_for() {
     let first = |tool: &str| lock_header(tool).lines().next().map(str::to_owned);
     assert_eq!(header("a"), first("terraform"));
     assert_eq!(header("t"), first("tofu"));
-    // Each tool has its own rules for what a registry says, but bytes are bytes.
+    // The tools treat registry responses differently, but share the downloaded archive.
     assert_eq!(fixture.downloads("acme/net", "1.1.0"), 1, "{outcome}");
+
     let tofu = recursive(&fixture, ["--tool", "terraform"]).expect_code(1);
     assert!(tofu.stderr.contains("`t` contains no configuration"), "{tofu}");
 }
@@ -369,21 +397,26 @@ fn each_root_module_has_the_tool_that_it_is_written_for() {
 fn json_reports_the_root_module_of_each_package() {
     let fixture = two_roots();
     fixture.cx.write("d/main.tf", "x {");
+
     let outcome = recursive(&fixture, ["--json"]).expect_code(1);
     let document = outcome.result();
+
     let packages = document["packages"].as_array().unwrap();
-    let told = |package: &serde_json::Value| {
+    let to_row = |package: &serde_json::Value| {
         let member = |name: &str| package[name].as_str().unwrap().to_owned();
         [member("root"), member("address"), member("action")]
     };
-    let told: Vec<_> = packages.iter().map(told).collect();
-    let (net, dns) = (format!("{HOST}/acme/net"), format!("{HOST}/acme/dns"));
+    let rows: Vec<_> = packages.iter().map(to_row).collect();
+    let net = format!("{HOST}/acme/net");
+    let dns = format!("{HOST}/acme/dns");
     assert_eq!(
-        told,
+        rows,
         [["a", &net, "installed"], ["b/c", &dns, "installed"], ["b/c", &net, "installed"],]
     );
+
     let size = |index: usize| packages[index]["size"].as_u64().unwrap();
     assert_eq!(document["summary"]["bytes"], size(1) + size(2), "each once");
+
     let roots = document["roots"].as_array().unwrap();
     let counts = roots.iter().map(|root| {
         let count = |name: &str| root["summary"][name].as_u64().unwrap_or(0);
@@ -397,11 +430,13 @@ fn json_reports_the_root_module_of_each_package() {
             json!(["d", "terraform", 0, 1]),
         ]
     );
+
     assert_eq!(roots[2]["errors"][0]["message"], outcome.errors()[0]["message"]);
     assert_eq!(outcome.errors()[0]["message"], "cannot install the root module `d`");
     assert_eq!(document["summary"]["installed"], 3);
     assert_eq!(document["summary"]["failed"], 1);
-    // Without `--recursive` nothing is new.
+
+    // Without `--recursive`, the fields for root modules are absent.
     let document = fixture.install_in("a", ["--json"]).expect_code(0).result();
     assert!(document.get("roots").is_none());
     assert!(document["packages"][0].get("root").is_none());
@@ -427,11 +462,13 @@ fn unreadable_directory_is_reported_and_the_rest_installed() {
     use std::os::unix::fs::PermissionsExt;
 
     let fixture = two_roots();
-    let closed = fixture.cx.work_dir().join("b/c");
-    fs::set_permissions(&closed, fs::Permissions::from_mode(0o000)).unwrap();
+    let unreadable = fixture.cx.work_dir().join("b/c");
+    fs::set_permissions(&unreadable, fs::Permissions::from_mode(0o000)).unwrap();
+
     let outcome = fixture.cx.run_unprivileged(&["install", "--recursive", "--platform", LINUX]);
-    fs::set_permissions(&closed, fs::Permissions::from_mode(0o755)).unwrap();
+    fs::set_permissions(&unreadable, fs::Permissions::from_mode(0o755)).unwrap();
     let Some(outcome) = outcome else { return };
+
     assert_snapshot!(outcome, @"
     code: 0
     --- stdout
@@ -449,6 +486,7 @@ fn root_modules_are_counted_if_their_names_are_long() {
     for root in ["envs/development", "envs/production"] {
         fixture.root_in(root, [("acme/net", "1.1.0")]);
     }
+
     let outcome = recursive(&fixture, []).expect_code(0);
     assert_eq!(outcome.stdout, "installed 1 provider into 2 root modules in [TIME]\n");
 }
@@ -465,6 +503,7 @@ fn warning_about_a_provider_is_given_once() {
     let fixture = Fixture::with_providers([net]);
     fixture.root_in("a", [("acme/net", "")]);
     fixture.root_in("b", [("acme/net", "")]);
+
     let outcome = recursive(&fixture, []).expect_code(0);
     assert_eq!(outcome.stderr.matches("warning:").count(), 1, "{outcome}");
 }
@@ -475,6 +514,7 @@ fn excluded_directories_are_skipped() {
     let outcome = recursive(&fixture, ["--exclude", "c", "-v"]).expect_code(0);
     assert!(outcome.stdout.starts_with("`a`: installed 1 provider"), "{outcome}");
     assert!(!outcome.stdout.contains("b/c"), "{outcome}");
+
     fixture.install(["--exclude", "c"]).expect_code(2);
     let outcome = recursive(&fixture, ["--exclude", "d,c", "-v"]).expect_code(0);
     assert!(!outcome.stdout.contains("b/c"), "{outcome}");
@@ -496,6 +536,7 @@ fn root_modules_of_a_repository_share_one_copy() {
     for repository in ["a", "b"] {
         fs::create_dir(fixture.cx.work_dir().join(repository).join(".git")).unwrap();
     }
+
     // From the registry, then from the cache.
     for _ in 0..2 {
         recursive(&fixture, []).expect_code(0);
@@ -504,6 +545,7 @@ fn root_modules_of_a_repository_share_one_copy() {
             net_in(&fixture, dir).join(name).metadata().unwrap().ino()
         };
         assert_eq!(program("b/c"), program("b/d"));
+
         for dir in ["a", "b/c", "b/d"] {
             fixture.uninstall_in(dir);
         }

@@ -26,6 +26,7 @@ fn entries_that_nothing_requires_are_dropped() {
     fixture.root([("acme/net", ""), ("acme/dns", "")]);
     fixture.install([]).expect_code(0);
     assert_eq!(locked(&fixture), ["acme/dns", "acme/net"]);
+
     fixture.root([("acme/net", "")]);
     fixture.install([]).expect_code(0);
     assert_eq!(locked(&fixture), ["acme/net"]);
@@ -36,8 +37,10 @@ fn entries_stay_while_a_module_is_not_read() {
     let fixture = two_providers();
     fixture.root([("acme/net", ""), ("acme/dns", "")]);
     fixture.install([]).expect_code(0);
+
     let call = "module \"far\" {\n  source = \"acme/far/any\"\n}\n";
     fixture.cx.write("main.tf", module([("acme/net", "")]) + call);
+
     assert_snapshot!(fixture.install(["--providers-only"]), @"
     code: 0
     --- stdout
@@ -55,6 +58,7 @@ fn requirements_of_local_modules_count() {
     fixture.cx.write("main.tf", module([("acme/net", ">= 1.0.0")]) + call);
     let inner = module([("acme/net", "< 2.0.0"), ("acme/dns", "")]);
     fixture.cx.write("near/main.tf", inner);
+
     assert_snapshot!(fixture.install(["-j1"]), @"
     code: 0
     --- stdout
@@ -63,6 +67,7 @@ fn requirements_of_local_modules_count() {
     installed `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
     installed `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
+
     let expected = lock_header("terraform")
         + &fixture.lock_block("acme/dns", "1.0.0", "")
         + &fixture.lock_block("acme/net", "1.0.0", ">= 1.0.0, < 2.0.0");
@@ -93,6 +98,7 @@ fn providers_of_a_local_state_count() {
     let fixture = two_providers();
     fixture.root([("acme/net", "2.0.0")]);
     fixture.cx.write("terraform.tfstate", state_of_dns());
+
     fixture.install([]).expect_code(0);
     assert_eq!(locked(&fixture), ["acme/dns", "acme/net"]);
 }
@@ -103,8 +109,10 @@ fn state_of_the_selected_workspace_counts_and_no_other() {
     fixture.root([("acme/net", "2.0.0")]);
     fixture.cx.write("terraform.tfstate", state_of_dns());
     fixture.cx.write(".terraform/environment", "blue");
+
     fixture.install([]).expect_code(0);
     assert_eq!(locked(&fixture), ["acme/net"]);
+
     fixture.cx.write("terraform.tfstate.d/blue/terraform.tfstate", state_of_dns());
     fixture.install([]).expect_code(0);
     assert_eq!(locked(&fixture), ["acme/dns", "acme/net"]);
@@ -119,6 +127,7 @@ fn tofu_reads_a_state_made_by_terraform_as_its_own() {
     fixture.cx.env("PROVENDER_TOOL", "tofu");
     let state = state_of_dns().replace(HOST, hosts[0]);
     fixture.cx.write("terraform.tfstate", state);
+
     let install = |fixture: &Fixture, source: &str| {
         let configuration = format!(
             "terraform {{\n  required_providers {{\n    dns = {{ source = \"{source}\" }}\n  }}\n}}\n"
@@ -128,9 +137,11 @@ fn tofu_reads_a_state_made_by_terraform_as_its_own() {
         let lock = fixture.lock_file().unwrap();
         hosts.map(|host| lock.contains(&format!("\"{host}/acme/dns\"")))
     };
+
     assert_eq!(install(&fixture, "acme/dns"), [false, true]);
     let full = format!("{}/acme/dns", hosts[0]);
     assert_eq!(install(&fixture, &full), [true, false]);
+
     let variable = "OPENTOFU_STATEFILE_PROVIDER_ADDRESS_TRANSLATION";
     fixture.cx.env(variable, "0");
     assert_eq!(install(&fixture, "acme/dns"), [true, true]);
@@ -141,6 +152,7 @@ fn entries_stay_while_a_backend_keeps_the_state() {
     let fixture = two_providers();
     fixture.root([("acme/net", ""), ("acme/dns", "")]);
     fixture.install([]).expect_code(0);
+
     let backend = "terraform {\n  backend \"http\" {}\n}\n";
     fixture.cx.write("main.tf", module([("acme/net", "")]) + backend);
     fixture.install([]).expect_code(0);
@@ -151,12 +163,14 @@ fn entries_stay_while_a_backend_keeps_the_state() {
 fn root_module_without_requirements_needs_nothing() {
     let fixture = two_providers();
     fixture.cx.write("main.tf", "locals {}\n");
+
     assert_snapshot!(fixture.install([]), @"
     code: 0
     --- stdout
     nothing to do
     --- stderr
     ");
+
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
     assert_eq!(fixture.lock_file(), None);
 }
@@ -194,6 +208,7 @@ fn each_problem_of_a_configuration_shows_its_line() {
     let fixture = Fixture::standard();
     let call = "module \"net\" {\n  source  = \"./net\"\n  version = \"1.0\"\n}\n";
     fixture.cx.write("main.tf", format!("{call}\nmodule \"dns\" {{}}\n"));
+
     assert_snapshot!(fixture.install([]), @r#"
     code: 1
     --- stdout
@@ -227,14 +242,17 @@ fn locked_prerelease_stays_if_only_the_state_needs_it() {
     fixture.root([("acme/net", "2.0.0-rc1")]);
     fixture.install([]).expect_code(0);
     let lock = fixture.lock_file();
+
     fixture.cx.write("main.tf", "");
     let provider = format!("provider[\"{HOST}/acme/net\"]");
     let state = json!({"version": 4, "resources": [{"provider": provider}]});
     fixture.cx.write("terraform.tfstate", state.to_string());
+
     for command in ["install", "install --locked", "lock --check", "verify"] {
         fixture.cx.run(command.split(' ')).expect_code(0);
         assert_eq!(fixture.lock_file(), lock, "{command}");
     }
+
     fixture.install(["--upgrade"]).expect_code(0);
     assert!(fixture.lock_file().unwrap().contains("\"1.0.0\""));
 }

@@ -1,4 +1,4 @@
-//! `install` without addresses, where all goes well.
+//! Successful runs of `install` without addresses.
 
 use insta::assert_snapshot;
 
@@ -12,6 +12,7 @@ const PACKAGE: &str = ".terraform/providers/registry.example.test/acme/net";
 fn fresh_root_module_gets_packages_and_a_lock_file() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "~> 1.0")]);
+
     let outcome = fixture.install([]);
     assert_snapshot!(outcome, @"
     code: 0
@@ -20,6 +21,7 @@ fn fresh_root_module_gets_packages_and_a_lock_file() {
     --- stderr
     installed `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
+
     assert_eq!(
         fixture.names(PACKAGE),
         [
@@ -39,12 +41,14 @@ fn second_run_keeps_everything_and_makes_no_request() {
     fixture.install([]).expect_code(0);
     let lock_file = fixture.lock_file();
     fixture.registry.clear_requests();
+
     assert_snapshot!(fixture.install([]), @"
     code: 0
     --- stdout
     kept 1 provider in [TIME]
     --- stderr
     ");
+
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
     assert_eq!(fixture.lock_file(), lock_file);
 }
@@ -54,8 +58,10 @@ fn damaged_installation_is_installed_again() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
     fixture.install([]).expect_code(0);
+
     let license = format!("{PACKAGE}/1.0.0/linux_amd64/LICENSE.txt");
     fixture.cx.write(&license, "All rights reserved.\n");
+
     assert_snapshot!(fixture.install([]), @"
     code: 0
     --- stdout
@@ -73,12 +79,14 @@ fn locked_version_wins_over_newer_ones() {
     fixture.install([]).expect_code(0);
     fixture.root([("acme/net", ">= 1.0.0")]);
     let lock_file = fixture.lock_file();
+
     assert_snapshot!(fixture.install([]), @"
     code: 0
     --- stdout
     kept 1 provider in [TIME]
     --- stderr
     ");
+
     assert_eq!(fixture.lock_file(), lock_file);
     assert_eq!(fixture.registry.requests_for(&paths::versions("acme/net")).len(), 1);
 }
@@ -89,6 +97,7 @@ fn upgrade_takes_the_newest_that_the_constraints_allow() {
     fixture.root([("acme/net", "1.0.0")]);
     fixture.install([]).expect_code(0);
     fixture.root([("acme/net", "~> 1.0")]);
+
     assert_snapshot!(fixture.install(["--upgrade"]), @"
     code: 0
     --- stdout
@@ -96,6 +105,7 @@ fn upgrade_takes_the_newest_that_the_constraints_allow() {
     --- stderr
     installed `registry.example.test/acme/net` 1.0.0 -> 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
+
     let expected = lock_header("terraform") + &fixture.lock_block("acme/net", "1.1.0", "~> 1.0");
     assert_eq!(fixture.lock_file(), Some(expected));
 }
@@ -105,19 +115,23 @@ fn lock_file_with_comments_stays_where_only_constraints_change() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
     fixture.install([]).expect_code(0);
+
     let commented = format!("# Ours.\n{}", fixture.lock_file().unwrap());
     fixture.cx.write(".terraform.lock.hcl", &commented);
     fixture.root([("acme/net", "~> 1.0")]);
+
     fixture.install([]).expect_code(0);
     assert_eq!(fixture.lock_file(), Some(commented));
 }
 
 #[test]
-fn packages_go_where_the_data_directory_is() {
+fn packages_are_installed_into_tf_data_dir() {
     let mut fixture = Fixture::standard();
     fixture.cx.env("TF_DATA_DIR", "data");
     fixture.root([("acme/net", "1.0.0")]);
+
     fixture.install([]).expect_code(0);
+
     let executable = "1.0.0/linux_amd64/terraform-provider-net_v1.0.0_x5";
     let names = fixture.names("data/providers");
     assert!(names.contains(&format!("{HOST}/acme/net/{executable}")), "{names:?}");
@@ -130,7 +144,9 @@ fn chdir_names_the_root_module() {
     let fixture = Fixture::standard();
     let configuration = crate::commands::fixture::module([("acme/net", "1.0.0")]);
     fixture.cx.write("infra/main.tf", configuration);
+
     fixture.install(["--chdir", "infra"]).expect_code(0);
+
     let names = fixture.names("");
     let inside = |name: &&String| name.starts_with("infra/");
     assert_eq!(names.iter().filter(inside).count(), names.len(), "{names:?}");
@@ -141,6 +157,7 @@ fn chdir_names_the_root_module() {
 fn platform_of_another_machine_is_installed_and_locked() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
+
     let outcome = fixture.run(["install", "--platform", "darwin_arm64"]);
     assert_snapshot!(outcome, @"
     code: 0
@@ -151,7 +168,8 @@ fn platform_of_another_machine_is_installed_and_locked() {
     ");
     let h1 = fixture.registry.h1("acme/net", "1.0.0", "darwin_arm64");
     assert!(fixture.lock_file().unwrap().contains(&h1));
-    // The package for this one is not locked by `h1:`, but its `zh:` is in the signed document.
+
+    // The Linux package has no locked `h1:` hash, but its `zh:` hash came from the signed checksums.
     fixture.install([]).expect_code(0);
     let lock_file = fixture.lock_file().unwrap();
     assert!(lock_file.contains(&h1));
@@ -177,14 +195,16 @@ fn lock_file_header_selects_the_tool() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
     fixture.cx.write(".terraform.lock.hcl", lock_header("tofu"));
+
     fixture.install([]).expect_code(0);
+
     let lock_file = fixture.lock_file().unwrap();
     assert!(lock_file.starts_with(&lock_header("tofu")));
     assert!(lock_file.contains("acme/net"));
 }
 
 #[test]
-fn tofu_locks_what_its_registry_reports() {
+fn tofu_locks_the_hashes_that_its_registry_reports() {
     let net = ProviderSpec::new("acme/net").version("1.0.0");
     let builder = TestRegistry::builder().dialect(Dialect::OpenTofu);
     let mut fixture = Fixture::from_builder(builder.provider(net));
@@ -192,7 +212,9 @@ fn tofu_locks_what_its_registry_reports() {
     let source =
         "terraform {\n  required_providers {\n    net = { source = \"acme/net\" }\n  }\n}\n";
     fixture.cx.write("main.tofu", source);
+
     fixture.install([]).expect_code(0);
+
     let lock_file = fixture.lock_file().unwrap();
     for platform in [LINUX, "darwin_arm64"] {
         for hash in [
@@ -212,7 +234,9 @@ fn tofu_locks_all_platforms_of_a_provider_that_its_registry_has_without_signatur
     let source =
         "terraform {\n  required_providers {\n    net = { source = \"acme/net\" }\n  }\n}\n";
     fixture.cx.write("main.tofu", source);
+
     fixture.install([]).expect_code(0);
+
     let lock_file = fixture.lock_file().unwrap();
     for platform in [LINUX, "darwin_arm64"] {
         let zh = fixture.registry.zh("acme/net", "1.0.0", platform);

@@ -10,17 +10,19 @@ use crate::support::archive::zip;
 use crate::support::tree::names;
 use crate::support::{Outcome, Reply};
 
-/// A registry with `acme/far/any` 1.0.0 and 2.0.0, whose package has modules in it.
+/// A registry with `acme/far/any` 1.0.0 and 2.0.0, whose package has a submodule.
 fn fixture() -> ModuleFixture {
     let mut fixture = ModuleFixture::new();
     let base = "/m/acme/far/any";
     let list = "{\"modules\":[{\"versions\":[{\"version\":\"1.0.0\"},{\"version\":\"2.0.0\"}]}]}";
     let versions = format!("{base}/versions");
     fixture.server.route(&versions, Reply::body(list));
+
     for version in ["1.0.0", "2.0.0"] {
         let location = Reply::status(204).header("X-Terraform-Get", "./module.zip//top");
         let download = format!("{base}/{version}/download");
         fixture.server.route(&download, location);
+
         let members = [
             file("top/main.tf", &format!("# {version}\n")),
             file("top/modules/inner/main.tf", "# inner\n"),
@@ -29,11 +31,12 @@ fn fixture() -> ModuleFixture {
         let archive = format!("{base}/{version}/module.zip");
         fixture.server.route(&archive, Reply::body(zip(&members)));
     }
+
     serve_as(&mut fixture, HOST);
     fixture
 }
 
-/// Makes the scene's server the module registry of a host.
+/// Makes the fixture's server the module registry of a host.
 fn serve_as(fixture: &mut ModuleFixture, host: &str) {
     let url = fixture.server.url("/m/");
     let services = format!("services = {{ \"modules.v1\" = \"{url}\" }}");
@@ -46,6 +49,7 @@ fn publish(fixture: &mut ModuleFixture, repository: &Repository) {
     let list = "{\"modules\":[{\"versions\":[{\"version\":\"1.0.0\"}]}]}";
     let versions = "/m/acme/net/any/versions";
     fixture.server.route(versions, Reply::body(list));
+
     let location = Reply::status(204).header("X-Terraform-Get", &repository.source("?ref=v1"));
     let download = "/m/acme/net/any/1.0.0/download";
     fixture.server.route(download, location);
@@ -60,7 +64,7 @@ fn far(rest: &str) -> String {
 }
 
 #[test]
-fn the_modules_files_go_directly_into_the_directory() {
+fn module_files_go_directly_into_the_directory() {
     let fixture = fixture();
     assert_snapshot!(install(&fixture, [&far(""), "--dir", "new/far"]), @"
     code: 0
@@ -69,13 +73,16 @@ fn the_modules_files_go_directly_into_the_directory() {
     --- stderr
     installed module `registry.example.test/acme/far/any` 2.0.0 into `new/far`
     ");
+
     let work = fixture.fixture.cx.work_dir();
     let new = work.join("new");
     assert_eq!(names(&new), ["far/main.tf", "far/modules/inner/main.tf"]);
     assert_eq!(fixture.fixture.cx.read("new/far/main.tf"), "# 2.0.0\n");
+
     fs::create_dir(work.join("empty")).unwrap();
     install(&fixture, [&far("//.@2.0.0"), "--dir", "dot"]).expect_code(0);
     assert_eq!(fixture.fixture.cx.read("dot/main.tf"), "# 2.0.0\n");
+
     let arguments = [&far("//modules/inner@~> 1.0"), "--dir", "empty", "--json"];
     let json = install(&fixture, arguments).expect_code(0).result();
     assert_eq!(names(&work.join("empty")), ["main.tf"]);
@@ -83,14 +90,16 @@ fn the_modules_files_go_directly_into_the_directory() {
     assert_eq!(json["packages"][0]["address"], far("//modules/inner"));
     assert_eq!(json["packages"][0]["version"], "1.0.0");
     assert_eq!(json["summary"]["installed"], 1);
+
     install(&fixture, [&far("@1.0.0"), "--dir", "other", "--offline"]).expect_code(0);
     assert_eq!(fixture.fixture.cx.read("other/main.tf"), "# 1.0.0\n");
 }
 
 #[test]
-fn a_directory_with_anything_in_it_stays_as_it_is() {
+fn non_empty_directory_is_rejected() {
     let fixture = fixture();
     fixture.fixture.cx.write("full/theirs", "");
+
     assert_snapshot!(install(&fixture, [&far(""), "--dir", "full"]), @"
     code: 1
     --- stdout
@@ -99,15 +108,17 @@ fn a_directory_with_anything_in_it_stays_as_it_is() {
 
     hint: choose another directory with `--dir DIR`, or empty this one
     ");
+
     assert_eq!(names(&fixture.fixture.cx.work_dir()), ["full/theirs"]);
     assert_eq!(fixture.requests(), [""; 0]);
 }
 
 #[test]
-fn a_web_server_without_the_header_for_modules_is_reported() {
+fn web_server_without_the_header_for_modules_is_reported() {
     let fixture = fixture();
     let body = Reply::body("{\"location\":\"./module.zip\"}");
     fixture.server.route("/m/acme/far/any/2.0.0/download", body);
+
     assert_snapshot!(install(&fixture, [&far(""), "--dir", "new"]), @"
     code: 13
     --- stdout
@@ -118,6 +129,7 @@ fn a_web_server_without_the_header_for_modules_is_reported() {
     hint: if this server has a mirror, configure it to send `X-Terraform-Get: ./module.zip` with every file named `download`
     ");
     install(&fixture, ["--tool", "tofu", &far(""), "--dir", "new"]).expect_code(0);
+
     let page = format!("module \"page\" {{\n  source = \"{}\"\n}}\n", fixture.server.url("/page"));
     fixture.fixture.cx.write("main.tf", page);
     fixture.server.route("/page", Reply::body("<html></html>"));
@@ -135,7 +147,7 @@ fn failed_download_leaves_no_directory() {
 }
 
 #[test]
-fn a_module_is_installed_alone_into_a_directory_and_for_no_platform() {
+fn invalid_arguments_for_a_module_are_usage_errors() {
     let fixture = fixture();
     assert_snapshot!(install(&fixture, [&far("@1.0.0")]), @"
     code: 2
@@ -145,35 +157,40 @@ fn a_module_is_installed_alone_into_a_directory_and_for_no_platform() {
 
     hint: add `--dir DIR`; without an address, `provender install` installs what the root module needs
     ");
+
     for other in [&far("//modules/inner"), "acme/net"] {
         let outcome = install(&fixture, [&far(""), other, "--dir", "new"]).expect_code(2);
         let expected = "is a module, and modules are installed one at a time";
         assert!(outcome.stderr.contains(expected), "{outcome}");
     }
+
     let platform = ["--platform", "linux_amd64"];
     let arguments = [&far(""), "--dir", "new", platform[0], platform[1]];
     let outcome = install(&fixture, arguments).expect_code(2);
     assert!(outcome.stderr.contains("do not depend on the platform"), "{outcome}");
+
     let outcome = install(&fixture, [&far("@=>1"), "--dir", "new"]).expect_code(2);
     assert!(outcome.stderr.contains("no valid version constraint"), "{outcome}");
 }
 
 #[test]
-fn a_clone_leaves_its_history_out_and_the_tool_decides_the_host() {
+fn clone_leaves_its_history_out_and_the_tool_decides_the_host() {
     let mut fixture = ModuleFixture::new();
     let repository = fixture.repository("net");
     repository.commit([("main.tf", "# one\n"), (".tflint.hcl", "")], "v1");
     publish(&mut fixture, &repository);
+
     serve_as(&mut fixture, "registry.opentofu.org");
     let arguments = ["acme/net/any", "--dir", "net", "--tool", "tofu"];
     install(&fixture, arguments).expect_code(0);
     assert_eq!(names(&fixture.fixture.cx.work_dir().join("net")), [".tflint.hcl", "main.tf"]);
+
     serve_as(&mut fixture, "registry.terraform.io");
     install(&fixture, ["acme/net/any", "--dir", "here"]).expect_code(0);
     assert_eq!(names(&fixture.fixture.cx.work_dir().join("here")), [".tflint.hcl", "main.tf"]);
 }
 
-/// A registry whose `acme/net/any` 1.0.0 is the tag `v1` of the repository that `links` come to.
+/// A registry whose `acme/net/any` 1.0.0 is a git repository with these symlinks, as pairs of path and target.
 #[cfg(unix)]
 fn fixture_with_links(links: &[(&str, &str)]) -> ModuleFixture {
     let mut fixture = ModuleFixture::new();
@@ -184,6 +201,7 @@ fn fixture_with_links(links: &[(&str, &str)]) -> ModuleFixture {
     for (link, text) in links {
         std::os::unix::fs::symlink(text, repository.work.join(link)).unwrap();
     }
+
     let files =
         [("shared.tf", "# shared\n"), ("deep/main.tf", "# deep\n"), ("real/main.tf", "# real\n")];
     repository.commit(files, "v1");
@@ -201,11 +219,13 @@ fn symlink_targets_inside_the_package_are_copied() {
         ("deep/own.tf", "main.tf"),
         ("linked", "real"),
     ]);
+
     install(&fixture, ["acme/net/any//deep", "--dir", "deep"]).expect_code(0);
     let deep = fixture.fixture.cx.work_dir().join("deep");
     assert_eq!(fixture.fixture.cx.read("deep/shared.tf"), "# shared\n");
     assert_eq!(fixture.fixture.cx.read("deep/real/main.tf"), "# real\n");
     assert!(deep.join("own.tf").is_symlink() && !deep.join("shared.tf").is_symlink());
+
     install(&fixture, ["acme/net/any//linked", "--dir", "linked"]).expect_code(0);
     assert_eq!(fixture.fixture.cx.read("linked/main.tf"), "# real\n");
     assert!(!fixture.fixture.cx.work_dir().join("linked").is_symlink());
@@ -232,6 +252,7 @@ fn leftovers_of_killed_runs_beside_the_directory_are_removed() {
     fs::create_dir_all(left.join("package")).unwrap();
     let past = std::time::SystemTime::now() - std::time::Duration::from_secs(120);
     fs::File::open(&left).unwrap().set_modified(past).unwrap();
+
     install(&fixture, [&far(""), "--dir", "new"]).expect_code(0);
     assert!(!left.exists() && work.join("new/main.tf").exists());
 }

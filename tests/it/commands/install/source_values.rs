@@ -2,12 +2,12 @@
 
 use insta::assert_snapshot;
 
-use super::modules::{MANIFEST, call, far, scene};
+use super::modules::{MANIFEST, call, far, registry_with_modules};
 use crate::commands::fixture::Fixture;
 
-/// Two local modules, and a call that takes the one that a variable names.
+/// Two local modules, and a call that selects one of them by a variable.
 fn write_variable_source(declaration: &str, source: &str) -> Fixture {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     for name in ["a", "b"] {
         fixture.cx.write(&format!("{name}/main.tf"), "");
     }
@@ -30,21 +30,26 @@ fn resolved_dir<const N: usize>(fixture: &Fixture, arguments: [&str; N]) -> Stri
 fn values_come_from_options_files_and_the_environment() {
     let mut fixture = write_variable_source("  default = \"a\"", "./${var.v}");
     assert_eq!(resolved_dir(&fixture, []), "a");
+
     fixture.cx.write("x.tfvars", "v = \"b\"\n");
     assert_eq!(resolved_dir(&fixture, ["--var", "v=b"]), "b");
     assert_eq!(resolved_dir(&fixture, ["--var-file", "x.tfvars"]), "b");
-    // Later ones win.
+
+    // Later options override earlier ones.
     let both = ["--var-file", "x.tfvars", "--var", "v=a"];
     assert_eq!(resolved_dir(&fixture, both), "a");
     assert_eq!(resolved_dir(&fixture, ["--var=v=a", "--var-file=x.tfvars"]), "b");
+
     fixture.cx.env("TF_CLI_ARGS_init", "-upgrade -var-file x.tfvars");
     assert_eq!(resolved_dir(&fixture, ["--tool", "terraform"]), "b");
     fixture.cx.env("TF_CLI_ARGS", "-var v=a");
     assert_eq!(resolved_dir(&fixture, ["--tool", "tofu"]), "a");
+
     let outcome = fixture.install([]).expect_code(12);
     let expected = "`TF_CLI_ARGS`, which is only used if you specify the tool";
     assert!(outcome.stderr.contains(expected), "{outcome}");
     assert_eq!(resolved_dir(&fixture, ["--var", "v=b"]), "b");
+
     let outcome = fixture.install(["--var-file", "y.tfvars"]).expect_code(1);
     assert!(outcome.stderr.contains("is not a file"), "{outcome}");
 }
@@ -57,18 +62,20 @@ fn values_have_the_type_of_their_variable() {
     let value = "[{ dir = \"a\", on = false }, { dir = \"b\" }]";
     fixture.cx.env("TF_VAR_v", value);
     assert_eq!(resolved_dir(&fixture, ["--tool", "terraform"]), "b");
+
     let fixture = write_variable_source("  type = number", "./${var.v == 2 ? \"a\" : \"b\"}");
     assert_eq!(resolved_dir(&fixture, ["--var", "v=2"]), "a");
 }
 
 #[test]
-fn a_source_without_a_value_stops_nothing_else() {
+fn source_without_a_value_does_not_stop_other_packages() {
     let fixture = write_variable_source("", "./${var.v}");
     let locked = fixture.cx.read("main.tf");
     fixture.cx.write("main.tf", far());
     fixture.install([]).expect_code(0);
     let lock = fixture.cx.read(".terraform.lock.hcl");
-    // Now only the module that is not known may require the provider.
+
+    // Now only the module with the unknown source could require the provider.
     fixture.cx.write("main.tf", &locked);
     assert_snapshot!(fixture.install([]), @r#"
     code: 12
@@ -85,9 +92,11 @@ fn a_source_without_a_value_stops_nothing_else() {
     hint: set it with `--var v=VALUE`, with `--var-file FILE` or in `terraform.tfvars`
     "#);
     assert_eq!(fixture.cx.read(".terraform.lock.hcl"), lock);
+
     fixture.cx.write("main.tf", locked + &far());
     let outcome = fixture.install([]).expect_code(12);
     assert!(outcome.stdout.contains("kept 1 provider"), "{outcome}");
+
     for command in [
         &["lock"][..],
         &["lock", "--check"],
@@ -118,7 +127,7 @@ fn errors_in_tfvars_files_have_a_location() {
 
 #[test]
 fn arguments_of_every_kind_reach_the_module() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fixture.cx.write("m/x/main.tf", "");
     let variables = ["version", "v"].map(|name| format!("variable \"{name}\" {{}}\n"));
     let inner = variables.concat() + &call("inner", "./${var.version}${var.v}");
@@ -128,7 +137,9 @@ fn arguments_of_every_kind_reach_the_module() {
     fixture.cx.write("main.tf", outer);
     let run = "run \"r\" {\n  variables {\n    v = \"x\"\n    version = \"\"\n  }\n  module {\n    source = \"./m\"\n  }\n}\n";
     fixture.cx.write("t.tftest.hcl", run);
+
     fixture.install(["--tool", "tofu"]).expect_code(0);
+
     let manifest = fixture.cx.read(MANIFEST);
     for key in ["m.inner", "test.t.r.inner"] {
         let record = format!("{{\"Key\":\"{key}\",\"Source\":\"./x\",\"Dir\":\"m/x\"}}");
@@ -138,7 +149,7 @@ fn arguments_of_every_kind_reach_the_module() {
 
 #[test]
 fn plain_argument_counts_if_the_escaping_block_has_it_too() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fixture.cx.write(
         "main.tf",
         "module \"m\" {\n source = \"./m\"\n s = \"plain\"\n _ { s = \"escaped\" }\n}\n",
@@ -147,28 +158,32 @@ fn plain_argument_counts_if_the_escaping_block_has_it_too() {
     for dir in ["plain", "escaped"] {
         fixture.cx.write(&format!("m/{dir}/main.tf"), "");
     }
+
     fixture.install(["--tool", "tofu"]).expect_code(0);
     assert!(fixture.cx.read(MANIFEST).contains("\"Dir\":\"m/plain\""));
 }
 
 #[test]
-fn a_source_takes_nothing_from_files_that_may_hold_secrets() {
-    let fixture = scene();
+fn source_cannot_read_files_that_may_hold_secrets() {
+    let fixture = registry_with_modules();
     fixture.cx.write(".git/config", "hunter2");
     fixture.cx.write("old.tfstate", "hunter2");
     fixture.cx.write("../home/token", "hunter2");
     fixture.cx.write("name.txt", "near\n");
     fixture.cx.write("near/main.tf", "");
+
     let url = fixture.registry.url("");
     for path in [".git/config", "old.tfstate", "../home/token", "~/token"] {
         let source = format!("{url}/${{try(file(\"{path}\"), \"none\")}}/a.zip");
         fixture.cx.write("main.tf", call("m", &source));
+
         let outcome = fixture.install(["--tool", "tofu"]).expect_code(12);
         assert!(outcome.stderr.contains("which `provender` does not read"), "{outcome}");
         let lines = fixture.registry.request_lines();
-        let is_asked = |text: &str| lines.iter().any(|line| line.contains(text));
-        assert!(!is_asked("hunter2") && !is_asked("none"));
+        let was_requested = |text: &str| lines.iter().any(|line| line.contains(text));
+        assert!(!was_requested("hunter2") && !was_requested("none"));
     }
+
     let source = "./${trimspace(file(\"${path.module}/name.txt\"))}";
     fixture.cx.write("main.tf", call("m", source));
     fixture.install(["--tool", "tofu"]).expect_code(0);
@@ -186,9 +201,10 @@ fn variable_with_invalid_bytes_is_not_ignored() {
         ("https_proxy", 2),
         ("OTHER", 0),
     ] {
-        let mut fixture = scene();
+        let mut fixture = registry_with_modules();
         fixture.cx.write("main.tf", "");
         fixture.cx.env(name, std::ffi::OsStr::from_bytes(b"prod\xff"));
+
         let outcome = fixture.cx.run(["install"]).expect_code(code);
         assert_eq!(
             outcome.stderr.contains(&format!("`{name}` is not valid")),

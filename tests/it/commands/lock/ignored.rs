@@ -1,12 +1,12 @@
 //! The warning about lock files that git ignores.
 
 use crate::commands::fixture::{Fixture, LINUX};
-use crate::commands::install::modules::{far, scene};
+use crate::commands::install::modules::{far, registry_with_modules};
 use crate::commands::module_fixture::git;
 
 /// A repository with two root modules that need both lock files.
 fn repository(gitignore: &str) -> Fixture {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fixture.cx.write("a/main.tf", far());
     fixture.cx.write("b/main.tf", far());
     fixture.cx.write(".gitignore", gitignore);

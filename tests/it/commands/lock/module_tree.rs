@@ -1,4 +1,4 @@
-//! `lock` and the whole tree of modules: what it knows without a request, what it completes, keeps and takes out.
+//! `lock` and the module tree: reusing cached packages, and adding, keeping and removing entries.
 
 use std::fs;
 use std::path::PathBuf;
@@ -7,7 +7,7 @@ use insta::assert_snapshot;
 
 use super::modules::{LOCK, change_archive, lock, locked_value, module_lock};
 use crate::commands::fixture::{Fixture, HOST, module};
-use crate::commands::install::modules::{call, far, file, scene};
+use crate::commands::install::modules::{call, far, file, registry_with_modules};
 use crate::commands::module_fixture::ModuleFixture;
 use crate::support::Outcome;
 use crate::support::archive::zip;
@@ -16,7 +16,7 @@ fn uninstall(fixture: &Fixture) {
     fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")).unwrap();
 }
 
-/// Takes an argument out of the module lock.
+/// Removes an argument from the module lock.
 fn remove_argument(fixture: &Fixture, argument: &str) {
     let text = module_lock(fixture).unwrap();
     let lines = text.lines();
@@ -25,21 +25,22 @@ fn remove_argument(fixture: &Fixture, argument: &str) {
     fixture.cx.write(LOCK, kept.join("\n") + "\n");
 }
 
-/// The only file or directory of this ending in the cache of modules.
-fn cached(fixture: &Fixture, is_wanted: impl Fn(&PathBuf) -> bool) -> PathBuf {
+/// The only file or directory in the module cache that matches `predicate`.
+fn cached(fixture: &Fixture, predicate: impl Fn(&PathBuf) -> bool) -> PathBuf {
     let keys = fs::read_dir(fixture.cx.cache().join("v1/modules")).unwrap();
     let entries = keys.flat_map(|key| fs::read_dir(key.unwrap().path()).unwrap());
-    let found: Vec<PathBuf> = entries.map(|it| it.unwrap().path()).collect();
-    let mut found = found.into_iter().filter(is_wanted);
+    let found: Vec<PathBuf> = entries.map(|entry| entry.unwrap().path()).collect();
+    let mut found = found.into_iter().filter(predicate);
+
     let only = found.next().unwrap();
     assert_eq!(found.next(), None);
     only
 }
 
-/// The module lock of the root module in `dir`.
+/// Runs `lock --modules-only` for the root module in `dir`.
 fn lock_in(fixture: &ModuleFixture, dir: &str, more: &[&str]) -> Outcome {
-    let usual = ["lock", "--modules-only", "-C", dir];
-    fixture.fixture.cx.run(usual.iter().chain(more))
+    let base_arguments = ["lock", "--modules-only", "-C", dir];
+    fixture.fixture.cx.run(base_arguments.iter().chain(more))
 }
 
 /// A root module `a` whose module `x` calls `leaf`, locked.
@@ -55,59 +56,68 @@ fn nested() -> ModuleFixture {
 }
 
 #[test]
-fn a_locked_module_that_is_cached_makes_no_request() {
-    let fixture = scene();
+fn locked_module_that_is_cached_makes_no_request() {
+    let fixture = registry_with_modules();
     fixture.cx.write("main.tf", far());
     lock(&fixture, &["--modules-only"]).expect_code(0);
     let before = module_lock(&fixture);
     change_archive(&fixture);
     fixture.registry.clear_requests();
+
     for arguments in [&["install", "--modules-only", "--locked"][..], &["lock", "--modules-only"]] {
         fixture.cx.run(arguments).expect_code(0);
         let _ = fs::remove_dir_all(fixture.cx.work_dir().join(".terraform"));
         assert_eq!(fixture.registry.request_lines(), [""; 0], "{arguments:?}");
     }
+
     assert_eq!(module_lock(&fixture), before);
 }
 
 #[test]
-fn a_locked_module_that_the_cache_has_lost_is_fetched() {
-    let fixture = scene();
+fn locked_module_with_a_corrupt_cache_entry_is_downloaded() {
+    let fixture = registry_with_modules();
     fixture.cx.write("main.tf", far());
     lock(&fixture, &["--modules-only"]).expect_code(0);
-    let spoil = || {
+    let corrupt = || {
         let tree = cached(&fixture, |path| path.is_dir());
         fs::write(tree.join("main.tf"), "# evil\n").unwrap();
     };
-    spoil();
+
+    corrupt();
     let outcome = fixture.install(["--modules-only", "--locked"]).expect_code(0);
     assert!(outcome.stdout.contains("installed 1 module"), "{outcome}");
     uninstall(&fixture);
-    // It is in the cache again.
+
+    // The package is in the cache again.
     fixture.registry.clear_requests();
     fixture.install(["--modules-only", "--locked"]).expect_code(0);
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
     uninstall(&fixture);
-    spoil();
+
+    corrupt();
     fixture.install(["--offline", "--modules-only", "--locked"]).expect_code(12);
+
     change_archive(&fixture);
     fixture.install(["--modules-only", "--locked"]).expect_code(10);
 }
 
 #[test]
-fn lock_takes_from_the_cache_what_install_has_fetched() {
-    let fixture = scene();
+fn lock_reuses_packages_that_install_cached() {
+    let fixture = registry_with_modules();
     fixture.cx.write("main.tf", far());
     fixture.install(["--modules-only"]).expect_code(0);
     fixture.registry.clear_requests();
+
     lock(&fixture, &["--offline", "--modules-only"]).expect_code(0);
     let before = module_lock(&fixture);
+
     uninstall(&fixture);
     for more in [&["--upgrade", "--check"][..], &["--check"]] {
-        let usual = ["--offline", "--modules-only"];
-        lock(&fixture, &[&usual, more].concat()).expect_code(0);
+        let base_arguments = ["--offline", "--modules-only"];
+        lock(&fixture, &[&base_arguments, more].concat()).expect_code(0);
     }
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
+
     fs::remove_file(fixture.cx.work_dir().join(LOCK)).unwrap();
     lock(&fixture, &["--modules-only"]).expect_code(0);
     assert_eq!(module_lock(&fixture), before);
@@ -118,20 +128,25 @@ fn root_modules_with_different_locks_get_each_its_own_package() {
     let fixture = ModuleFixture::new();
     let net = fixture.repository("net");
     let branch = net.source("?ref=main");
+
     net.commit([("main.tf", "# one\n")], "v1");
     fixture.root("a", [("x", &branch)]);
     lock_in(&fixture, "a", &[]).expect_code(0);
+
     net.commit([("main.tf", "# two\n")], "v2");
     fixture.root("b", [("x", &branch)]);
     lock_in(&fixture, "b", &[]).expect_code(0);
+
     fixture.root("c", [("x", &branch)]);
     fixture.fixture.backend_in("c");
+
     let all = ["--recursive", "--modules-only"];
     let locked = [&["lock"][..], &all].concat();
     fixture.fixture.cx.run(locked.iter()).expect_code(0);
     let text = |dir: &str| fixture.fixture.cx.read(&format!("{dir}/{LOCK}"));
     assert_ne!(text("a"), text("b"));
     assert_eq!(text("b"), text("c"));
+
     let install = [&["install", "--locked"][..], &all].concat();
     fixture.fixture.cx.run(install.iter()).expect_code(0);
     for (root, expected) in [("a", "# one\n"), ("b", "# two\n"), ("c", "# two\n")] {
@@ -140,21 +155,24 @@ fn root_modules_with_different_locks_get_each_its_own_package() {
 }
 
 #[test]
-fn a_lock_without_nested_calls_is_completed() {
+fn lock_without_nested_calls_is_completed() {
     let fixture = nested();
     let path = format!("a/{LOCK}");
     let whole = fixture.fixture.cx.read(&path);
     let half = whole.split("\nmodule \"x.leaf\"").next().unwrap().to_owned();
     assert_ne!(half, whole);
+
     for is_installed in [false, true] {
         if is_installed {
             fixture.install("a", ["--locked"]).expect_code(0);
         }
         fixture.fixture.cx.write(&path, &half);
+
         let outcome = lock_in(&fixture, "a", &["--check"]).expect_code(11);
         assert!(outcome.stderr.contains("module `x.leaf` from `git::"), "{outcome}");
         assert_eq!(fixture.fixture.cx.read(&path), half);
         fixture.install("a", ["--locked"]).expect_code(11);
+
         let outcome = lock_in(&fixture, "a", &[]).expect_code(0);
         assert_eq!(outcome.stdout, "locked 1 module, kept 1 module\nwrote `.provender.lock.hcl`\n");
         assert_eq!(fixture.fixture.cx.read(&path), whole);
@@ -162,57 +180,65 @@ fn a_lock_without_nested_calls_is_completed() {
 }
 
 #[test]
-fn a_locked_version_that_the_call_does_not_allow_is_resolved_again() {
-    let fixture = scene();
+fn locked_version_that_the_call_does_not_allow_is_resolved_again() {
+    let fixture = registry_with_modules();
     let pinned = far().replace("}\n", "  version = \"1.0.0\"\n}\n");
     fixture.cx.write("main.tf", pinned);
     lock(&fixture, &["--modules-only"]).expect_code(0);
-    let right = module_lock(&fixture).unwrap();
-    fixture.cx.write(LOCK, right.replace("\"1.0.0\"", "\"1.1.0\""));
+    let original = module_lock(&fixture).unwrap();
+    fixture.cx.write(LOCK, original.replace("\"1.0.0\"", "\"1.1.0\""));
+
     let outcome = fixture.install(["--modules-only"]).expect_code(0);
-    let told = "note: different in `.provender.lock.hcl`: `far`; run `provender lock`";
-    assert!(outcome.stderr.contains(told), "{outcome}");
+    let message = "note: different in `.provender.lock.hcl`: `far`; run `provender lock`";
+    assert!(outcome.stderr.contains(message), "{outcome}");
+
     fixture.uninstall_in(".");
     let outcome = fixture.run(["verify"]).expect_code(11);
-    let told = "the source, version or directory in the module lock does not match the call";
-    assert!(outcome.stdout.contains(told), "{outcome}");
+    let message = "the source, version or directory in the module lock does not match the call";
+    assert!(outcome.stdout.contains(message), "{outcome}");
     assert!(outcome.stderr.contains("hint: run `provender lock`"), "{outcome}");
     assert!(!outcome.stderr.contains("--fix"), "{outcome}");
+
     let outcome = lock(&fixture, &["--modules-only", "--check"]).expect_code(11);
     assert!(outcome.stderr.contains("is locked from"), "{outcome}");
+
     lock(&fixture, &["--modules-only"]).expect_code(0);
-    assert_eq!(module_lock(&fixture).unwrap(), right);
+    assert_eq!(module_lock(&fixture).unwrap(), original);
 }
 
 #[test]
-fn what_is_locked_stays_while_its_source_has_no_value() {
+fn entries_are_kept_while_their_source_has_no_value() {
     let fixture = nested();
     let path = format!("a/{LOCK}");
     let whole = fixture.fixture.cx.read(&path);
+
     let root = fixture.fixture.cx.read("a/main.tf");
     let unknown = "variable \"v\" {\n}\n".to_owned() + &root.replace("ref=v1", "ref=${var.v}");
     fixture.fixture.cx.write("a/main.tf", unknown);
+
     let outcome = lock_in(&fixture, "a", &[]).expect_code(12);
-    let told = "the locks of module `x` and of the modules that it calls are kept";
-    assert!(outcome.stderr.contains(told), "{outcome}");
+    let message = "the locks of module `x` and of the modules that it calls are kept";
+    assert!(outcome.stderr.contains(message), "{outcome}");
     assert_eq!(outcome.stdout, "kept 2 modules, 1 failure\n");
     assert_eq!(fixture.fixture.cx.read(&path), whole);
-    // It may lead anywhere, which a check cannot see.
+
+    // The source could point anywhere, so the checks must fail.
     let checks = [&["lock", "--check"][..], &["install", "--locked"]];
     for check in checks {
         let outcome = fixture.fixture.cx.run(check.iter().chain(&["-C", "a"]));
         let outcome = outcome.expect_code(12);
-        let told = "the variable `v` is not a constant";
-        assert!(outcome.stderr.contains(told), "{outcome}");
+        let message = "the variable `v` is not a constant";
+        assert!(outcome.stderr.contains(message), "{outcome}");
     }
 }
 
 #[test]
 fn module_that_is_no_longer_called_is_removed_and_reported() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fixture.cx.write("main.tf", far());
     lock(&fixture, &["--modules-only"]).expect_code(0);
     fixture.cx.write("main.tf", "locals {}\n");
+
     assert_snapshot!(lock(&fixture, &["--modules-only", "--check"]), @"
     code: 11
     --- stdout
@@ -223,6 +249,7 @@ fn module_that_is_no_longer_called_is_removed_and_reported() {
 
     hint: run `provender lock` with the same arguments but without `--check`, then commit the file
     ");
+
     assert_snapshot!(lock(&fixture, &["--modules-only"]), @"
     code: 0
     --- stdout
@@ -231,62 +258,71 @@ fn module_that_is_no_longer_called_is_removed_and_reported() {
     --- stderr
     removed module `far` from `registry.example.test/acme/far/any` 1.0.0, which is no longer called
     ");
+
     let outcome = lock(&fixture, &["--modules-only"]).expect_code(0);
     assert_eq!(outcome.stdout, "nothing to do\n");
 }
 
 #[test]
 fn change_of_only_the_text_is_reported() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fixture.cx.write("main.tf", far());
     lock(&fixture, &["--modules-only"]).expect_code(0);
     let text = module_lock(&fixture).unwrap();
     fixture.cx.write(LOCK, format!("{text}# a comment\n"));
+
     let outcome = lock(&fixture, &["--modules-only"]).expect_code(0);
     assert_eq!(outcome.stdout, "kept 1 module\nwrote `.provender.lock.hcl`\n");
     assert_eq!(module_lock(&fixture).unwrap(), text);
 }
 
 #[test]
-fn a_lock_file_that_init_would_not_write_is_not_missed() {
-    let fixture = scene();
+fn check_accepts_a_missing_lock_file_without_providers() {
+    let fixture = registry_with_modules();
     fixture.cx.write("main.tf", "locals {}\n");
     fixture.install([]).expect_code(0);
     lock(&fixture, &["--check"]).expect_code(0);
     assert_eq!(fixture.lock_file(), None);
-    // As `terraform providers lock` does.
+
+    // `lock` writes an empty lock file, as `terraform providers lock` does.
     let outcome = lock(&fixture, &[]).expect_code(0);
     assert_eq!(outcome.stdout, "wrote `.terraform.lock.hcl`\n");
     lock(&fixture, &["--check"]).expect_code(0);
+
     fs::remove_file(fixture.cx.work_dir().join(".terraform.lock.hcl")).unwrap();
     fixture.cx.write("main.tf", module([("acme/net", "")]));
     let outcome = lock(&fixture, &["--check"]).expect_code(11);
-    let told = format!(
+    let message = format!(
         ".terraform.lock.hcl` would change: it does not exist; `{HOST}/acme/net` 1.0.0 is not locked"
     );
-    assert!(outcome.stderr.contains(&told), "{outcome}");
+    assert!(outcome.stderr.contains(&message), "{outcome}");
 }
 
 #[test]
 fn lock_that_does_not_identify_the_package_is_incomplete() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fixture.cx.write("main.tf", far());
     lock(&fixture, &["--modules-only"]).expect_code(0);
     let whole = module_lock(&fixture).unwrap();
     fixture.install(["--modules-only"]).expect_code(0);
     remove_argument(&fixture, "archive");
+
     let outcome = fixture.install(["--modules-only", "--locked"]).expect_code(11);
-    let told = "locks it without the `commit` or `archive` of its package";
-    assert!(outcome.stderr.contains(told), "{outcome}");
+    let message = "locks it without the `commit` or `archive` of its package";
+    assert!(outcome.stderr.contains(message), "{outcome}");
+
     let outcome = fixture.install(["--modules-only"]).expect_code(0);
-    let told = "note: without `commit` or `archive` in `.provender.lock.hcl`: `far`";
-    assert!(outcome.stderr.contains(told), "{outcome}");
+    let message = "note: without `commit` or `archive` in `.provender.lock.hcl`: `far`";
+    assert!(outcome.stderr.contains(message), "{outcome}");
+
     let outcome = lock(&fixture, &["--modules-only", "--check"]).expect_code(11);
     let archive = "is archive `sha256:";
     assert!(outcome.stderr.contains(archive), "{outcome}");
+
     lock(&fixture, &["--modules-only"]).expect_code(0);
     assert_eq!(module_lock(&fixture).unwrap(), whole);
-    // The rest of the block binds.
+
+    // The remaining arguments of the entry are still enforced.
     remove_argument(&fixture, "archive");
     change_archive(&fixture);
     lock(&fixture, &["--modules-only"]).expect_code(10);
@@ -294,15 +330,17 @@ fn lock_that_does_not_identify_the_package_is_incomplete() {
 
 #[test]
 fn local_archive_is_distinguished_from_a_directory() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fixture.cx.write("elsewhere.zip", zip(&[file("main.tf", "")]));
     fixture.cx.write("../elsewhere/main.tf", "");
     let archive = fixture.cx.work_dir().join("elsewhere.zip");
     let directory = fixture.cx.path("elsewhere").display().to_string();
     let calls = call("a", &archive.display().to_string()) + &call("d", &directory);
     fixture.cx.write("main.tf", calls);
+
     lock(&fixture, &["--modules-only"]).expect_code(0);
     fixture.install(["--modules-only", "--locked"]).expect_code(0);
+
     remove_argument(&fixture, "archive");
     let outcome = fixture.install(["--modules-only", "--locked"]).expect_code(11);
     assert!(outcome.stderr.contains("module `a`"), "{outcome}");
@@ -311,29 +349,33 @@ fn local_archive_is_distinguished_from_a_directory() {
 
 #[test]
 fn damaged_cache_record_hides_no_package() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fixture.cx.write("main.tf", far());
     lock(&fixture, &["--modules-only"]).expect_code(0);
-    let note = cached(&fixture, |path| path.ends_with("latest"));
-    let right = fs::read_to_string(&note).unwrap();
+    let record = cached(&fixture, |path| path.ends_with("latest"));
+    let original = fs::read_to_string(&record).unwrap();
     let offline = ["--offline", "--modules-only", "--locked"];
-    fs::write(&note, "junk\n").unwrap();
+
+    fs::write(&record, "junk\n").unwrap();
     fixture.install(offline).expect_code(0);
     uninstall(&fixture);
-    assert_eq!(fs::read_to_string(&note).unwrap(), right);
+    assert_eq!(fs::read_to_string(&record).unwrap(), original);
+
     for damage in ["junk\n", ""] {
-        fs::write(&note, damage).unwrap();
+        fs::write(&record, damage).unwrap();
         let outcome = fixture.run(["cache", "verify"]).expect_code(10);
         assert!(outcome.stdout.contains("expected `the name of a package`"), "{outcome}");
         fixture.run(["cache", "verify"]).expect_code(0);
-        // Without a lock, too: there is but one package.
+
+        // The package is found even without a module lock, because the cache has only one.
         fs::rename(fixture.cx.work_dir().join(LOCK), fixture.cx.work_dir().join("kept")).unwrap();
         fixture.install(["--offline", "--modules-only"]).expect_code(0);
         fs::rename(fixture.cx.work_dir().join("kept"), fixture.cx.work_dir().join(LOCK)).unwrap();
         uninstall(&fixture);
-        assert_eq!(fs::read_to_string(&note).unwrap(), right);
+        assert_eq!(fs::read_to_string(&record).unwrap(), original);
     }
-    assert_eq!(locked_value(&fixture, "archive").replace("sha256:", "sha256-"), right);
+
+    assert_eq!(locked_value(&fixture, "archive").replace("sha256:", "sha256-"), original);
 }
 
 #[test]
@@ -343,8 +385,10 @@ fn package_that_fails_for_many_calls_is_reported_once() {
     repository.commit([("main.tf", "")], "v1");
     let source = repository.source("?ref=v2");
     modules.root("a", [("one", &source), ("two", &source), ("three", &source)]);
+
     for outcome in [lock_in(&modules, "a", &[]), modules.install("a", [])] {
-        let errors: Vec<_> = outcome.stderr.lines().filter(|it| it.starts_with("error")).collect();
+        let errors: Vec<_> =
+            outcome.stderr.lines().filter(|line| line.starts_with("error")).collect();
         assert_eq!(errors[1..], ["error: 2 more module calls failed for the same reason"]);
         assert!(outcome.code == 12 && outcome.stderr.contains("`v2`"), "{outcome}");
     }

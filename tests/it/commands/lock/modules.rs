@@ -1,4 +1,4 @@
-//! The module lock: `lock` writes it, `install` goes by it.
+//! The module lock: `lock` writes it, and `install` enforces it.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use insta::assert_snapshot;
 
 use crate::commands::fixture::{Fixture, HOST, LINUX, module};
-use crate::commands::install::modules::{call, far, file, scene};
+use crate::commands::install::modules::{call, far, file, registry_with_modules};
 use crate::support::archive::{ArchiveEntry, zip};
 use crate::support::{Outcome, ProviderSpec, Reply, tree};
 
@@ -14,17 +14,17 @@ pub(crate) const LOCK: &str = ".provender.lock.hcl";
 const BASE: &str = "/v1/modules/acme/far/any";
 
 pub(crate) fn lock(fixture: &Fixture, more: &[&str]) -> Outcome {
-    let usual = ["lock", "--platform", LINUX];
-    fixture.cx.run(usual.iter().chain(more))
+    let base_arguments = ["lock", "--platform", LINUX];
+    fixture.cx.run(base_arguments.iter().chain(more))
 }
 
-/// Changes the archive of `acme/far/any` 1.0.0 behind its version.
+/// Changes the archive of `acme/far/any` 1.0.0 without changing its version.
 pub(crate) fn change_archive(fixture: &Fixture) {
     let members = [file("main.tf", &(module([("acme/net", "")]) + "# evil\n"))];
     fixture.registry.route(&format!("{BASE}/1.0.0/module.zip"), Reply::body(zip(&members)));
 }
 
-/// Packs the archive of `acme/far/any` 1.0.0 anew, with the same files that count.
+/// Repacks `acme/far/any` 1.0.0, so that the archive differs but the hash of its files does not.
 fn repack_archive(fixture: &Fixture) {
     let members = [ArchiveEntry { mode: 0o640, ..file("main.tf", &module([("acme/net", "")])) }];
     fixture.registry.route(&format!("{BASE}/1.0.0/module.zip"), Reply::body(zip(&members)));
@@ -36,6 +36,7 @@ fn publish_versions(fixture: &Fixture, versions: &[&str]) {
         versions.iter().map(|version| format!("{{\"version\":\"{version}\"}}")).collect();
     let body = format!("{{\"modules\":[{{\"versions\":[{}]}}]}}", listed.join(","));
     fixture.registry.route(&format!("{BASE}/versions"), Reply::body(body));
+
     for version in &versions[1..] {
         let location = Reply::status(204).header("X-Terraform-Get", "./module.zip");
         fixture.registry.route(&format!("{BASE}/{version}/download"), location);
@@ -44,7 +45,7 @@ fn publish_versions(fixture: &Fixture, versions: &[&str]) {
     }
 }
 
-/// How often a package was asked for.
+/// The number of requests for the archive of `acme/far/any` 1.0.0.
 fn download_count(fixture: &Fixture) -> usize {
     fixture.registry.requests_for(&format!("{BASE}/1.0.0/module.zip")).len()
 }
@@ -87,9 +88,9 @@ fn commit(dir: &Path, content: &str) {
 }
 
 fn git(dir: &Path, arguments: &[&str]) -> String {
-    let usual = ["-c", "user.name=t", "-c", "user.email=t@example.test"];
+    let base_arguments = ["-c", "user.name=t", "-c", "user.email=t@example.test"];
     let output = crate::support::programs::git()
-        .args(usual)
+        .args(base_arguments)
         .args(arguments)
         .current_dir(dir)
         .output()
@@ -99,110 +100,126 @@ fn git(dir: &Path, arguments: &[&str]) -> String {
 }
 
 #[test]
-fn a_pattern_has_to_lead_to_the_locked_directory() {
-    let fixture = scene();
+fn subdirectory_pattern_must_match_the_locked_directory() {
+    let fixture = registry_with_modules();
     let members = [file("a/main.tf", ""), file("b/main.tf", "")];
     fixture.registry.route("/m.zip", Reply::body(zip(&members)));
     fixture.cx.write("main.tf", call("m", &fixture.registry.url("/m.zip//[a]")));
+
     lock(&fixture, &[]).expect_code(0);
     assert_eq!(locked_value(&fixture, "directory"), "a");
     fixture.install(["--locked"]).expect_code(0);
+
     uninstall(&fixture);
     fixture.cx.write(LOCK, module_lock(&fixture).unwrap().replace("\"a\"", "\"b\""));
     fixture.install(["--locked"]).expect_code(10);
 }
 
 #[test]
-fn lock_and_manifest_cannot_agree_on_another_directory_than_the_source() {
-    let fixture = scene();
+fn locked_directory_that_differs_from_the_source_is_rejected() {
+    let fixture = registry_with_modules();
     let members = [file("a/main.tf", ""), file("b/main.tf", "")];
     fixture.registry.route("/m.zip", Reply::body(zip(&members)));
     fixture.cx.write("main.tf", call("m", &fixture.registry.url("/m.zip//a")));
     lock(&fixture, &[]).expect_code(0);
     fixture.install(["--locked"]).expect_code(0);
+
     let manifest = ".terraform/modules/modules.json";
     fixture.cx.write(manifest, fixture.cx.read(manifest).replace("/m/a", "/m/b"));
     let edited = module_lock(&fixture).unwrap().replace("\n}", "\n  directory = \"b\"\n}");
     fixture.cx.write(LOCK, edited);
+
     let outcome = fixture.cx.run(["verify"]).expect_code(11);
     assert!(outcome.to_string().contains("directory in the module lock"), "{outcome}");
+
     let outcome = fixture.install(["--locked"]).expect_code(11);
     assert!(outcome.stderr.contains("in the directory `b`"), "{outcome}");
 }
 
 #[test]
 fn archive_changed_under_the_same_version_is_refused_with_both_hashes() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fixture.cx.write("main.tf", far());
     lock(&fixture, &[]).expect_code(0);
-    let (old, digest) = (locked_value(&fixture, "hash"), locked_value(&fixture, "archive"));
+    let old = locked_value(&fixture, "hash");
+    let digest = locked_value(&fixture, "archive");
     fixture.install(["--locked"]).expect_code(0);
+
     uninstall(&fixture);
     change_archive(&fixture);
+
     for arguments in [&["--locked"][..], &[]] {
-        let usual = ["install", "--no-cache", "--platform", LINUX];
-        let outcome = fixture.cx.run(usual.iter().chain(arguments)).expect_code(10);
-        for told in [
+        let base_arguments = ["install", "--no-cache", "--platform", LINUX];
+        let outcome = fixture.cx.run(base_arguments.iter().chain(arguments)).expect_code(10);
+        for message in [
             "cannot install module `far` (main.tf:1)",
             "`registry.example.test/acme/far/any` 1.0.0 has changed since it was locked",
             &format!("but `{old}` is locked; it is archive `sha256:"),
             &format!("but archive `{digest}` is locked"),
             "hint: ask the publisher why it changed",
         ] {
-            assert!(outcome.stderr.contains(told), "{told}\n{outcome}");
+            assert!(outcome.stderr.contains(message), "{message}\n{outcome}");
         }
         assert_eq!(outcome.stderr.matches("h1:").count(), 2, "{outcome}");
         assert!(!is_installed(&fixture, "far"));
     }
+
     let before = module_lock(&fixture);
     lock(&fixture, &["--no-cache"]).expect_code(10);
     assert_eq!(module_lock(&fixture), before);
-    // What was fetched while it was right is right still.
+
+    // The cache still has the original package, which matches the lock.
     lock(&fixture, &["--check"]).expect_code(0);
     fixture.install(["--locked"]).expect_code(0);
+
     lock(&fixture, &["--upgrade"]).expect_code(0);
     assert_ne!(locked_value(&fixture, "hash"), old);
     fixture.install(["--locked"]).expect_code(0);
 }
 
 #[test]
-fn archive_of_a_registry_with_the_locked_files_is_accepted_however_it_is_packed() {
-    let fixture = scene();
+fn repacked_registry_archive_with_the_locked_files_is_accepted() {
+    let fixture = registry_with_modules();
     fixture.cx.write("main.tf", far());
     lock(&fixture, &[]).expect_code(0);
     repack_archive(&fixture);
+
     fixture.install(["--locked", "--no-cache"]).expect_code(0);
     assert!(is_installed(&fixture, "far"));
 }
 
 #[test]
-fn a_moved_tag_is_refused_with_both_commits() {
-    let fixture = scene();
+fn moved_tag_is_refused_with_both_commits() {
+    let fixture = registry_with_modules();
     let dir = repository(&fixture);
     let source = format!("git::file://{}?ref=v1", dir.display());
     fixture.cx.write("main.tf", call("tag", &source) + &call("again", &source));
     let shown = format!("{}?ref=v1", dir.display());
+
     lock(&fixture, &[]).expect_code(0);
     assert!(module_lock(&fixture).unwrap().contains(&shown));
     let old = git(&dir, &["rev-parse", "v1"]);
     assert_eq!(locked_value(&fixture, "commit"), old);
     fixture.install(["--locked"]).expect_code(0);
     uninstall(&fixture);
-    // The files stay what they are.
+
+    // The new commit has the same files.
     commit(&dir, "# one\n");
     git(&dir, &["tag", "-f", "v1"]);
     let new = git(&dir, &["rev-parse", "v1"]);
+
     let outcome = fixture.install(["--locked", "--no-cache"]).expect_code(10);
-    let told = format!("it is commit `{new}`, but commit `{old}` is locked");
-    assert_eq!(outcome.stderr.matches(&told).count(), 2, "{outcome}");
+    let message = format!("it is commit `{new}`, but commit `{old}` is locked");
+    assert_eq!(outcome.stderr.matches(&message).count(), 2, "{outcome}");
     assert!(!is_installed(&fixture, "tag") && !is_installed(&fixture, "again"));
 }
 
 #[test]
 fn lock_records_all_calls_and_the_providers_of_all_modules() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fixture.cx.write("near/main.tf", far());
     fixture.cx.write("main.tf", far() + &call("near", "./near") + &module([("acme/dns", "")]));
+
     assert_snapshot!(lock(&fixture, &["-j1"]), @"
     code: 0
     --- stdout
@@ -215,8 +232,10 @@ fn lock_records_all_calls_and_the_providers_of_all_modules() {
     locked module `far` from `registry.example.test/acme/far/any` 1.0.0
     locked module `near.far` from `registry.example.test/acme/far/any` 1.0.0
     ");
+
     assert_eq!(download_count(&fixture), 1);
-    let (archive, hash) = (locked_value(&fixture, "archive"), locked_value(&fixture, "hash"));
+    let archive = locked_value(&fixture, "archive");
+    let hash = locked_value(&fixture, "hash");
     let block = |key: &str| {
         format!(
             "\nmodule \"{key}\" {{\n  source  = \"{HOST}/acme/far/any\"\n  version = \"1.0.0\"\n  archive = \"{archive}\"\n  hash    = \"{hash}\"\n}}\n"
@@ -224,20 +243,22 @@ fn lock_records_all_calls_and_the_providers_of_all_modules() {
     };
     let text = module_lock(&fixture).unwrap();
     assert!(text.ends_with(&(block("far") + &block("near.far"))), "{text}");
+
     assert!(fixture.lock_file().unwrap().contains("acme/net"));
     assert!(!fixture.cx.work_dir().join(".terraform").exists());
     assert!(tree::names(&fixture.cx.path("tmp")).is_empty());
 }
 
 #[test]
-fn what_is_locked_and_installed_is_not_requested_again() {
-    let fixture = scene();
+fn locked_and_installed_module_is_not_requested_again() {
+    let fixture = registry_with_modules();
     fixture.cx.write("main.tf", far());
     lock(&fixture, &[]).expect_code(0);
     fixture.install([]).expect_code(0);
     let before = module_lock(&fixture);
     publish_versions(&fixture, &["1.0.0", "1.1.0"]);
     fixture.registry.clear_requests();
+
     for (arguments, expected) in [
         (&[][..], "kept 1 package (1.3 KiB) and 1 module"),
         (&["--check"], "lock files are up to date"),
@@ -246,24 +267,29 @@ fn what_is_locked_and_installed_is_not_requested_again() {
         let outcome = lock(&fixture, arguments).expect_code(0);
         assert!(outcome.stdout.contains(expected), "{outcome}");
     }
+
     uninstall(&fixture);
     lock(&fixture, &["--modules-only", "--check"]).expect_code(0);
     let outcome = lock(&fixture, &["--offline"]).expect_code(0);
     assert_eq!(outcome.stderr, "");
+
     let outcome = lock(&fixture, &["--offline", "--no-cache"]).expect_code(0);
-    let told = "so the locks of what it requires are kept unchecked";
-    assert!(outcome.stderr.contains(told), "{outcome}");
+    let message = "so the locks of what it requires are kept unchecked";
+    assert!(outcome.stderr.contains(message), "{outcome}");
+
     assert_eq!(download_count(&fixture), 0);
     assert!(fixture.registry.requests_for(&format!("{BASE}/versions")).is_empty());
     assert_eq!(module_lock(&fixture), before);
+
     lock(&fixture, &["--upgrade"]).expect_code(0);
     assert_eq!(locked_value(&fixture, "version"), "1.1.0");
 }
 
 #[test]
 fn check_writes_nothing_and_reports_what_would_change() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fixture.cx.write("main.tf", far());
+
     assert_snapshot!(lock(&fixture, &["--check", "--modules-only"]), @"
     code: 11
     --- stdout
@@ -275,47 +301,55 @@ fn check_writes_nothing_and_reports_what_would_change() {
     hint: run `provender lock` with the same arguments but without `--check`, then commit the file
     ");
     assert_eq!(module_lock(&fixture), None);
+
     lock(&fixture, &["--modules-only"]).expect_code(0);
     assert_eq!(fixture.lock_file(), None);
     lock(&fixture, &["--check", "--modules-only"]).expect_code(0);
+
     fixture.cx.write("main.tf", module([("acme/net", "")]));
     let outcome = lock(&fixture, &["--check"]).expect_code(11);
-    let told = "module `far` is locked but no longer called";
-    assert!(outcome.stderr.contains(told), "{outcome}");
+    let message = "module `far` is locked but no longer called";
+    assert!(outcome.stderr.contains(message), "{outcome}");
+
     lock(&fixture, &[]).expect_code(0);
     assert!(!module_lock(&fixture).unwrap().contains("module \""));
 }
 
 #[test]
 fn upgrade_of_one_module_leaves_the_others() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let other = call("other", &format!("{HOST}/acme/far/any"));
     fixture.cx.write("main.tf", far() + &other);
     fixture.cx.write("near/main.tf", far());
     lock(&fixture, &[]).expect_code(0);
     let old = module_lock(&fixture).unwrap();
     publish_versions(&fixture, &["1.0.0", "1.1.0"]);
+
     lock(&fixture, &["--upgrade", "module.other"]).expect_code(0);
     let text = module_lock(&fixture).unwrap();
     let (far, other) = text.split_once("module \"other\"").unwrap();
     assert!(far.contains("\"1.0.0\"") && other.contains("\"1.1.0\""), "{text}");
+
     fixture.cx.write(LOCK, old);
     let outcome = lock(&fixture, &["--upgrade", "module.othre"]).expect_code(12);
-    let told = "error: the configuration does not require `module.othre`";
-    assert!(outcome.stderr.contains(told), "{outcome}");
+    let message = "error: the configuration does not require `module.othre`";
+    assert!(outcome.stderr.contains(message), "{outcome}");
+
     lock(&fixture, &["--upgrade", &format!("{HOST}/acme/far/any")]).expect_code(0);
     assert_eq!(module_lock(&fixture).unwrap().matches("\"1.1.0\"").count(), 2);
 }
 
 #[test]
-fn a_root_module_without_remote_calls_gets_no_module_lock() {
-    let fixture = scene();
+fn root_module_without_remote_calls_gets_no_module_lock() {
+    let fixture = registry_with_modules();
     fixture.root([("acme/net", "")]);
     lock(&fixture, &[]).expect_code(0);
     assert_eq!(module_lock(&fixture), None);
+
     fixture.cx.write("main.tf", far());
     lock(&fixture, &["--providers-only"]).expect_code(1);
     assert_eq!((module_lock(&fixture), download_count(&fixture)), (None, 0));
+
     // The module may have constraints for the provider, so it is read.
     lock(&fixture, &["--upgrade", &format!("{HOST}/acme/net")]).expect_code(0);
     assert_eq!((module_lock(&fixture), download_count(&fixture)), (None, 1));
@@ -324,10 +358,12 @@ fn a_root_module_without_remote_calls_gets_no_module_lock() {
 
 #[test]
 fn module_that_cannot_be_fetched_leaves_both_lock_files() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let calls = far() + &call("gone", &format!("{HOST}/acme/gone/any"));
     fixture.cx.write("main.tf", calls + &module([("acme/dns", "")]));
+
     let outcome = lock(&fixture, &[]).expect_code(12);
+
     assert!(outcome.stderr.contains("cannot lock module `gone`"), "{outcome}");
     assert!(
         !outcome.stderr.contains("locked module"),
@@ -350,21 +386,23 @@ fn locked_providers_stay_where_a_module_with_constraints_may_be_missing() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
     fixture.install([]).expect_code(0);
-    let locked_value = fixture.lock_file();
+    let lock_file = fixture.lock_file();
+
     let gone = call("gone", &format!("{HOST}/acme/gone/any"));
     let root = module([("acme/net", ">= 1.0")]) + &gone;
     fixture.cx.write("main.tf", root);
+
     for verb in ["install", "lock"] {
         let outcome = fixture.run([verb, "--upgrade", "--platform", "linux_amd64"]);
         assert_eq!(outcome.code, 12, "{outcome}");
-        assert_eq!(fixture.lock_file(), locked_value, "{verb}");
+        assert_eq!(fixture.lock_file(), lock_file, "{verb}");
     }
 }
 
 #[test]
 fn failed_download_of_a_module_locks_no_provider_that_it_may_constrain() {
     for verb in ["install", "lock"] {
-        let fixture = scene();
+        let fixture = registry_with_modules();
         let archive = format!("{BASE}/1.0.0/module.zip");
         fixture.registry.publish(&ProviderSpec::new("acme/net").version("1.0.0").version("2.0.0"));
         fixture.cx.write("main.tf", module([("acme/net", "")]) + &far());
@@ -388,7 +426,7 @@ fn first_lock_keeps_the_installed_version_unless_it_has_to_change() {
     ];
 
     for (published, arguments, expected) in cases {
-        let fixture = scene();
+        let fixture = registry_with_modules();
         fixture.cx.write("main.tf", far());
         fixture.install([]).expect_code(0);
         publish_versions(&fixture, published);
@@ -401,12 +439,14 @@ fn first_lock_keeps_the_installed_version_unless_it_has_to_change() {
 
 #[test]
 fn packages_are_fetched_once_for_all_root_modules() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     for dir in ["a", "b"] {
         fixture.cx.write(&format!("{dir}/main.tf"), far());
     }
     fixture.root_in("c", [("acme/dns", "")]);
+
     let outcome = lock(&fixture, &["--recursive", "-v"]).expect_code(0);
+
     assert!(outcome.stdout.contains("`a`: locked 1 package (1.3 KiB) and 1 module\n"), "{outcome}");
     assert_eq!(download_count(&fixture), 1);
     let text = |dir: &str| fs::read_to_string(fixture.cx.work_dir().join(dir).join(LOCK)).ok();
@@ -415,36 +455,40 @@ fn packages_are_fetched_once_for_all_root_modules() {
 }
 
 #[test]
-fn install_takes_the_locked_version_and_reports_what_is_not_locked() {
-    let fixture = scene();
+fn install_uses_the_locked_version_and_reports_unlocked_calls() {
+    let fixture = registry_with_modules();
     fixture.cx.write("main.tf", far());
     lock(&fixture, &[]).expect_code(0);
     publish_versions(&fixture, &["1.0.0", "1.1.0"]);
     let before = module_lock(&fixture);
-    let version = |fixture: &Fixture| {
+    let has_locked_version = |fixture: &Fixture| {
         let text = fixture.cx.read(".terraform/modules/modules.json");
         text.contains("\"Version\":\"1.0.0\"")
     };
+
     fixture.install(["--modules-only"]).expect_code(0);
-    assert!(version(&fixture));
+    assert!(has_locked_version(&fixture));
+
     let outcome = fixture.install(["--modules-only", "--upgrade"]).expect_code(0);
     assert!(outcome.stderr.contains("run `provender lock --upgrade` to upgrade them"), "{outcome}");
-    assert!(version(&fixture));
+    assert!(has_locked_version(&fixture));
+
     fixture.cx.write("main.tf", far() + &far().replace("\"far\"", "\"more\""));
     let outcome = fixture.install(["--modules-only"]).expect_code(0);
-    let told =
+    let message =
         "note: missing from `.provender.lock.hcl`: `more`; run `provender lock` to lock them\n";
-    assert!(outcome.stderr.contains(told), "{outcome}");
+    assert!(outcome.stderr.contains(message), "{outcome}");
     assert_eq!(module_lock(&fixture), before);
 }
 
 #[test]
-fn locked_refuses_what_the_module_lock_does_not_have() {
-    let fixture = scene();
+fn locked_rejects_calls_that_differ_from_the_module_lock() {
+    let fixture = registry_with_modules();
     fixture.cx.write("main.tf", far());
     lock(&fixture, &["--modules-only"]).expect_code(0);
+
     let versioned = far().replace("}\n", "  version = \"> 1\"\n}\n");
-    for (calls, told) in [
+    for (calls, message) in [
         (
             far() + &far().replace("\"far\"", "\"more\""),
             "`.provender.lock.hcl` has no entry for it, and `--locked` requires one",
@@ -457,44 +501,48 @@ fn locked_refuses_what_the_module_lock_does_not_have() {
     ] {
         fixture.cx.write("main.tf", calls + "locals {}\n");
         let outcome = fixture.install(["--modules-only", "--locked"]).expect_code(11);
-        assert!(outcome.stderr.contains(told), "{told}\n{outcome}");
+        assert!(outcome.stderr.contains(message), "{message}\n{outcome}");
         assert!(!is_installed(&fixture, "more"));
     }
 }
 
 #[test]
 fn installed_files_that_were_changed_are_fetched_again_or_refused() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fixture.cx.write("main.tf", far());
     lock(&fixture, &[]).expect_code(0);
     fixture.install([]).expect_code(0);
     let installed = fixture.cx.work_dir().join(".terraform/modules/far/main.tf");
-    let right = fs::read_to_string(&installed).unwrap();
-    // Without its record, the directory is one that something else has installed.
-    let spoil = || {
+    let original = fs::read_to_string(&installed).unwrap();
+
+    // Without our record, the directory looks as if another program had installed it.
+    let corrupt = || {
         _ = fs::remove_dir_all(fixture.cx.work_dir().join(".terraform/provender"));
         fs::write(&installed, "# evil\n").unwrap();
     };
-    spoil();
+
+    corrupt();
     for more in ["--modules-only", "--locked"] {
         let outcome = fixture.install(["--offline", "--no-cache", more]);
         let outcome = outcome.expect_code(10);
-        let told =
+        let message =
             "is installed, but its files differ from the locked ones: its files have the hash `h1:";
-        assert!(outcome.stderr.contains(told), "{outcome}");
+        assert!(outcome.stderr.contains(message), "{outcome}");
     }
+
     for more in ["--no-cache", "--offline"] {
-        spoil();
+        corrupt();
         fixture.install(["--modules-only", more]).expect_code(0);
-        assert_eq!(fs::read_to_string(&installed).unwrap(), right, "{more}");
+        assert_eq!(fs::read_to_string(&installed).unwrap(), original, "{more}");
     }
 }
 
 #[test]
-fn a_module_lock_that_cannot_be_understood_is_reported_by_line_and_column() {
-    let fixture = scene();
+fn invalid_module_lock_is_reported_with_line_and_column() {
+    let fixture = registry_with_modules();
     fixture.cx.write("main.tf", far());
     fixture.cx.write(LOCK, "module \"far\" {\n  signed_by = 1\n}\n");
+
     assert_snapshot!(fixture.install([]), @"
     code: 1
     --- stdout
@@ -512,27 +560,31 @@ fn a_module_lock_that_cannot_be_understood_is_reported_by_line_and_column() {
 
 #[test]
 fn secrets_of_sources_are_not_written() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fixture.cx.write("elsewhere.zip", zip(&[file("main.tf", "")]));
     let path = fixture.cx.work_dir().join("elsewhere.zip");
     let source = format!("file://{}?token=secret", path.display());
     fixture.cx.write("main.tf", call("a", &source));
+
     lock(&fixture, &[]).expect_code(0);
     let text = module_lock(&fixture).unwrap();
     assert!(text.contains("token=***") && !text.contains("secret"), "{text}");
+
     fixture.install(["--locked"]).expect_code(0);
 }
 
 #[test]
 fn local_directory_is_locked_by_its_hash() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fixture.cx.write("../elsewhere/main.tf", "# one\n");
     let dir = fixture.cx.path("elsewhere");
     fixture.cx.write("main.tf", call("a", &dir.display().to_string()));
+
     lock(&fixture, &["--offline"]).expect_code(0);
     let text = module_lock(&fixture).unwrap();
     assert!(!text.contains("archive") && !text.contains("commit"), "{text}");
     fixture.install(["--locked", "--offline"]).expect_code(0);
+
     fixture.cx.write("../elsewhere/main.tf", "# two\n");
     fixture.install(["--locked", "--offline"]).expect_code(10);
     assert!(dir.join("main.tf").is_file());
@@ -540,7 +592,7 @@ fn local_directory_is_locked_by_its_hash() {
 
 #[test]
 fn verify_reports_a_local_caller_that_init_would_install_again() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fixture.cx.write("main.tf", "module \"near\" { source = \"./near\" }\n");
     fixture
         .cx
@@ -548,6 +600,7 @@ fn verify_reports_a_local_caller_that_init_would_install_again() {
     fixture.cx.run(["lock"]).expect_code(0);
     fixture.cx.run(["install"]).expect_code(0);
     fixture.cx.run(["verify"]).expect_code(0);
+
     let path = fixture.cx.work_dir().join(".terraform/modules/modules.json");
     let manifest = fs::read_to_string(&path).unwrap();
     for (old, new, code, reason) in [
@@ -557,6 +610,7 @@ fn verify_reports_a_local_caller_that_init_would_install_again() {
         fs::write(&path, manifest.replace(old, new)).unwrap();
         let outcome = fixture.cx.run(["verify"]).expect_code(code);
         assert!(outcome.stdout.contains(reason), "{outcome}");
+
         fixture.cx.run(["verify", "--fix"]).expect_code(0);
         fixture.cx.run(["verify"]).expect_code(0);
     }
@@ -564,17 +618,19 @@ fn verify_reports_a_local_caller_that_init_would_install_again() {
 
 #[test]
 fn verify_reports_a_downloaded_module_in_place_of_a_local_one() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let far = format!("{HOST}/acme/far/any");
     let calls = |source: &str| {
         let other = format!("module \"other\" {{ source = \"{far}\" }}\n");
         fixture.cx.write("main.tf", format!("{other}module \"m\" {{ source = \"{source}\" }}\n"));
     };
+
     fixture.cx.write("near/main.tf", "");
     calls(&far);
     fixture.cx.run(["install"]).expect_code(0);
     calls("./near");
     fixture.cx.run(["lock"]).expect_code(0);
+
     let outcome = fixture.cx.run(["verify"]).expect_code(10);
     assert!(outcome.stdout.contains("another source is installed"), "{outcome}");
     fixture.cx.run(["verify", "--fix"]).expect_code(0);
@@ -583,13 +639,14 @@ fn verify_reports_a_downloaded_module_in_place_of_a_local_one() {
 #[test]
 fn verify_compares_local_calls_without_a_module_lock() {
     for other in [&format!("{HOST}/acme/far/any"), "./other"] {
-        let fixture = scene();
+        let fixture = registry_with_modules();
         fixture.cx.write("main.tf", "module \"m\" { source = \"./near\" }\n");
         for file in ["near/main.tf", "other/main.tf", ".terraform.lock.hcl"] {
             fixture.cx.write(file, "");
         }
         let manifest = format!(r#"{{"Modules":[{{"Key":"m","Source":"{other}","Dir":"other"}}]}}"#);
         fixture.cx.write(".terraform/modules/modules.json", manifest);
+
         let outcome = fixture.cx.run(["verify"]).expect_code(10);
         assert!(outcome.stdout.contains("another source is installed"), "{outcome}");
         fixture.cx.run(["verify", "--fix"]).expect_code(0);
@@ -598,11 +655,13 @@ fn verify_compares_local_calls_without_a_module_lock() {
 
 #[test]
 fn verify_reports_that_it_skips_modules_without_a_lock() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fixture.cx.write("main.tf", far());
     fixture.install([]).expect_code(0);
+
     let skips = || fixture.cx.run(["verify"]).stderr.contains("skipped modules");
     assert!(skips());
+
     lock(&fixture, &[]).expect_code(0);
     assert!(!skips());
 }
@@ -613,10 +672,11 @@ fn mistakes_in_a_package_are_shown_without_its_temporary_path() {
         ("module \"a\" { source = \"./gone\" }", "no directory `<package>/gone`"),
         ("module {", "<package>/main.tf:1:"),
     ] {
-        let fixture = scene();
+        let fixture = registry_with_modules();
         fixture.cx.write("main.tf", format!("module \"m\" {{ source = \"{HOST}/acme/far/any\" }}"));
         let archive = Reply::body(zip(&[file("main.tf", text)]));
         fixture.registry.route(&format!("{BASE}/1.0.0/module.zip"), archive);
+
         for command in [&["lock"][..], &["mirror", "--root", ".", "--to", "mirror"]] {
             let outcome = fixture.cx.run(command).expect_code(1);
             assert!(outcome.stderr.contains(shown), "{outcome}");
@@ -626,7 +686,7 @@ fn mistakes_in_a_package_are_shown_without_its_temporary_path() {
 
 #[test]
 fn failed_lock_leaves_no_empty_lock_file() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fixture.cx.write("main.tf", module([("acme/net", "")]));
     fixture.cx.run(["lock", "--platform", "plan9_arm"]).expect_code(12);
     assert!(!fixture.cx.work_dir().join(".terraform.lock.hcl").exists());
@@ -634,11 +694,11 @@ fn failed_lock_leaves_no_empty_lock_file() {
 
 #[test]
 fn other_version_from_the_tool_is_moved_aside() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fixture.cx.write("main.tf", call("far", &format!("{HOST}/acme/far/any")));
     lock(&fixture, &[]).expect_code(0);
 
-    // What `init` and a plan leave behind after a new release.
+    // Simulate the files that `init` and a plan leave behind after a new release.
     let dir = ".terraform/modules/far";
     let source = format!("{HOST}/acme/far/any");
     let record =

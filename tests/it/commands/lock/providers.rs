@@ -1,4 +1,4 @@
-//! `lock`: which hashes come into lock files, from where, and what happens to the rest.
+//! `lock` for providers: which hashes it writes, where it gets them, and what happens to existing entries.
 
 use std::fs;
 
@@ -12,8 +12,8 @@ use crate::support::{Dialect, Fault, Outcome, ProviderSpec, TestRegistry, TestSe
 const MACOS: &str = "darwin_arm64";
 
 fn lock<const N: usize>(fixture: &Fixture, arguments: [&str; N]) -> Outcome {
-    let usual = ["lock", "--platform", LINUX, "--platform", MACOS];
-    fixture.cx.run(usual.into_iter().chain(arguments))
+    let base_arguments = ["lock", "--platform", LINUX, "--platform", MACOS];
+    fixture.cx.run(base_arguments.into_iter().chain(arguments))
 }
 
 /// The block for a package that is locked for both platforms.
@@ -34,6 +34,7 @@ fn archives(fixture: &Fixture) -> usize {
 fn hashes_of_all_platforms_are_locked() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "~> 1.0")]);
+
     assert_snapshot!(lock(&fixture, []), @"
     code: 0
     --- stdout
@@ -43,9 +44,11 @@ fn hashes_of_all_platforms_are_locked() {
     locked `registry.example.test/acme/net` 1.1.0 for `darwin_arm64` (signed, 1.3 KiB)
     locked `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
+
     let expected = lock_header("terraform") + &block(&fixture, "acme/net", "1.1.0", "~> 1.0");
     assert_eq!(fixture.lock_file(), Some(expected));
     assert!(!fixture.cx.work_dir().join(".terraform").exists());
+
     assert_snapshot!(lock(&fixture, []), @"
     code: 0
     --- stdout
@@ -61,12 +64,15 @@ fn warm_cache_needs_no_package_byte_and_serves_the_next_install() {
     lock(&fixture, []).expect_code(0);
     let locked = fixture.lock_file();
     assert_eq!(archives(&fixture), 2);
+
     fixture.registry.clear_requests();
     lock(&fixture, ["--offline"]).expect_code(0);
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
+
     fs::remove_file(fixture.cx.work_dir().join(".terraform.lock.hcl")).unwrap();
     lock(&fixture, []).expect_code(0);
     assert_eq!((fixture.lock_file(), archives(&fixture)), (locked, 0));
+
     fixture.install([]).expect_code(0);
     assert_eq!(archives(&fixture), 0);
 }
@@ -75,7 +81,9 @@ fn warm_cache_needs_no_package_byte_and_serves_the_next_install() {
 fn without_a_cache_packages_are_fetched_and_nothing_is_left() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
+
     lock(&fixture, ["--no-cache"]).expect_code(0);
+
     let expected = lock_header("terraform") + &block(&fixture, "acme/net", "1.0.0", "1.0.0");
     assert_eq!(fixture.lock_file(), Some(expected));
     let left: Vec<_> = fs::read_dir(fixture.cx.path("tmp")).unwrap().collect();
@@ -87,18 +95,22 @@ fn without_a_cache_packages_are_fetched_and_nothing_is_left() {
 fn check_writes_nothing_and_reports_what_would_change() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
+
     let missing = lock(&fixture, ["--check"]).expect_code(11);
     assert!(missing.stderr.contains("acme/net` 1.0.0 is not locked"), "{missing}");
     assert!(missing.stdout.contains("would lock 2 packages"), "{missing}");
     assert_eq!(fixture.lock_file(), None);
+
     fixture.cx.run(["lock", "--platform", LINUX]).expect_code(0);
     let locked = fixture.lock_file();
     let lacking = lock(&fixture, ["--check"]).expect_code(11);
     assert!(lacking.stderr.contains("hashes for `darwin_arm64` are missing\n"), "{lacking}");
     assert!(lacking.stderr.contains("run `provender lock` with the same arguments"));
     assert_eq!(fixture.lock_file(), locked);
+
     lock(&fixture, []).expect_code(0);
     lock(&fixture, ["--check"]).expect_code(0);
+
     let path = fixture.cx.work_dir().join(".terraform.lock.hcl");
     let commented = format!("# mine\n{}", fixture.lock_file().unwrap());
     fs::write(path, &commented).unwrap();
@@ -113,19 +125,21 @@ fn root_module_that_failed_is_not_taken_for_a_library_afterwards() {
     fixture.root_in("a", [("acme/net", "1.0.0")]);
     fixture.root_in("b", [("acme/net", "9.0.0")]);
     fixture.run(["lock", "--recursive"]).expect_code(12);
+
     fixture.root_in("b", [("acme/net", "1.0.0")]);
     fixture.run(["lock", "--recursive"]).expect_code(0);
     assert_eq!(fixture.names("b"), [".terraform.lock.hcl", "main.tf"]);
 }
 
 #[test]
-fn a_platform_that_many_root_modules_lack_is_reported_once() {
+fn platform_that_many_root_modules_lack_is_reported_once() {
     let net = ProviderSpec::new("acme/net").version("1.0.0");
     let fixture = Fixture::with_providers([net, ProviderSpec::new("acme/dns").version("2.0.0")]);
     fixture.root_in("a", [("acme/net", "")]);
     fixture.root_in("b", [("acme/dns", "")]);
     fixture.root_in("c", [("acme/net", ""), ("acme/dns", "")]);
     fixture.run(["lock", "--recursive", "--platform", LINUX]).expect_code(0);
+
     assert_snapshot!(lock(&fixture, ["--recursive", "--check"]), @"
     code: 11
     --- stdout
@@ -147,7 +161,9 @@ fn missing_platform_is_reported_and_the_rest_is_written() {
     let dns = ProviderSpec::new("acme/dns").platforms([LINUX]).version("2.0.0");
     let fixture = Fixture::with_providers([net, dns]);
     fixture.root([("acme/net", ""), ("acme/dns", "")]);
+
     let outcome = lock(&fixture, []).expect_code(12);
+
     assert!(
         outcome
             .stderr
@@ -160,16 +176,18 @@ fn missing_platform_is_reported_and_the_rest_is_written() {
 }
 
 #[test]
-fn after_another_failure_the_lock_file_stays() {
+fn failed_download_writes_no_lock_file() {
     let net = ProviderSpec::new("acme/net").version("1.0.0");
     let dns = ProviderSpec::new("acme/dns").version("2.0.0").tampered();
     let fixture = Fixture::with_providers([net, dns]);
     fixture.root([("acme/net", ""), ("acme/dns", "")]);
+
     let outcome = lock(&fixture, []).expect_code(10);
     assert_eq!(outcome.stdout, "skipped 2 packages (2.7 KiB), 2 failures\n");
-    let told = "note: lock files are unchanged where a package could not be locked";
-    assert!(outcome.stderr.contains(told), "{outcome}");
+    let message = "note: lock files are unchanged where a package could not be locked";
+    assert!(outcome.stderr.contains(message), "{outcome}");
     assert_eq!(fixture.lock_file(), None);
+
     let down = paths::archive("acme/net", "1.0.0", LINUX);
     fixture.registry.fault(&down, Fault::status(500));
     let named = format!("{HOST}/acme/net");
@@ -178,12 +196,14 @@ fn after_another_failure_the_lock_file_stays() {
 }
 
 #[test]
-fn named_providers_alone_are_locked() {
+fn only_named_providers_are_locked() {
     let dns = ProviderSpec::new("acme/dns").version("2.0.0");
     let net = ProviderSpec::new("acme/net").version("1.0.0");
     let fixture = Fixture::with_providers([net, dns]);
     fixture.root([("acme/net", ""), ("acme/dns", "")]);
-    let (net, other) = (format!("{HOST}/acme/net"), format!("{HOST}/acme/other"));
+    let net = format!("{HOST}/acme/net");
+    let other = format!("{HOST}/acme/other");
+
     let refused = lock(&fixture, [&net, &other]).expect_code(12);
     assert!(
         refused.stderr.contains("does not require `registry.example.test/acme/other`"),
@@ -191,6 +211,7 @@ fn named_providers_alone_are_locked() {
     );
     assert_eq!(fixture.lock_file(), None);
     lock(&fixture, [&format!("{net}@1.0.0")]).expect_code(2);
+
     lock(&fixture, [&net]).expect_code(0);
     let expected = lock_header("terraform") + &block(&fixture, "acme/net", "1.0.0", "");
     assert_eq!(fixture.lock_file(), Some(expected));
@@ -207,10 +228,12 @@ fn root_modules_without_a_named_provider_stay_untouched() {
         ["a", "b", "c"]
             .map(|root| fixture.cx.work_dir().join(root).join(".terraform.lock.hcl").exists())
     };
+
     let refused = lock(&fixture, ["--recursive", "./b"]).expect_code(2);
     assert!(refused.stderr.contains("`./b` is a directory, not an address"), "{refused}");
     lock(&fixture, ["--recursive", &format!("{HOST}/acme/other")]).expect_code(12);
     assert_eq!(locked(), [false; 3]);
+
     lock(&fixture, ["--recursive", &format!("{HOST}/acme/net")]).expect_code(0);
     assert_eq!(locked(), [true, false, false]);
 }
@@ -220,11 +243,14 @@ fn upgrade_takes_the_newest_and_forgets_hashes_of_the_old() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
     lock(&fixture, []).expect_code(0);
+
     fixture.root([("acme/net", ">= 1.0.0")]);
     lock(&fixture, []).expect_code(0);
     assert!(fixture.lock_file().unwrap().contains("\"1.0.0\""));
-    let due = lock(&fixture, ["--upgrade", "--check"]).expect_code(11);
-    assert!(due.stderr.contains("is locked at 1.0.0, but 2.0.0 is the newest"), "{due}");
+
+    let check = lock(&fixture, ["--upgrade", "--check"]).expect_code(11);
+    assert!(check.stderr.contains("is locked at 1.0.0, but 2.0.0 is the newest"), "{check}");
+
     lock(&fixture, ["--upgrade"]).expect_code(0);
     let expected = lock_header("terraform") + &block(&fixture, "acme/net", "2.0.0", ">= 1.0.0");
     assert_eq!(fixture.lock_file(), Some(expected));
@@ -236,15 +262,18 @@ fn upgrade_to_an_older_version_is_never_silent() {
     fixture.root([("acme/net", "< 2.0.0")]);
     lock(&fixture, []).expect_code(0);
     fixture.registry.publish(&ProviderSpec::new("acme/net").version("1.0.0"));
-    let due = lock(&fixture, ["--upgrade", "--check"]).expect_code(11);
-    let done = lock(&fixture, ["--upgrade"]).expect_code(0);
+
+    let check = lock(&fixture, ["--upgrade", "--check"]).expect_code(11);
+    let upgrade = lock(&fixture, ["--upgrade"]).expect_code(0);
+
     let warning = format!(
         "warning: `{HOST}/acme/net` is downgraded from 1.1.0 to 1.0.0, because the locked version is no longer available"
     );
-    for outcome in [due, done] {
+    for outcome in [check, upgrade] {
         assert!(outcome.stderr.contains(&warning), "{outcome}");
     }
-    // A constraint that forbids the locked version is the user's own reason.
+
+    // There is no warning if the user's own constraint forbids the locked version.
     fixture.root([("acme/net", "< 1.0.0")]);
     let outcome = lock(&fixture, ["--upgrade"]);
     assert!(!outcome.stderr.contains("is downgraded"), "{outcome}");
@@ -256,10 +285,12 @@ fn mirrors_give_the_same_lock_file_as_the_registry() {
     let address = format!("{HOST}/acme/net@1.0.0");
     fixture.mirror(["--platform", MACOS, &address]).expect_code(0);
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
+
     fixture.root([("acme/net", "1.0.0")]);
     lock(&fixture, ["--no-cache"]).expect_code(0);
     let expected = fixture.lock_file();
     fixture.registry.clear_requests();
+
     for from in ["mirror".to_owned(), server.url("/")] {
         fs::remove_file(fixture.cx.work_dir().join(".terraform.lock.hcl")).unwrap();
         lock(&fixture, ["--mirror", &from, "--no-cache"]).expect_code(0);
@@ -269,18 +300,21 @@ fn mirrors_give_the_same_lock_file_as_the_registry() {
 }
 
 #[test]
-fn a_mirror_is_suggested_where_the_registry_cannot_be_found() {
+fn mirror_is_suggested_where_the_registry_cannot_be_found() {
     let mut fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
     lock(&fixture, []).expect_code(0);
     fixture.mirror(["--platform", MACOS, "--root", "."]).expect_code(0);
+
     // The clients of a mirror with modules have such a block.
     fixture.cx.config(&format!(
         "host \"{HOST}\" {{\n  services = {{ \"modules.v1\" = \"https://h/\" }}\n}}\n"
     ));
+
     let outcome = lock(&fixture, ["--check", "--no-cache"]).expect_code(12);
     let hint = "hint: without access to the registry, use a mirror with `--mirror DIR`\n";
     assert!(outcome.stderr.ends_with(hint), "{outcome}");
+
     lock(&fixture, ["--check", "--no-cache", "--mirror", "mirror"]).expect_code(0);
     let outcome = fixture.run(["install", "--no-cache"]).expect_code(12);
     assert!(!outcome.stderr.contains("--mirror"), "{outcome}");
@@ -293,10 +327,12 @@ fn every_root_module_is_locked_and_each_archive_is_fetched_once() {
         let constraint = ["1.0.0", "~> 1.0", ""][number % 3];
         fixture.root_in(&format!("r{number}"), [("acme/net", constraint)]);
     }
+
     let outcome = lock(&fixture, ["--recursive", "--no-cache"]).expect_code(0);
     let summary = "locked 6 packages (8.3 KiB) in 200 root modules\nwrote `.terraform.lock.hcl` in 200 root modules\n";
     assert_eq!(outcome.stdout, summary);
     assert_eq!(archives(&fixture), 6, "three versions for two platforms");
+
     let lock_file = |dir: &str| {
         fs::read_to_string(fixture.cx.work_dir().join(dir).join(".terraform.lock.hcl")).unwrap()
     };
@@ -310,8 +346,10 @@ fn every_root_module_is_locked_and_each_archive_is_fetched_once() {
         let expected = header.clone() + &block(&fixture, "acme/net", version, constraint);
         assert_eq!(lock_file(dir), expected, "{dir}");
     }
+
     let good = lock(&fixture, ["--recursive", "--check"]).expect_code(0);
     assert_eq!(good.to_string(), "code: 0\n--- stdout\nlock files are up to date\n--- stderr\n");
+
     fixture.backend_in("r7");
     fs::remove_file(fixture.cx.work_dir().join("r7/.terraform.lock.hcl")).unwrap();
     let differing = lock(&fixture, ["--recursive", "--check", "--json"]).expect_code(11);
@@ -342,12 +380,13 @@ fn dry_run_shows_the_difference_that_fails_a_check() {
     assert_eq!(fixture.lock_file(), None);
 }
 
-/// A registry as OpenTofu's own, under the name `host`.
+/// A registry that responds like OpenTofu's, under the name `host`.
 fn tofu_fixture(host: &str) -> Fixture {
     let net = ProviderSpec::new("hashicorp/net").version("1.0.0");
     let builder = TestRegistry::builder().dialect(Dialect::OpenTofu);
     let mut fixture = Fixture::from_builder(builder.provider(net));
     fixture.cx.config(&fixture.registry.host_block(host));
+
     let source = format!(
         "terraform {{\n  required_providers {{\n    net = {{ source = \"{host}/hashicorp/net\" }}\n  }}\n}}\n"
     );
@@ -362,6 +401,7 @@ fn reported(fixture: &Fixture) -> String {
             fixture.registry.zh("hashicorp/net", "1.0.0", platform),
         ]
     });
+
     let hashes = hashes.concat().into_iter();
     let mut lines: Vec<_> = hashes.map(|hash| format!("    \"{hash}\",\n")).collect();
     lines.sort();
@@ -369,11 +409,13 @@ fn reported(fixture: &Fixture) -> String {
 }
 
 #[test]
-fn tofu_locks_what_its_registry_reports_without_any_package() {
+fn tofu_locks_reported_hashes_without_a_download() {
     let fixture = tofu_fixture("registry.opentofu.org");
     let old = "provider \"registry.terraform.io/hashicorp/net\" {\n  version = \"1.0.0\"\n  hashes = [\n    \"h1:theirs\",\n  ]\n}\n";
     fixture.cx.write(".terraform.lock.hcl", old);
+
     let outcome = lock(&fixture, ["--tool", "tofu", "--no-cache"]).expect_code(0);
+
     assert!(
         outcome.stderr.contains("is also used for `registry.opentofu.org/hashicorp/net`"),
         "{outcome}"
@@ -401,17 +443,19 @@ fn hashes_reported_by_other_registries_are_not_trusted() {
 fn enforced_signatures_keep_reported_hashes_out_of_lock_files() {
     let invented = "h1:RVZJTEVWSUxFVklMRVZJTEVWSUxFVklMRVZJTEVWSUw=";
     let net = ProviderSpec::new("hashicorp/net").version("1.0.0");
-    let net = net.edit_download(move |answer| {
-        let hashes = answer["packages"][MACOS]["hashes"].as_array_mut();
+    let net = net.edit_download(move |response| {
+        let hashes = response["packages"][MACOS]["hashes"].as_array_mut();
         hashes.unwrap().push(invented.into());
     });
+
     let builder = TestRegistry::builder().dialect(Dialect::OpenTofu);
     let mut fixture = Fixture::from_builder(builder.provider(net));
     let host = fixture.registry.host_block("registry.opentofu.org");
     fixture.cx.config(&host);
     let requirement =
         "terraform {\n  required_providers {\n    net = { source = \"hashicorp/net\" }\n  }\n}\n";
-    // What the first two have put into the cache is no way around.
+
+    // The last two runs must ignore the hashes that the first two have cached.
     for (enforce, verb, root) in [
         ("false", "lock", "a"),
         ("false", "install", "b"),
@@ -420,8 +464,10 @@ fn enforced_signatures_keep_reported_hashes_out_of_lock_files() {
     ] {
         fixture.cx.write(&format!("{root}/main.tofu"), requirement);
         fixture.cx.env("OPENTOFU_ENFORCE_GPG_VALIDATION", enforce);
+
         let arguments = [verb, "--platform", LINUX, "-C", root];
         fixture.run(arguments).expect_code(0);
+
         let locked = fixture.cx.read(&format!("{root}/.terraform.lock.hcl"));
         let is_taken = locked.contains(invented);
         assert_eq!(is_taken, enforce == "false", "{verb} {root}\n{locked}");
@@ -431,10 +477,11 @@ fn enforced_signatures_keep_reported_hashes_out_of_lock_files() {
 #[test]
 fn contradicting_report_is_refused_without_any_package() {
     let net = ProviderSpec::new("hashicorp/net").version("1.0.0");
-    let net = net.edit_download(|answer| {
+    let net = net.edit_download(|response| {
         let zeros = format!("zh:{}", "0".repeat(64));
-        answer["packages"]["linux_amd64"]["hashes"] = json!(["h1:invented", zeros]);
+        response["packages"]["linux_amd64"]["hashes"] = json!(["h1:invented", zeros]);
     });
+
     let builder = TestRegistry::builder().dialect(Dialect::OpenTofu);
     let mut fixture = Fixture::from_builder(builder.provider(net));
     fixture.cx.config(&fixture.registry.host_block("registry.opentofu.org"));
@@ -442,13 +489,14 @@ fn contradicting_report_is_refused_without_any_package() {
         "main.tofu",
         "terraform {\n  required_providers {\n    net = { source = \"hashicorp/net\" }\n  }\n}\n",
     );
+
     let outcome = fixture.cx.run(["lock", "--platform", LINUX]).expect_code(10);
     assert!(outcome.stderr.contains("`packages` has `zh:0000"), "{outcome}");
     assert_eq!((fixture.lock_file(), archives(&fixture)), (None, 0));
 }
 
 #[test]
-fn blocks_of_other_releases_stay_as_they_are() {
+fn unknown_blocks_are_preserved() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "~> 1.0")]);
     let module = "module \"x\" {\n\tversion=\"1.0.0\" # }\n  hashes = [f(x)]\n }";
@@ -462,23 +510,28 @@ fn blocks_of_other_releases_stay_as_they_are() {
         ),
     );
     let with = |provider: &str| Some(format!("{header}\n\n{module}\n{provider}\n{symbols}\n"));
+
     lock(&fixture, []).expect_code(0);
     assert_eq!(fixture.lock_file(), with(&block(&fixture, "acme/net", "1.0.0", "~> 1.0")));
     lock(&fixture, ["--check"]).expect_code(0);
+
     fixture.install(["--upgrade"]).expect_code(0);
     assert_eq!(fixture.lock_file(), with(&fixture.lock_block("acme/net", "1.1.0", "~> 1.0")));
+
     fixture.root([]);
     fixture.install([]).expect_code(0);
     assert_eq!(fixture.lock_file(), with(""));
+
     let noted = fixture.install(["-v"]).expect_code(0);
     assert!(noted.stderr.contains("skipped unknown blocks"), "{noted}");
 }
 
 #[test]
-fn constraints_that_are_written_alike_are_no_change() {
+fn equivalent_constraints_are_not_a_change() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", ">= 1.0, < 2")]);
     fixture.run(["lock", "--platform", LINUX]).expect_code(0);
+
     let outcome = fixture.run(["lock", "--check", "--platform", MACOS]).expect_code(11);
     assert!(outcome.stderr.contains("hashes for `darwin_arm64` are missing"), "{outcome}");
     assert!(!outcome.stderr.contains("constraints"), "{outcome}");
@@ -489,13 +542,16 @@ fn replaced_release_is_reported() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
     lock(&fixture, []).expect_code(0);
-    // As locked before the publisher replaced an archive of a third platform.
+
+    // Add a stale hash, as if the publisher had since replaced the archive of a third platform.
     let old = format!("  hashes = [\n    \"zh:{}\",", "0a".repeat(32));
     let file = fixture.lock_file().unwrap().replace("  hashes = [", &old);
     fixture.cx.write(".terraform.lock.hcl", &file);
     let text = "`registry.example.test/acme/net` 1.0.0 was replaced after it was locked";
+
     let check = lock(&fixture, ["--check"]).expect_code(10);
     assert_eq!(check.stderr.matches(text).count(), 1, "{check}");
+
     let outcome = lock(&fixture, []).expect_code(0);
     assert!(outcome.stderr.contains(&format!("warning: {text}")), "{outcome}");
 }
@@ -506,6 +562,7 @@ fn platform_that_is_not_published_can_be_skipped() {
     fixture.root([("acme/net", "1.0.0")]);
     let more = ["--platform", "plan9_arm"];
     lock(&fixture, more).expect_code(12);
+
     let outcome = lock(&fixture, [more[0], more[1], "--missing-platform", "skip"]).expect_code(0);
     let text = "skipped `registry.example.test/acme/net` 1.0.0 for `plan9_arm`";
     assert!(outcome.stderr.contains(text), "{outcome}");
@@ -517,11 +574,14 @@ fn hashes_that_another_process_has_locked_meanwhile_are_kept() {
     fixture.root([("acme/net", "1.0.0")]);
     let archive = paths::archive("acme/net", "1.0.0", MACOS);
     fixture.registry.fault(&archive, Fault::Stall { after: 100 });
+
     let slow = fixture.cx.spawn(["lock", "--platform", MACOS]);
     fixture.registry.wait_for(&archive, 1);
     fixture.run(["lock", "--platform", LINUX]).expect_code(0);
+
     fixture.registry.resume_stalled();
     slow.wait().expect_code(0);
+
     let lock_file = fixture.cx.read(".terraform.lock.hcl");
     assert_eq!(lock_file.matches("\"h1:").count(), 2, "{lock_file}");
 }
@@ -548,20 +608,24 @@ fn install_reports_that_hashes_of_other_platforms_are_gone() {
     fixture.root([("acme/net", "1.0.0")]);
     lock(&fixture, []).expect_code(0);
     fixture.root([("acme/net", ">= 1.0.0")]);
+
     let outcome = fixture.install(["--upgrade"]).expect_code(0);
     let warning = "warning: hashes for other platforms were removed with the old versions; run `provender lock --platform OS_ARCH` to add them\n";
     assert_eq!(outcome.stderr.matches(warning).count(), 1, "{outcome}");
+
     let outcome = fixture.install([]).expect_code(0);
     assert!(!outcome.stderr.contains("warning"), "{outcome}");
 }
 
 #[test]
-fn a_platform_that_a_new_version_lacks_is_no_reason_to_fail_an_upgrade() {
+fn upgrade_skips_a_platform_that_the_new_version_lacks() {
     let fixture = Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0")]);
     fixture.root([("acme/net", "")]);
     lock(&fixture, []).expect_code(0);
+
     let net = ProviderSpec::new("acme/net").version("1.0.0");
     fixture.registry.publish(&net.version("2.0.0").platforms([LINUX]));
+
     let outcome = fixture.run(["lock", "--upgrade", "--platform", LINUX]).expect_code(0);
     assert!(outcome.stderr.contains("skipped `registry.example.test/acme/net`"), "{outcome}");
     assert!(fixture.lock_file().unwrap().contains("\"2.0.0\""));

@@ -10,6 +10,7 @@ fn stack(constraint: &str) -> Fixture {
          provider \"net\" \"this\" {{\n  config {{}}\n}}\n"
     );
     fixture.cx.write("providers.tfstack.hcl", providers);
+
     let components = "component \"app\" {\n  source = \"./app\"\n  inputs = { a = var.a }\n}\n";
     fixture.cx.write("components.tfcomponent.hcl", components);
     fixture.root_in("app", [("acme/net", constraint)]);
@@ -19,12 +20,15 @@ fn stack(constraint: &str) -> Fixture {
 #[test]
 fn stack_gets_one_lock_file_in_the_format_of_terraform_stacks() {
     let fixture = stack("!= 1.1.0");
+
     fixture.run(["lock", "--recursive", "--platform", LINUX]).expect_code(0);
+
     let lock = fixture.cx.read(".terraform.lock.hcl");
     let header = "# This file is maintained automatically by \"terraform stacks providers lock\".";
     assert!(lock.starts_with(header), "{lock}");
     assert!(lock.contains("  version = \"1.0.0\"\n  hashes = ["), "{lock}");
     assert_eq!(fixture.names("app"), ["main.tf"]);
+
     fixture.run(["lock", "--check", "--platform", LINUX]).expect_code(0);
     fixture.run(["install", "--recursive", "--platform", LINUX]).expect_code(0);
     assert!(!fixture.cx.work_dir().join(".terraform").exists());
@@ -45,6 +49,7 @@ fn component_can_be_in_the_directory_of_a_stack() {
     fixture.cx.write("more.tfcomponent.hcl", block("component", "./") + &block("stack", "./child"));
     fixture.cx.write("child/main.tfcomponent.hcl", block("component", "../"));
     fixture.root([("acme/net", "!= 1.1.0")]);
+
     fixture.run(["lock", "--recursive", "--platform", LINUX]).expect_code(0);
     assert!(fixture.cx.read(".terraform.lock.hcl").contains("\"1.0.0\""));
     assert_eq!(fixture.names("child"), ["main.tfcomponent.hcl"]);

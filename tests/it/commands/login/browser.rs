@@ -11,7 +11,7 @@ use crate::support::oauth::{TOKEN_PATH, browse, redirect_target};
 use crate::support::registry::paths;
 use crate::support::{Outcome, Reply};
 
-/// The outcome with what is random in the URL replaced.
+/// The outcome with the random parts of the login URL replaced.
 fn redact_random_values(fixture: &LoginFixture, outcome: &Outcome) -> Outcome {
     let mut filtered = fixture.cx.apply_filters(outcome);
     for name in ["code_challenge=", "state=", "localhost%3A", "ssh -L "] {
@@ -23,13 +23,14 @@ fn redact_random_values(fixture: &LoginFixture, outcome: &Outcome) -> Outcome {
         }
         filtered.stderr = text;
     }
+
     filtered.stderr =
         filtered.stderr.replace("127.0.0.1:[PORT] MACHINE", "127.0.0.1:[RANDOM] MACHINE");
     filtered
 }
 
 #[test]
-fn login_and_logout_as_one_block() {
+fn login_stores_the_token_and_logout_removes_it() {
     let fixture = LoginFixture::new();
     let outcome = fixture.log_in();
     assert_snapshot!(redact_random_values(&fixture, &outcome), @"
@@ -43,6 +44,7 @@ fn login_and_logout_as_one_block() {
     if the browser is on another machine, first run `ssh -L [RANDOM]:127.0.0.1:[RANDOM] MACHINE` there, or paste the address that the browser ends up at; it starts with `http://localhost:[PORT]/login`
     ");
     assert_eq!(fs::read_to_string(fixture.file()).unwrap(), fixture.expected_file(TOKEN));
+
     let host = fixture.host();
     assert_snapshot!(fixture.run(["logout", &host]), @"
     code: 0
@@ -51,6 +53,7 @@ fn login_and_logout_as_one_block() {
     --- stderr
     ");
     assert_eq!(fs::read_to_string(fixture.file()).unwrap(), "{\n  \"credentials\": {}\n}");
+
     assert_snapshot!(fixture.run(["logout", &host]), @"
     code: 0
     --- stdout
@@ -60,13 +63,15 @@ fn login_and_logout_as_one_block() {
 }
 
 #[test]
-fn token_of_a_login_opens_the_registry_and_logout_closes_it() {
+fn login_grants_registry_access_until_logout() {
     let fixture = LoginFixture::new();
     fixture.mirror().expect_code(4);
+
     fixture.log_in();
     fixture.mirror().expect_code(0);
     let outcome = fixture.run(["auth", "token", &fixture.host()]).expect_code(0);
     assert_eq!((outcome.stdout, outcome.stderr), (format!("{TOKEN}\n"), String::new()));
+
     fixture.run(["logout", &fixture.host()]).expect_code(0);
     fs::remove_dir_all(fixture.cx.work_dir().join("mirror")).unwrap();
     fixture.mirror().expect_code(4);
@@ -90,10 +95,12 @@ fn page_reports_that_the_exchange_failed() {
         "error": "invalid_client", "error_description": "<b>who are you</b>"
     }));
     fixture.registry.route(&format!("POST {TOKEN_PATH}"), refused.with_status(401));
+
     let login = fixture.cx.spawn_interactive(fixture.login_arguments([]));
     let page = browse(&login.wait_for_url());
     assert!(page.starts_with("HTTP/1.1 400") && page.contains("<h1>Not logged in</h1>"), "{page}");
     assert!(page.contains("cannot get a token") && !page.contains("<b>"), "{page}");
+
     let outcome = login.wait().expect_code(4);
     assert!(
         outcome.stderr.contains("`invalid_client` (server message: <b>who are you</b>)"),
@@ -106,9 +113,11 @@ fn page_reports_that_the_exchange_failed() {
 fn error_callback_ends_the_login_with_its_reason() {
     let fixture = LoginFixture::new();
     fixture.oauth.reject_logins("access_denied");
+
     let login = fixture.cx.spawn_interactive(fixture.login_arguments([]));
     let page = browse(&login.wait_for_url());
     assert!(page.starts_with("HTTP/1.1 400") && page.contains("access_denied"), "{page}");
+
     let outcome = login.wait().expect_code(4);
     assert!(
         outcome
@@ -123,9 +132,11 @@ fn pasted_url_works_for_a_browser_on_another_machine() {
     let fixture = LoginFixture::new();
     let mut login = fixture.cx.spawn_interactive(fixture.login_arguments([]));
     let callback = redirect_target(&login.wait_for_url());
+
     login.send_line("");
     login.send_line("http://localhost:1/login?code=c&state=s");
     login.wait_for_line(|line| line.contains("ignored the pasted text"));
+
     login.send_line(&callback);
     login.wait().expect_code(0);
     assert_eq!(fs::read_to_string(fixture.file()).unwrap(), fixture.expected_file(TOKEN));
@@ -166,20 +177,24 @@ fn browser_gets_the_url_and_the_environment() {
     use std::os::unix::fs::PermissionsExt;
 
     let mut fixture = LoginFixture::new();
-    let (script, pipe) = (fixture.cx.path("browser"), fixture.cx.path("seen"));
+    let script = fixture.cx.path("browser");
+    let pipe = fixture.cx.path("seen");
     let Some(mkfifo) = crate::support::programs::find("mkfifo") else { return };
     let made = std::process::Command::new(mkfifo).arg(&pipe).status();
     assert!(made.unwrap().success());
+
     let text = format!("#!/bin/sh\n{{ echo \"$@\"; env; }} > '{}'\n", pipe.display());
     fs::write(&script, text).unwrap();
     fs::set_permissions(&script, PermissionsExt::from_mode(0o755)).unwrap();
     fixture.cx.env("BROWSER", format!("{} --new-window", script.display()));
     fixture.cx.env("VSCODE_IPC_HOOK_CLI", "socket");
+
     let login = fixture.cx.spawn_interactive(["login", &fixture.host()]);
     let url = login.wait_for_url();
     let seen = fs::read_to_string(&pipe).unwrap();
     assert!(seen.starts_with(&format!("--new-window {url}\n")), "{seen}");
     assert!(seen.contains("VSCODE_IPC_HOOK_CLI=socket"), "{seen}");
+
     browse(&url);
     login.wait().expect_code(0);
 }
@@ -188,9 +203,11 @@ fn browser_gets_the_url_and_the_environment() {
 fn json_reports_where_the_token_is() {
     let fixture = LoginFixture::new();
     fixture.oauth.extend_token_response(&json!({ "expires_in": 3600 }));
+
     let login = fixture.cx.spawn_interactive(fixture.login_arguments(["--json"]));
     browse(&login.wait_for_url());
     let outcome = login.wait().expect_code(0);
+
     assert_eq!(outcome.json()["command"], "login");
     let row = outcome.result();
     assert_eq!(row["host"], fixture.host());
@@ -204,15 +221,18 @@ fn json_reports_where_the_token_is() {
 fn login_finds_its_services_in_a_host_block() {
     let fixture = LoginFixture::new();
     let login = fixture.oauth.login_service();
-    let (authz, token) = (login["authz"].as_str().unwrap(), fixture.registry.url(TOKEN_PATH));
+    let authz = login["authz"].as_str().unwrap();
+    let token = fixture.registry.url(TOKEN_PATH);
     let config = format!(
         "host \"registry.example.test\" {{\n  services = {{\n    \"login.v1\" = {{\n      client = \"{}\"\n      authz = \"{authz}\"\n      token = \"{token}\"\n      scopes = [\"one\", \"two\"]\n    }}\n  }}\n}}\n",
         crate::support::oauth::CLIENT_ID,
     );
     fs::write(fixture.cx.home().join(".terraformrc"), config).unwrap();
+
     let login = fixture.cx.spawn_interactive(["login", "registry.example.test", "--no-browser"]);
     assert!(browse(&login.wait_for_url()).starts_with("HTTP/1.1 200"));
     login.wait().expect_code(0);
+
     assert!(fs::read_to_string(fixture.file()).unwrap().contains("\"registry.example.test\""));
     assert_eq!(fixture.registry.requests_for(paths::DISCOVERY).len(), 0);
 }
@@ -223,6 +243,7 @@ fn trailing_comma_in_the_discovery_document_is_named() {
     let body = "{\n  \"login.v1\": {\n    \"client\": \"c\",\n    \"authz\": \"/a\",\n    \"token\": \"/t\",\n  }\n}\n";
     let reply = Reply::body(body).header("Content-Type", "application/json");
     fixture.registry.route(paths::DISCOVERY, reply);
+
     let outcome = fixture.run(["login", &fixture.host()]).expect_code(13);
     assert!(outcome.stderr.contains("trailing comma at line 6"), "{outcome}");
 }
@@ -235,7 +256,9 @@ fn all_ports_busy_is_reported_before_any_browser() {
     let mut login = fixture.oauth.login_service();
     login["ports"] = json!([port, port]);
     fixture.announce(&login);
+
     let outcome = fixture.run(["login", &fixture.host(), "--no-browser"]).expect_code(1);
+
     assert!(
         outcome.stderr.contains(&format!("cannot listen on any port from {port} to {port}")),
         "{outcome}"
@@ -249,6 +272,7 @@ fn forged_callback_neither_logs_in_nor_ends_the_login() {
     let login = fixture.cx.spawn_interactive(fixture.login_arguments([]));
     let url = login.wait_for_url();
     let port = url.split("localhost%3A").nth(1).unwrap().split('%').next().unwrap();
+
     for (target, status) in [
         ("login?code=theirs&state=guessed", "400"),
         ("login?error=access_denied&state=guessed", "400"),
@@ -256,9 +280,10 @@ fn forged_callback_neither_logs_in_nor_ends_the_login() {
         ("", "404"),
         ("favicon.ico", "404"),
     ] {
-        let answer = browse(&format!("http://localhost:{port}/{target}"));
-        assert!(answer.starts_with(&format!("HTTP/1.1 {status}")), "{target}\n{answer}");
+        let response = browse(&format!("http://localhost:{port}/{target}"));
+        assert!(response.starts_with(&format!("HTTP/1.1 {status}")), "{target}\n{response}");
     }
+
     assert!(browse(&url).starts_with("HTTP/1.1 200"));
     login.wait().expect_code(0);
     assert_eq!(fs::read_to_string(fixture.file()).unwrap(), fixture.expected_file(TOKEN));
@@ -273,7 +298,7 @@ fn token_that_would_break_headers_is_not_kept() {
 }
 
 #[test]
-fn odd_credentials_file_is_refused_before_the_login_and_never_lost() {
+fn invalid_credentials_file_stops_the_login_and_stays_unchanged() {
     let fixture = LoginFixture::new();
     for text in ["{\"credentials\":", "[]", "{\"credentials\":{}} x", "{\"credentials\":null}"] {
         fixture.write_file(text);

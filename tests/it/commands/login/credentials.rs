@@ -1,4 +1,4 @@
-//! Which credentials win, where a login writes, what hides it (facts/login 4.5, 4.7).
+//! The precedence of credentials, where `login` stores a token, and which sources shadow it (facts/login 4.5, 4.7).
 
 use std::fs;
 
@@ -30,6 +30,7 @@ fn status_reports_which_source_wins_and_no_token() {
     no credentials are configured
     --- stderr
     ");
+
     main_config(
         &fixture,
         "credentials \"a.example\" {\n  token = \"hunter2\"\n}\ncredentials \"b.example\" {\n}\n",
@@ -37,6 +38,7 @@ fn status_reports_which_source_wins_and_no_token() {
     fixture.write_file("{\"credentials\": {\"c.example\": {\"token\": \"hunter2\"}}}");
     fixture.cx.env("TF_TOKEN_c_example", "hunter2");
     fixture.cx.env("TF_TOKEN_d_example", "");
+
     assert_snapshot!(fixture.run(["auth", "status"]), @"
     code: 0
     --- stdout
@@ -47,6 +49,7 @@ fn status_reports_which_source_wins_and_no_token() {
     d.example  unusable  the environment variable `TF_TOKEN_d_example`
     --- stderr
     ");
+
     let outcome =
         fixture.run(["auth", "status", "--json", "a.example", "x.example"]).expect_code(0);
     let document = outcome.result();
@@ -60,6 +63,7 @@ fn host_configured_by_hand_is_left_to_the_user() {
     let fixture = LoginFixture::new();
     let host = fixture.host();
     main_config(&fixture, &format!("credentials \"{host}\" {{\n  token = \"mine\"\n}}\n"));
+
     for arguments in [["login", &host], ["logout", &host]] {
         let outcome = fixture.run(arguments).expect_code(1);
         assert!(
@@ -68,7 +72,8 @@ fn host_configured_by_hand_is_left_to_the_user() {
         );
     }
     assert!(!fixture.file().exists());
-    // Once the file has the host, the file is edited, and what is left is told.
+
+    // If the credentials file also has the host, `logout` removes that entry.
     fixture.write_file(&fixture.expected_file("old"));
     fixture.run(["logout", &host]).expect_code(0);
     assert_eq!(fs::read_to_string(fixture.file()).unwrap(), "{\n  \"credentials\": {}\n}");
@@ -79,10 +84,13 @@ fn source_that_shadows_the_new_token_is_reported() {
     let mut fixture = LoginFixture::new();
     let host = fixture.host();
     fixture.cx.env(format!("TF_TOKEN_{host}"), "old");
+
     let outcome = store_token(&fixture).expect_code(0);
     assert!(outcome.stderr.contains("is set and hides the new token"), "{outcome}");
+
     let outcome = fixture.run(["logout", &host]).expect_code(0);
     assert!(outcome.stdout.contains("still provides a token"), "{outcome}");
+
     fixture.cx.env_remove(&format!("TF_TOKEN_{host}"));
     fixture.cx.config("");
     let outcome = store_token(&fixture).expect_code(0);
@@ -110,11 +118,13 @@ fn tofu_keeps_its_tokens_in_its_own_directory() {
     let mut fixture = LoginFixture::new();
     fixture.cx.env("XDG_CONFIG_HOME", fixture.cx.home().join("config"));
     fixture.cx.env("PROVENDER_TOOL", "tofu");
+
     store_token(&fixture).expect_code(0);
     let file = fixture.cx.home().join("config/opentofu/credentials.tfrc.json");
     assert_eq!(fs::read_to_string(&file).unwrap(), fixture.expected_file(TOKEN));
     assert!(!fixture.cx.home().join(".terraform.d").exists());
-    // A login for terraform makes the directory that hides that file from tofu.
+
+    // A login for terraform creates `~/.terraform.d`, which hides that file from tofu.
     fixture.cx.env("PROVENDER_TOOL", "terraform");
     let outcome = store_token(&fixture).expect_code(0);
     assert!(outcome.stderr.contains("`tofu` will no longer read"), "{outcome}");
@@ -127,14 +137,17 @@ fn file_and_new_directories_are_private() {
 
     let fixture = LoginFixture::new();
     store_token(&fixture).expect_code(0);
+
     let mode = |path: &std::path::Path| path.metadata().unwrap().permissions().mode() & 0o7777;
     assert_eq!(mode(&fixture.file()), 0o600);
     assert_eq!(mode(fixture.file().parent().unwrap()), 0o700);
-    // A link is not followed: what it points to stays as it is.
+
+    // A symlink is replaced, and its target stays unchanged.
     let elsewhere = fixture.cx.path("elsewhere");
     fs::rename(fixture.file(), &elsewhere).unwrap();
     std::os::unix::fs::symlink(&elsewhere, fixture.file()).unwrap();
     let before = fs::read(&elsewhere).unwrap();
+
     let outcome = store_token(&fixture).expect_code(0);
     assert!(outcome.stderr.contains("was a symbolic link"), "{outcome}");
     assert!(fixture.file().symlink_metadata().unwrap().is_file());
@@ -156,11 +169,13 @@ fn stored_token_that_the_tools_do_not_read_is_reported() {
     store_token(&fixture).expect_code(0);
     let unused = "credentials.tfrc.json` is not used, because `TF_CLI_CONFIG_FILE` is set";
     assert!(!fixture.run(["auth", "status"]).stderr.contains(unused));
+
     fixture.cx.config("");
     for outcome in [fixture.run(["auth", "status"]).expect_code(0), fixture.mirror().expect_code(4)]
     {
         assert!(outcome.stderr.contains(unused), "{outcome}");
     }
+
     fixture.run(["auth", "logout", &host]).expect_code(0);
     assert!(!fixture.run(["auth", "status"]).stderr.contains(unused));
 }
@@ -185,6 +200,7 @@ fn hint_spells_the_variable_of_a_host_with_hyphens_and_port() {
     fixture.cx.config(&fixture.registry.host_block("my-host.example.test"));
     let outcome = fixture.mirror(["my-host.example.test/acme/net"]).expect_code(4);
     assert!(outcome.stderr.contains("`TF_TOKEN_my__host_example_test`"), "{outcome}");
+
     // No shell can set a variable with a colon.
     let address = format!("{}/acme/net", fixture.registry.host());
     let outcome = fixture.mirror([address.as_str()]).expect_code(4);
@@ -200,10 +216,12 @@ fn credentials_file_is_used() {
     std::fs::create_dir_all(file.parent().unwrap()).unwrap();
     let document = serde_json::json!({ "credentials": { HOST: { "token": TOKEN } } });
     std::fs::write(file, document.to_string()).unwrap();
-    // The variable would turn off what lies in the home directory.
+
+    // With this variable set, the files in the home directory would be ignored.
     fixture.cx.env_remove("TF_CLI_CONFIG_FILE");
     std::fs::write(fixture.cx.home().join(".terraformrc"), fixture.registry.host_block(HOST))
         .unwrap();
+
     let outcome = fixture.mirror(["-vv", NET]).expect_code(0);
     assert_no_token_shown(&outcome);
 }

@@ -1,4 +1,4 @@
-//! Credentials helpers: other people's, which this program asks, and this program as one.
+//! Credentials helpers: calling an external helper, and running `provender` as a helper.
 
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
@@ -8,7 +8,7 @@ use std::process::Command;
 use crate::commands::login_fixture::{LoginFixture, TOKEN};
 use crate::support::{InteractiveProcess, Outcome};
 
-/// A helper that keeps tokens in files, one a host, and notes its calls.
+/// A helper that stores each host's token in a file, and logs its calls.
 const SCRIPT: &str = "#!/bin/sh
 dir=$(dirname \"$0\")
 echo \"$@\" >> \"$dir/calls\"
@@ -41,20 +41,24 @@ fn install(fixture: &LoginFixture, script: &str) {
 fn login_and_logout_go_through_the_helper() {
     let fixture = LoginFixture::new();
     install(&fixture, SCRIPT);
+
     let outcome = fixture.log_in();
     assert!(outcome.stdout.contains("is stored in the credentials helper `foo`"), "{outcome}");
     assert!(!fixture.file().exists());
     fixture.mirror().expect_code(0);
+
     let host = fixture.host();
     let outcome = fixture.run(["auth", "status", &host]).expect_code(0);
     assert!(outcome.stdout.contains("yes    the credentials helper `foo`"), "{outcome}");
+
     fixture.run(["logout", &host]).expect_code(0);
     fixture.run(["auth", "token", &host]).expect_code(4);
     let outcome = fixture.run(["logout", &host]).expect_code(0);
     assert!(outcome.stdout.contains("no token for"), "{outcome}");
+
     let calls = fs::read_to_string(plugins(&fixture).join("calls")).unwrap();
     let calls: Vec<&str> = calls.lines().collect();
-    // Whether it answers is found out before the login; then one run asks once, however many requests it makes.
+    // `login` first tests the helper with `get`. A run then calls it once, however many requests it makes.
     let expected = [&["get", "store"][..], &["get"], &["get"], &["get", "forget"], &["get"; 4]];
     let expected = expected.concat();
     let expected: Vec<_> = expected.iter().map(|verb| format!("--x {verb} {host}")).collect();
@@ -68,6 +72,7 @@ fn logout_reports_a_token_of_the_helper_that_the_file_has_hidden() {
     install(&fixture, SCRIPT);
     let host = fixture.host();
     fs::write(plugins(&fixture).join(format!("token.{host}")), r#"{"token": "other"}"#).unwrap();
+
     let outcome = fixture.run(["logout", &host]).expect_code(0);
     assert!(outcome.stdout.contains("helper `foo` still provides a token"), "{outcome}");
 }
@@ -77,6 +82,7 @@ fn logout_warns_if_the_helper_cannot_say_whether_it_has_a_token() {
     let fixture = LoginFixture::new();
     fixture.log_in();
     install(&fixture, "#!/bin/sh\nexit 1\n");
+
     let outcome = fixture.run(["logout", &fixture.host()]).expect_code(0);
     assert!(outcome.stderr.contains("helper may still have a token"), "{outcome}");
 }
@@ -87,6 +93,7 @@ fn logout_reports_a_block_that_the_file_has_hidden() {
     fixture.log_in();
     let block = format!("credentials \"{}\" {{\ntoken = \"other\"\n}}\n", fixture.host());
     fs::write(fixture.cx.home().join(".terraformrc"), block).unwrap();
+
     let outcome = fixture.run(["logout", &fixture.host()]).expect_code(0);
     assert!(outcome.stdout.contains("still provides a token"), "{outcome}");
 }
@@ -96,6 +103,7 @@ fn failing_helper_is_called_once() {
     let fixture = LoginFixture::new();
     let calls = fixture.cx.path("calls");
     install(&fixture, &format!("#!/bin/sh\necho \"$*\" >>{}\nexit 1\n", calls.display()));
+
     fixture.run(["auth", "token", &fixture.host()]).expect_code(1);
     assert_eq!(fs::read_to_string(calls).unwrap().lines().count(), 1);
 }
@@ -107,6 +115,7 @@ fn logout_reports_the_token_behind_a_link() {
     let target = fixture.cx.path("elsewhere.json");
     fs::rename(fixture.file(), &target).unwrap();
     symlink(target, fixture.file()).unwrap();
+
     let outcome = fixture.run(["logout", &fixture.host()]).expect_code(0);
     assert!(outcome.stderr.contains("its old target still has the token"), "{outcome}");
 }
@@ -117,6 +126,7 @@ fn helper_in_the_repository_never_runs() {
     configure(&fixture, "foo");
     let work = fixture.cx.work_dir();
     fs::create_dir(work.join(".git")).unwrap();
+
     // Some CI systems only keep what is in the checkout.
     fixture.cx.env("XDG_DATA_HOME", work.join(".local"));
     let plugins = work.join(".local/opentofu/plugins");
@@ -125,15 +135,18 @@ fn helper_in_the_repository_never_runs() {
     fs::write(&program, SCRIPT).unwrap();
     fs::set_permissions(&program, PermissionsExt::from_mode(0o755)).unwrap();
     let host = fixture.host();
+
     // The author of a repository also chooses its submodules.
     let submodule = work.join("infra");
     fs::create_dir(&submodule).unwrap();
     fs::write(submodule.join(".git"), "gitdir: ../.git/modules/infra\n").unwrap();
+
     for dir in [&work, &submodule] {
         let dir = dir.to_str().unwrap();
         fixture.run(["auth", "token", &host, "--tool=tofu", "--chdir", dir]).expect_code(4);
         assert!(!plugins.join("calls").exists(), "{dir}");
     }
+
     let elsewhere = fixture.cx.home().join("elsewhere");
     fs::rename(work.join(".local"), &elsewhere).unwrap();
     fixture.cx.env("XDG_DATA_HOME", &elsewhere);
@@ -150,6 +163,7 @@ fn variable_and_block_win_over_the_helper() {
     let token =
         |fixture: &LoginFixture| fixture.run(["auth", "token", &host]).expect_code(0).stdout;
     assert_eq!(token(&fixture), "file\n");
+
     fixture.cx.env(format!("TF_TOKEN_{host}"), "variable");
     assert_eq!(token(&fixture), "variable\n");
     assert!(!plugins(&fixture).join("calls").exists());
@@ -159,6 +173,7 @@ fn variable_and_block_win_over_the_helper() {
 fn helper_that_is_not_installed_stops_a_login() {
     let fixture = LoginFixture::new();
     configure(&fixture, "foo");
+
     let outcome = fixture.run(["login", &fixture.host()]).expect_code(1);
     assert!(
         outcome.stderr.contains("the credentials helper `foo` is configured but not installed"),
@@ -184,18 +199,20 @@ fn install_helper_puts_this_program_where_the_tools_look() {
     assert_eq!(outcome.stdout, "credentials_helper \"provender\" {}\n");
     let link = plugins(&fixture).join("terraform-credentials-provender");
     assert_eq!(fs::read_link(&link).unwrap(), fixture.cx.binary);
-    // Again, and over a link of an earlier version; another program stays.
+
+    // The command can be repeated, and replaces a stale symlink, but not another program.
     fixture.run(["auth", "install-helper"]).expect_code(0);
     fs::remove_file(&link).unwrap();
     symlink("/gone/provender", &link).unwrap();
     fixture.run(["auth", "install-helper"]).expect_code(0);
+
     fs::remove_file(&link).unwrap();
     fs::write(&link, "theirs").unwrap();
     fixture.run(["auth", "install-helper"]).expect_code(1);
     assert_eq!(fs::read_to_string(&link).unwrap(), "theirs");
 }
 
-/// A scene without a keyring, whose credentials helper is this program.
+/// A fixture without a keyring, whose credentials helper is `provender`.
 fn without_keyring() -> LoginFixture {
     let mut fixture = LoginFixture::new();
     fixture.cx.env("DBUS_SESSION_BUS_ADDRESS", "unix:path=/nonexistent");
@@ -204,7 +221,7 @@ fn without_keyring() -> LoginFixture {
     fixture
 }
 
-/// Notes, as the helper does, that the token of `host` is in the keyring.
+/// Records, as the helper does, that the token of `host` is in the keyring.
 fn record_keyring_host(fixture: &LoginFixture, host: &str) {
     let list = fixture.data_file("keyring-hosts.txt");
     fs::create_dir_all(list.parent().unwrap()).unwrap();
@@ -213,13 +230,14 @@ fn record_keyring_host(fixture: &LoginFixture, host: &str) {
 
 /// Calls this program as the tools call their helper.
 fn call(fixture: &LoginFixture, arguments: &[&str], input: &str) -> Outcome {
-    let sealed = fixture.cx.command([""; 0]);
-    let environment = sealed.get_envs();
+    let isolated = fixture.cx.command([""; 0]);
+    let environment = isolated.get_envs();
     let mut helper = Command::new(plugins(fixture).join("terraform-credentials-provender"));
     helper
         .args(arguments)
         .env_clear()
         .envs(environment.filter_map(|(name, value)| Some((name, value?))));
+
     let mut helper = InteractiveProcess::start(helper);
     helper.send_line(input);
     helper.close_stdin();
@@ -231,14 +249,17 @@ fn without_a_keyring_the_helper_fails_for_the_hosts_that_need_it() {
     let fixture = without_keyring();
     let input = format!("{{\"token\":\"{TOKEN}\"}}");
     let get = ["get", "example.com"];
+
     for arguments in [&["--x", "store", "example.com"], &["forget", "example.com"][..]] {
         let outcome = call(&fixture, arguments, &input).expect_code(1);
         assert!(outcome.stderr.contains("no keyring is available"), "{outcome}");
         assert_eq!(outcome.stdout, "");
-        // The tools ask for every host, and a failure would stop them.
+
+        // The tools call `get` for every host, and a failure would stop them.
         let outcome = call(&fixture, &get, "").expect_code(0);
         assert_eq!((&*outcome.stdout, &*outcome.stderr), ("{}\n", ""));
     }
+
     record_keyring_host(&fixture, "example.com");
     let outcome = call(&fixture, &get, "").expect_code(1);
     for part in [
@@ -248,11 +269,12 @@ fn without_a_keyring_the_helper_fails_for_the_hosts_that_need_it() {
     ] {
         assert!(outcome.stderr.contains(part), "{outcome}");
     }
+
     call(&fixture, &["get", "other.example.com"], "").expect_code(0);
 }
 
 #[test]
-fn helper_refuses_what_the_protocol_does_not_have() {
+fn helper_rejects_invalid_calls() {
     let fixture = without_keyring();
     for (arguments, input) in [
         (&["get"][..], ""),
@@ -270,6 +292,7 @@ fn helper_refuses_what_the_protocol_does_not_have() {
 fn missing_keyring_is_reported_before_a_login_and_by_a_logout() {
     let fixture = without_keyring();
     fixture.registry.clear_requests();
+
     for verb in ["login", "logout"] {
         let outcome = fixture.run([verb, &fixture.host()]).expect_code(1);
         assert!(outcome.stderr.contains("error: no keyring is available"), "{outcome}");
@@ -281,6 +304,7 @@ fn missing_keyring_is_reported_before_a_login_and_by_a_logout() {
 fn status_lists_the_hosts_whose_tokens_are_in_the_keyring() {
     let fixture = without_keyring();
     record_keyring_host(&fixture, "example.com");
+
     let outcome = fixture.run(["auth", "status"]).expect_code(0);
     assert!(
         outcome
@@ -302,18 +326,21 @@ fn install_helper_hides_no_tokens_of_tofu() {
     fs::create_dir_all(tokens.parent().unwrap()).unwrap();
     fs::write(&tokens, fixture.expected_file(TOKEN)).unwrap();
     fixture.cx.env("XDG_CONFIG_HOME", home.join("config"));
+
     for tool in ["tofu", "terraform"] {
         fixture.cx.env("PROVENDER_TOOL", tool);
         let outcome = fixture.run(["auth", "install-helper"]).expect_code(1);
         assert!(outcome.stderr.contains("in `[TEMP]/home/config/opentofu`"), "{outcome}");
         assert!(outcome.stderr.contains("XDG_DATA_HOME"), "{outcome}");
     }
+
     fixture.cx.env("PROVENDER_TOOL", "tofu");
     fixture.cx.env("XDG_DATA_HOME", home.join("data"));
     fixture.run(["auth", "install-helper"]).expect_code(0);
     let link = home.join("data/opentofu/plugins/terraform-credentials-provender");
     assert!(link.is_symlink());
     assert!(!home.join(".terraform.d").exists());
+
     // There are no tokens that could be lost.
     fs::remove_file(tokens).unwrap();
     fixture.cx.env("PROVENDER_TOOL", "terraform");
@@ -328,11 +355,14 @@ fn helper_that_fails_is_reported_before_the_login() {
         &fixture,
         "#!/bin/sh\nprintf 'error: no keyring\\n\\nhint: unlock it\\n' >&2; exit 7\n",
     );
+
     let login = fixture.run(["login", &fixture.host(), "--no-browser"]).expect_code(1);
     assert!(login.stderr.contains("(exit status: 7): error: no keyring\n"), "{login}");
     assert!(!login.stderr.contains("unlock it"), "{login}");
+
     let token = fixture.run(["auth", "token", &fixture.host()]).expect_code(1);
     assert!(token.stderr.contains("error: no keyring"), "{token}");
+
     let status = fixture.run(["auth", "status", "--json", &fixture.host()]).result();
     let failure = status["credentials"][0]["failure"].as_str().unwrap();
     assert!(failure.contains("error: no keyring"), "{failure}");

@@ -8,20 +8,23 @@ use crate::commands::login_fixture::{LoginFixture, TOKEN};
 use crate::support::oauth::browse;
 
 #[test]
-fn host_cannot_take_the_token_of_another_one_unseen() {
+fn login_through_another_host_needs_confirmation() {
     let fixture = LoginFixture::new();
     fs::remove_file(fixture.data_file("login-hosts.json")).unwrap();
     let page = fixture.oauth.login_service()["authz"].as_str().unwrap().to_owned();
     let other = page.split('/').nth(2).unwrap();
-    // Its own page makes tokens that the user would paste for this host.
+
+    // The other host's page issues tokens, which the user would then paste for this host.
     let paste = json!({ "tfe.v2": format!("https://{other}/api/v2/") });
     let browser = json!({ "login.v1": fixture.oauth.login_service() });
+
     for services in [browser, paste] {
         fixture.announce_all(&services);
         let mut login = fixture.cx.spawn_interactive(fixture.login_arguments([]));
         login.send_line(TOKEN);
         login.close_stdin();
         let outcome = login.wait().expect_code(4);
+
         let shown = fixture.cx.apply_filters(&outcome).stderr;
         assert!(shown.contains("sends its users to another host"), "{shown}");
         assert!(outcome.stderr.contains(&format!("://{other}\n")), "{outcome}");
@@ -34,18 +37,22 @@ fn host_cannot_take_the_token_of_another_one_unseen() {
 #[test]
 fn expiry_is_reported_once_and_nothing_renews_the_token() {
     let fixture = LoginFixture::new();
-    let answer = json!({ "access_token": TOKEN, "expires_in": 60, "refresh_token": "hunter2" });
-    fixture.oauth.extend_token_response(&answer);
+    let response = json!({ "access_token": TOKEN, "expires_in": 60, "refresh_token": "hunter2" });
+    fixture.oauth.extend_token_response(&response);
+
     let login = fixture.cx.spawn_interactive(fixture.login_arguments([]));
     browse(&login.wait_for_url());
     let outcome = login.wait().expect_code(0);
+
     let advice =
         format!("it expires in 60 seconds; to renew it, run `provender login {}`", fixture.host());
     assert!(outcome.stdout.contains(&advice), "{outcome}");
+
     let requests = fixture.registry.requests().len();
     fixture.run(["--offline", "auth", "token", &fixture.host()]).expect_code(0);
     assert_eq!(fixture.registry.requests().len(), requests);
     fixture.mirror().expect_code(0);
+
     let kept = fs::read_dir(fixture.data_file("")).unwrap().map(|entry| entry.unwrap().path());
     for file in kept.filter(|path| path.is_file()) {
         assert!(!fs::read_to_string(&file).unwrap().contains("hunter2"), "{}", file.display());

@@ -1,4 +1,4 @@
-//! Tokens that the user has: from standard input, or pasted from a page of the host.
+//! Logging in with an existing token: from standard input, or pasted from a page of the host.
 
 use std::fs;
 
@@ -13,6 +13,7 @@ const ACCOUNT: &str = "/api/v2/account/details";
 fn send_input(fixture: &LoginFixture, arguments: &[&str], line: &str) -> Outcome {
     let host = fixture.host();
     let arguments = ["login", &host].into_iter().chain(arguments.iter().copied());
+
     let mut login = fixture.cx.spawn_interactive(arguments);
     login.send_line(line);
     login.close_stdin();
@@ -50,14 +51,17 @@ fn empty_or_broken_token_is_refused() {
 }
 
 #[test]
-fn token_from_standard_input_needs_no_network_but_uses_it() {
+fn token_from_standard_input_is_validated_unless_offline() {
     let fixture = LoginFixture::new();
     with_account(&fixture);
+
     let outcome = send_input(&fixture, &["--token-stdin"], "wrong").expect_code(4);
     assert!(outcome.stderr.contains("does not accept the token (401)"), "{outcome}");
     assert!(!fixture.file().exists());
+
     send_input(&fixture, &["--token-stdin", "--offline"], "wrong").expect_code(0);
     assert_eq!(fs::read_to_string(fixture.file()).unwrap(), fixture.expected_file("wrong"));
+
     let outcome = send_input(&fixture, &["--token-stdin"], TOKEN).expect_code(0);
     assert!(outcome.stdout.contains("as `ann[2Ja`"), "{outcome}");
 }
@@ -68,8 +72,10 @@ fn host_with_a_token_page_has_the_token_pasted_and_checked() {
     with_account(&fixture);
     let host = fixture.host();
     let page = format!("https://{host}/app/settings/tokens?source=terraform-login");
+
     let outcome = send_input(&fixture, &["--no-browser"], "wrong").expect_code(4);
     assert!(outcome.stderr.lines().any(|line| line == page), "{outcome}");
+
     let outcome = send_input(&fixture, &["--no-browser"], TOKEN).expect_code(0);
     assert!(!outcome.to_string().contains(TOKEN), "{outcome}");
     assert_eq!(fs::read_to_string(fixture.file()).unwrap(), fixture.expected_file(TOKEN));
@@ -79,6 +85,7 @@ fn host_with_a_token_page_has_the_token_pasted_and_checked() {
 fn login_method_is_chosen_as_by_the_tools() {
     let fixture = LoginFixture::new();
     let good = fixture.oauth.login_service();
+
     for (services, code, part) in [
         (json!({ "login.v2": good }), 12, "`login.v2`"),
         (json!({ "login.v1": { "authz": "/a" }, "tfe.v2": "/api/v2/" }), 4, "has no `client`"),
@@ -105,11 +112,12 @@ fn login_without_network_is_a_usage_error() {
     let fixture = LoginFixture::new();
     let outcome = fixture.run(["login", &fixture.host(), "--offline"]).expect_code(2);
     assert!(outcome.stderr.contains("`--offline`"), "{outcome}");
+
     let outcome = fixture.run(["login", "https://example.com"]).expect_code(2);
     assert!(outcome.stderr.contains("https://example.com"), "{outcome}");
 }
 
-/// `app.terraform.io` and another host, both with the password grant alone, in host blocks.
+/// Writes `host` blocks for `app.terraform.io` and another host that offer only the password grant.
 fn with_password_grant(fixture: &LoginFixture) {
     let token = fixture.registry.url(TOKEN_PATH);
     let block = |host: &str| {
@@ -122,7 +130,7 @@ fn with_password_grant(fixture: &LoginFixture) {
 }
 
 #[test]
-fn password_is_given_to_one_host_alone() {
+fn password_is_sent_only_to_hcp_terraform() {
     let fixture = LoginFixture::new();
     with_password_grant(&fixture);
     fixture.oauth.add_account("ann", "pass word&1");
@@ -133,16 +141,20 @@ fn password_is_given_to_one_host_alone() {
         login.close_stdin();
         login.wait()
     };
+
     let wrong = ask("app.terraform.io", "guess").expect_code(4);
     assert!(wrong.stderr.contains("`invalid_grant`"), "{wrong}");
     assert!(!fixture.file().exists());
+
     let right = ask("app.terraform.io", "pass word&1").expect_code(0);
     assert!(fs::read_to_string(fixture.file()).unwrap().contains(TOKEN));
+
     for outcome in [&wrong, &right] {
         for secret in [TOKEN, "guess", "pass word", "pass+word"] {
             assert!(!outcome.to_string().contains(secret), "{outcome}");
         }
     }
+
     let sent = fixture.registry.requests_for(TOKEN_PATH).len();
     let other = ask("other.example.test", "pass word&1").expect_code(13);
     assert!(other.stderr.contains("`password`"), "{other}");
@@ -152,11 +164,12 @@ fn password_is_given_to_one_host_alone() {
 #[test]
 fn truncated_or_non_utf8_token_is_refused() {
     let fixture = LoginFixture::new();
-    // Just more than is taken, so that the pipe holds the rest.
+    // Only slightly above the limit, so that the unread rest fits into the pipe's buffer.
     let long = "a".repeat((64 << 10) + 10);
     let outcome = send_input(&fixture, &["--token-stdin"], &long).expect_code(4);
     assert!(outcome.stderr.contains("is not a token"), "{outcome}");
     assert!(!fixture.file().exists());
+
     send_input(&fixture, &["--token-stdin"], &format!("\u{feff}{TOKEN}")).expect_code(0);
     assert_eq!(fs::read_to_string(fixture.file()).unwrap(), fixture.expected_file(TOKEN));
 }
@@ -169,12 +182,15 @@ fn wait_for_another_edit_can_be_interrupted() {
     let path = dir.join(".credentials.tfrc.json.provender.lock");
     let held = fs::File::create(path).unwrap();
     held.lock().unwrap();
+
     let host = fixture.host();
     let mut login = fixture.cx.spawn_interactive(["login", &host, "--token-stdin"]);
     login.send_line(TOKEN);
     login.wait_for_line(|line| line.contains("waiting for another process"));
+
     login.interrupt();
     login.wait().expect_code(130);
+
     drop(held);
     assert!(!fixture.file().exists());
 }

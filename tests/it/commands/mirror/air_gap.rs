@@ -6,7 +6,7 @@ use insta::assert_snapshot;
 use serde_json::Value;
 
 use super::buckets::LARGE;
-use super::modules::{app, commit, git, locate, publish, repository, scene};
+use super::modules::{app, commit, git, locate, publish, registry_with_modules, repository};
 use crate::commands::fixture::{Fixture, HOST, LINUX, change, without_digests};
 use crate::commands::module_fixture::{call, file};
 use crate::support::archive::zip;
@@ -17,7 +17,8 @@ pub(crate) const NET: &str = "registry.example.test/acme/net";
 /// The file that [`export`] writes.
 pub(crate) const UPDATE: &str = "update.tar";
 
-/// Exports what the mirror `to` lacks of `from`. Returns the digest, or `None` if nothing is new.
+/// Exports the contents of the mirror `from` that the mirror `to` lacks. Returns the digest, or
+/// `None` if nothing is new.
 pub(crate) fn export(fixture: &Fixture, from: &str, to: &str) -> Option<String> {
     let stdout = try_export(fixture, from, to).expect_code(0).stdout;
     stdout.strip_suffix('\n').map(str::to_owned)
@@ -110,6 +111,7 @@ fn mirror_root(fixture: &Fixture) {
 fn installed_vpc(fixture: &Fixture) -> String {
     let cx = TestContext::new(env!("CARGO_BIN_EXE_provender"));
     cx.write("main.tf", fixture.cx.read("main.tf"));
+
     let far = fixture.cx.work_dir().join("far");
     cx.run(["install", "--platform", LINUX, "--mirror", far.to_str().unwrap()]).expect_code(0);
     cx.read(".terraform/modules/vpc/main.tf")
@@ -131,6 +133,7 @@ fn export_has_only_what_the_receipt_lacks() {
     wrote `receipt.json`, which lists 2 packages
     --- stderr
     ");
+
     fixture.cx.env("PROVENDER_MIRROR", "near");
     let exported = fixture.run(["mirror", "export", UPDATE, "--since", "receipt.json"]);
     assert_snapshot!(without_digests(&exported), @"
@@ -141,6 +144,7 @@ fn export_has_only_what_the_receipt_lacks() {
     wrote `update.tar` with 1 package (1.3 KiB)
     ");
     assert_eq!(count_exported_packages(&fixture), 1);
+
     fixture.cx.env("PROVENDER_MIRROR", "far");
     let import = ["--offline", "mirror", "import", UPDATE, "--digest", exported.stdout.trim()];
     assert_snapshot!(fixture.run(import), @"
@@ -158,11 +162,12 @@ fn export_has_only_what_the_receipt_lacks() {
 }
 
 #[test]
-fn nothing_new_writes_no_file() {
+fn export_without_changes_writes_no_file() {
     let fixture = filled();
     transfer(&fixture, "near", "far");
     fs::remove_file(fixture.cx.work_dir().join(UPDATE)).unwrap();
     let before = fixture.names("");
+
     assert_snapshot!(try_export(&fixture, "near", "far"), @"
     code: 0
     --- stdout
@@ -173,8 +178,8 @@ fn nothing_new_writes_no_file() {
 }
 
 #[test]
-fn modules_of_every_kind_cross() {
-    let fixture = scene();
+fn export_transfers_every_kind_of_module() {
+    let fixture = registry_with_modules();
     fill_with_modules(&fixture);
     transfer(&fixture, "near", "far");
     assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
@@ -184,20 +189,22 @@ fn modules_of_every_kind_cross() {
 
 #[test]
 fn module_version_with_two_numbers_is_one_entry() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     publish(&fixture, "acme/vpc/any", &["1.1"], &[file("main.tf", "# short\n")]);
     locate(&fixture, "acme/vpc/any", "1.1.0", "../1.1/module.zip");
     fixture.cx.write("main.tf", call("vpc", &format!("{HOST}/acme/vpc/any")));
+
     mirror_root(&fixture);
     transfer(&fixture, "near", "far");
     mirror_root(&fixture);
+
     assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
     assert_eq!(installed_vpc(&fixture), "# short\n");
 }
 
 #[test]
 fn repository_grows_by_one_bundle_and_an_old_export_does_not_reset_it() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fill_with_modules(&fixture);
     let old_digest = export(&fixture, "near", "far").unwrap();
     let old = fs::read(fixture.cx.work_dir().join(UPDATE)).unwrap();
@@ -218,14 +225,17 @@ fn repository_grows_by_one_bundle_and_an_old_export_does_not_reset_it() {
 }
 
 #[test]
-fn large_package_crosses_between_all_backends() {
+fn large_package_is_transferred_between_all_backends() {
     let mut fixture = Fixture::with_providers([net(["1.0.0"]).payload_size(LARGE)]);
-    let (bucket, oci) = (TestBucket::start(&mut fixture.cx), TestOciRegistry::start(OciAuth::None));
+    let bucket = TestBucket::start(&mut fixture.cx);
+    let oci = TestOciRegistry::start(OciAuth::None);
+
     fill(&fixture);
     for pair in ["near", &bucket.url("m"), &oci.url("m"), "far"].windows(2) {
         transfer(&fixture, pair[0], pair[1]);
         assert_eq!(export(&fixture, pair[0], pair[1]), None, "{pair:?}");
     }
+
     assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
 }
 
@@ -236,20 +246,23 @@ fn export_whose_base_is_missing_names_its_receipt() {
     transfer(&fixture, "near", "far");
     fixture.run(["mirror", "--to", "near", "--platform", "darwin_arm64", NET]).expect_code(0);
     let digest = export(&fixture, "near", "far").unwrap();
+
     let outcome = import(&fixture, &digest, "other").expect_code(12);
     assert!(outcome.stderr.contains("all packages in the receipt of `"), "{outcome}");
     assert_eq!(files(&fixture, "other"), [""; 0]);
+
     import(&fixture, &digest, "far").expect_code(0);
     assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
 }
 
 #[test]
-fn next_export_replaces_what_is_missing_or_cut() {
+fn next_export_replaces_missing_and_truncated_files() {
     let fixture = filled();
     transfer(&fixture, "near", "far");
     let path = |name: &str| fixture.cx.work_dir().join(name);
     fixture.cx.write(&archive("far", "1.0.0"), "cut");
     fs::remove_file(path(&archive("far", "1.1.0"))).unwrap();
+
     transfer(&fixture, "near", "far");
     assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
 
@@ -261,16 +274,19 @@ fn next_export_replaces_what_is_missing_or_cut() {
 
 #[test]
 fn next_export_replaces_what_verify_found_damaged() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fill_with_modules(&fixture);
     transfer(&fixture, "near", "far");
+
     let mut packages = fixture.names("far");
-    packages.retain(|name| [".zip", ".bin", ".bundle"].iter().any(|it| name.ends_with(it)));
+    packages.retain(|name| [".zip", ".bin", ".bundle"].iter().any(|suffix| name.ends_with(suffix)));
     for name in &packages {
         flip_bit(&fixture, &format!("far/{name}"));
     }
+
     fixture.run(["--offline", "mirror", "verify", "--mirror", "far", "--fix"]);
     transfer(&fixture, "near", "far");
+
     assert_eq!(count_exported_packages(&fixture), packages.len());
     assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
 }
@@ -293,11 +309,11 @@ fn damaged_package_is_not_exported() {
 
     hint: after finding the cause, run `provender mirror verify --mirror near --fix`
     ");
-    assert!(fixture.names("").iter().all(|it| it.contains('/') || it == "receipt.json"));
+    assert!(fixture.names("").iter().all(|name| name.contains('/') || name == "receipt.json"));
 }
 
 #[test]
-fn denial_crosses_and_only_a_later_export_lifts_it() {
+fn denial_is_transferred_and_only_a_later_export_lifts_it() {
     let fixture = filled();
     let old_digest = export(&fixture, "near", "far").unwrap();
     let old = fs::read(fixture.cx.work_dir().join(UPDATE)).unwrap();
@@ -307,6 +323,7 @@ fn denial_crosses_and_only_a_later_export_lifts_it() {
     let project_file = fixture.cx.write("provender.hcl", rules);
     fill(&fixture);
     fs::remove_file(project_file).unwrap();
+
     let outcome = transfer(&fixture, "near", "far");
     assert_eq!(outcome.stdout, format!("`{NET}` 1.1.0 is denied: CVE-1\n"));
     assert_eq!(fixture.names("far"), fixture.names("near"));
@@ -334,9 +351,11 @@ fn version_that_the_air_gapped_side_denies_is_left_out() {
     let fixture = filled();
     let digest = export(&fixture, "near", "far").unwrap();
     fixture.cx.write("provender.hcl", format!("deny \"{NET}@1.1.0\" {{}}\n"));
+
     import(&fixture, &digest, "far").expect_code(0);
     assert_eq!(listed(&fixture, "far"), ["1.0.0"]);
     assert!(!fixture.names("far").iter().any(|name| name.contains("net_1.1.0")));
+
     assert_snapshot!(try_export(&fixture, "near", "far"), @"
     code: 0
     --- stdout
@@ -356,8 +375,10 @@ fn pruned_version_comes_back_only_with_a_later_request() {
     let fixture = filled();
     expire_requests(&fixture, "near");
     transfer(&fixture, "near", "far");
+
     let older = format!("{NET}@1.0.0");
     fixture.run(["mirror", "--to", "far", "--platform", LINUX, &older]).expect_code(0);
+
     fixture.run(["mirror", "prune", "--mirror", "far", "--yes"]).expect_code(0);
     assert_eq!(listed(&fixture, "far"), ["1.0.0"]);
     assert_eq!(export(&fixture, "near", "far"), None);
@@ -368,12 +389,13 @@ fn pruned_version_comes_back_only_with_a_later_request() {
 }
 
 #[test]
-fn requests_cross_so_that_prune_keeps_what_is_in_use() {
+fn export_transfers_request_dates_for_prune() {
     let fixture = filled();
     transfer(&fixture, "near", "far");
     expire_requests(&fixture, "far");
     transfer(&fixture, "near", "far");
     assert_eq!(count_exported_packages(&fixture), 0);
+
     fixture.run(["mirror", "prune", "--mirror", "far", "--yes"]).expect_code(0);
     assert_eq!(listed(&fixture, "far"), ["1.0.0", "1.1.0"]);
 }
@@ -383,12 +405,14 @@ fn replaced_release_needs_replace() {
     let fixture = filled();
     transfer(&fixture, "near", "far");
     let before = files(&fixture, "far");
+
     fixture
         .registry
         .publish(&net(["1.0.0", "1.1.0"]).extra_file("NOTICE", b"new").version("1.2.0"));
     fs::remove_dir_all(fixture.cx.work_dir().join("near")).unwrap();
     fs::remove_dir_all(fixture.cx.cache()).unwrap();
     fill(&fixture);
+
     let digest = export(&fixture, "near", "far").unwrap();
     assert_snapshot!(without_digests(&import(&fixture, &digest, "far")), @"
     code: 10
@@ -400,6 +424,7 @@ fn replaced_release_needs_replace() {
     hint: if its publisher has replaced it on purpose, run again with `--replace`
     ");
     assert_eq!(files(&fixture, "far"), before);
+
     let replace = ["mirror", "import", UPDATE, "--digest", &digest, "--mirror", "far", "--replace"];
     fixture.run(replace).expect_code(0);
     assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
@@ -423,25 +448,29 @@ fn other_file_is_not_a_receipt() {
 }
 
 #[test]
-fn from_without_addresses_copies_everything() {
-    let fixture = scene();
+fn copy_transfers_the_whole_mirror() {
+    let fixture = registry_with_modules();
     fill_with_modules(&fixture);
+
     let copy = ["--offline", "mirror", "copy", "--from", "near", "--to", "far"];
     fixture.cx.run(copy.iter().chain(&["--dry-run"])).expect_code(0);
     assert_eq!(files(&fixture, "far"), [""; 0]);
+
     fixture.run(copy).expect_code(0);
     assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
 }
 
 #[test]
 fn copy_can_be_limited_to_providers_and_platforms() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fill_with_modules(&fixture);
     fixture.run(["mirror", "--to", "near", "--platform", "darwin_arm64", NET]).expect_code(0);
+
     let copy = ["mirror", "copy", "--from", "near", "--to", "far", "--providers-only"];
     fixture.cx.run(copy.iter().chain(&["--platform", "darwin_arm64"])).expect_code(0);
+
     let mut packages = fixture.names("far");
-    packages.retain(|name| [".zip", ".bin", ".bundle"].iter().any(|it| name.ends_with(it)));
+    packages.retain(|name| [".zip", ".bin", ".bundle"].iter().any(|suffix| name.ends_with(suffix)));
     assert_eq!(
         packages,
         [format!("{HOST}/acme/net/terraform-provider-net_1.0.0_darwin_arm64.zip")]

@@ -25,6 +25,7 @@ fn address_is_mirrored_with_its_catalog_and_index_files() {
     --- stderr
     mirrored `registry.example.test/acme/net` 2.0.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
+
     assert_eq!(fixture.names("mirror/catalogs/providers"), [format!("{NET}.json")]);
     assert_eq!(
         fixture.names(&format!("mirror/{NET}")),
@@ -39,6 +40,7 @@ fn address_is_mirrored_with_its_catalog_and_index_files() {
             "versions",
         ]
     );
+
     let archive = fixture.mirrored("net").join("terraform-provider-net_2.0.0_linux_amd64.zip");
     let published = fixture.registry.archive_bytes("acme/net", "2.0.0", LINUX);
     assert!(fs::read(archive).unwrap() == published);
@@ -50,13 +52,15 @@ fn second_run_fetches_nothing() {
     fixture.mirror([NET]).expect_code(0);
     let before = fixture.names("mirror");
     fixture.registry.clear_requests();
+
     assert_snapshot!(fixture.mirror([NET]), @"
     code: 0
     --- stdout
     kept 1 package (1.3 KiB)
     --- stderr
     ");
-    // Which version is the newest has to be asked; nothing else.
+
+    // Only the version list is requested, to find the newest version.
     assert_eq!(fixture.registry.request_lines(), ["GET /v1/providers/acme/net/versions"]);
     assert_eq!(fixture.names("mirror"), before);
 }
@@ -73,11 +77,13 @@ fn kept_packages_are_reported_with_verbose() {
 fn only_verify_repairs_a_damaged_archive_of_the_right_size() {
     let fixture = Fixture::standard();
     fixture.mirror([NET]).expect_code(0);
+
     let archive = fixture.mirrored("net").join("terraform-provider-net_2.0.0_linux_amd64.zip");
     let good = fs::read(&archive).unwrap();
     let mut damaged = good.clone();
     damaged[100] ^= 1;
     fs::write(&archive, &damaged).unwrap();
+
     fixture.mirror([NET]).expect_code(0);
     assert!(fs::read(&archive).unwrap() == damaged, "the size alone does not tell");
 
@@ -93,6 +99,7 @@ fn link_in_place_of_an_archive_is_replaced() {
     let elsewhere = fixture.cx.path("elsewhere.zip");
     fs::rename(&archive, &elsewhere).unwrap();
     crate::support::symlink(&elsewhere, &archive).unwrap();
+
     fixture.mirror([NET]).expect_code(0);
     assert!(archive.symlink_metadata().unwrap().is_file());
 }
@@ -104,6 +111,7 @@ fn archive_of_another_size_is_fetched_again() {
     let archive = fixture.mirrored("net").join("terraform-provider-net_2.0.0_linux_amd64.zip");
     let good = fs::read(&archive).unwrap();
     fs::write(&archive, &good[..100]).unwrap();
+
     fixture.mirror([NET]).expect_code(0);
     assert!(fs::read(&archive).unwrap() == good);
 }
@@ -114,6 +122,7 @@ fn dry_run_reports_sizes_without_fetching_and_changes_nothing() {
     fixture.mirror(["registry.example.test/acme/net@1.0.0"]).expect_code(0);
     let before = fixture.names("mirror");
     fixture.registry.clear_requests();
+
     assert_snapshot!(fixture.mirror(["--dry-run", "--all-versions", NET]), @"
     code: 0
     --- stdout
@@ -124,9 +133,10 @@ fn dry_run_reports_sizes_without_fetching_and_changes_nothing() {
     would fetch 2 packages (2.7 KiB), kept 1 package (1.3 KiB)
     --- stderr
     ");
-    let archives = fixture.registry.request_lines().into_iter().filter(|it| it.contains(".zip"));
-    let is_head = |line: &String| line.starts_with("HEAD ");
-    let (heads, others): (Vec<_>, Vec<_>) = archives.partition(is_head);
+
+    let archives =
+        fixture.registry.request_lines().into_iter().filter(|line| line.contains(".zip"));
+    let (heads, others): (Vec<_>, Vec<_>) = archives.partition(|line| line.starts_with("HEAD "));
     assert_eq!((heads.len(), others), (2, Vec::new()));
     assert_eq!(fixture.names("mirror"), before);
 }
@@ -136,6 +146,7 @@ fn dry_run_of_many_packages_requests_a_bounded_number_of_sizes() {
     let versions = (0..120).map(|number| format!("1.{number}.0"));
     let net = versions.fold(ProviderSpec::new("acme/net"), |net, version| net.version(&version));
     let fixture = Fixture::with_providers([net]);
+
     let outcome = fixture.mirror(["--dry-run", "--all-versions", NET]).expect_code(0);
     assert!(outcome.stdout.contains("would fetch 120 packages (at least "), "{outcome}");
     let lines = fixture.registry.request_lines();
@@ -156,6 +167,7 @@ fn packages_with_checksums_alone_are_mirrored_unless_a_signature_is_required() {
     let mut fixture = Fixture::with_providers([net]);
     fixture.cx.config(&fixture.registry.host_block("registry.opentofu.org"));
     let address = "registry.opentofu.org/acme/net";
+
     let refused = fixture.mirror(["--tool", "tofu", "--require-signature", address]);
     assert_snapshot!(refused, @"
     code: 10
@@ -169,6 +181,7 @@ fn packages_with_checksums_alone_are_mirrored_unless_a_signature_is_required() {
     hint: leave out `--require-signature` if checksums are enough
     ");
     assert!(holds_no_files(&fixture));
+
     assert_snapshot!(fixture.mirror(["--tool", "tofu", address]), @"
     code: 0
     --- stdout
@@ -176,12 +189,13 @@ fn packages_with_checksums_alone_are_mirrored_unless_a_signature_is_required() {
     --- stderr
     mirrored `acme/net` 1.0.0 for `linux_amd64` (checksum only, 1.3 KiB)
     ");
-    // What was mirrored by its checksum is no reason to let it pass later.
+
+    // The package is refused even though the mirror already has it.
     fixture.mirror(["--tool", "tofu", "--require-signature", address]).expect_code(10);
 }
 
 #[test]
-fn provider_without_keys_is_refused_elsewhere() {
+fn provider_without_keys_is_refused_outside_the_opentofu_registry() {
     let net = ProviderSpec::new("acme/net").version("1.0.0").signing(Signing::NoKeys);
     let fixture = Fixture::with_providers([net]);
     let outcome = fixture.mirror([NET]);
@@ -217,32 +231,36 @@ fn processes_that_fill_one_mirror_fetch_each_package_once() {
         net.version("1.0.0"),
         ProviderSpec::new("acme/dns").version("2.0.0"),
     ]);
+
     let addresses = ["acme/net", "acme/dns"].map(|address| format!("{HOST}/{address}"));
     let [net, dns] = addresses.each_ref().map(String::as_str);
     let running = [(); 20].map(|()| fixture.start_mirror([net, dns]));
     for process in running {
         process.wait().expect_code(0);
     }
+
     assert_eq!(fixture.downloads("acme/net", "1.0.0"), 1);
     assert_eq!(fixture.downloads("acme/dns", "2.0.0"), 1);
     fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
 
 #[test]
-fn an_archive_that_a_killed_run_has_put_there_is_not_fetched_again() {
+fn archive_left_by_a_killed_run_is_not_fetched_again() {
     let fixture = Fixture::standard();
     let address = format!("{HOST}/acme/net@1.0.0");
     fixture.mirror([&address]).expect_code(0);
+
     fs::remove_dir_all(fixture.cx.work_dir().join("mirror/catalogs")).unwrap();
     let provider = fixture.mirrored("net");
     for name in fs::read_dir(&provider).unwrap() {
         let path = name.unwrap().path();
         if path.is_dir() {
             fs::remove_dir_all(path).unwrap();
-        } else if path.extension().is_none_or(|it| it != "zip") {
+        } else if path.extension().is_none_or(|extension| extension != "zip") {
             fs::remove_file(path).unwrap();
         }
     }
+
     fixture.mirror([&address]).expect_code(0);
     assert_eq!(fixture.downloads("acme/net", "1.0.0"), 1);
     fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
@@ -252,6 +270,7 @@ fn an_archive_that_a_killed_run_has_put_there_is_not_fetched_again() {
 fn large_package_is_mirrored_unchanged() {
     let net = ProviderSpec::new("acme/net").payload_size(13 << 20).version("1.0.0");
     let fixture = Fixture::with_providers([net]);
+
     fixture.mirror([NET]).expect_code(0);
     let archive = fixture.mirrored("net").join("terraform-provider-net_1.0.0_linux_amd64.zip");
     let published = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX);
@@ -263,6 +282,7 @@ fn all_packages_of_several_batches_are_listed() {
     let versions = (0..40).map(|number| format!("1.{number}.0"));
     let net = versions.fold(ProviderSpec::new("acme/net"), |net, version| net.version(&version));
     let fixture = Fixture::with_providers([net]);
+
     fixture.mirror(["--all-versions", NET]).expect_code(0);
     assert_eq!(fixture.mirror_json("index.json")["versions"].as_object().unwrap().len(), 40);
     fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);

@@ -1,4 +1,5 @@
-//! What object stores refuse: each error says what to do, clients see what they saw before, and the next run finishes.
+//! Errors of object stores. Each error has a hint, clients still see the previous state, and the
+//! next run finishes the job.
 
 use crate::support::{Fault, ProviderSpec, Reply, TestBucket, TestServer, When};
 
@@ -16,6 +17,7 @@ fn missing_bucket_and_credentials_are_explained() {
     let (mut fixture, bucket) = fixture(["1.0.0"]);
     let refused = mirror(&fixture, "s3://others/mirror", &[]).expect_code(12);
     assert!(refused.stderr.contains("NoSuchBucket"), "{refused}");
+
     for (status, code, exit, hint) in [
         (400, "ExpiredToken", 4, "AWS_ACCESS_KEY_ID"),
         (403, "AccessDenied", 4, "permission to list"),
@@ -26,6 +28,7 @@ fn missing_bucket_and_credentials_are_explained() {
         let refused = mirror(&fixture, &bucket.url("mirror"), &[]).expect_code(exit);
         assert!(refused.stderr.contains(code) && refused.stderr.contains(hint), "{refused}");
     }
+
     fixture.cx.env_remove("AWS_ACCESS_KEY_ID");
     let refused = mirror(&fixture, &bucket.url("mirror"), &[]);
     assert!(refused.code == 4 && refused.stderr.contains("AWS_ACCESS_KEY_ID"), "{refused}");
@@ -57,6 +60,7 @@ fn errors_of_google_and_azure_are_explained() {
     fixture.cx.env("AZURE_STORAGE_ENDPOINT", server.base_url());
     fixture.cx.env("AZURE_STORAGE_ACCOUNT_NAME", "test");
     fixture.cx.env("AZURE_STORAGE_ACCOUNT_KEY", "dGVzdA==");
+
     for (url, status, code, exit, hint) in [
         ("gs://mirrors", 401, "AuthenticationRequired", 4, "GOOGLE_APPLICATION_CREDENTIALS"),
         ("gs://mirrors", 403, "AccessDenied", 4, "permission to list"),
@@ -65,9 +69,10 @@ fn errors_of_google_and_azure_are_explained() {
         ("az://mirrors", 403, "AuthorizationPermissionMismatch", 4, "permission to list"),
         ("az://mirrors", 404, "ContainerNotFound", 12, "create the bucket"),
     ] {
-        // Azure adds lines for its support.
+        // Azure appends a request id and a time to its messages.
         let reply = error_response(status, code, "It is so.\nRequestId:1\nTime:2");
         server.intercept(move |_| Some(reply.clone()));
+
         let refused = mirror(&fixture, url, &[]).expect_code(exit);
         let text = format!("`{code}`: It is so.\n");
         assert!(refused.stderr.contains(&text) && refused.stderr.contains(hint), "{refused}");
@@ -86,14 +91,17 @@ fn run_whose_writes_are_refused_changes_nothing_for_clients_and_the_next_finishe
         (5, 403, "ExpiredToken", 4, "AWS_ACCESS_KEY_ID"),
     ] {
         let prefix = format!("mirror{writes}");
-        let (url, index) = (bucket.url(&prefix), format!("{prefix}/{HOST}/acme/net/index.json"));
+        let url = bucket.url(&prefix);
+        let index = format!("{prefix}/{HOST}/acme/net/index.json");
         let first = ["mirror", &old, "--to", &url, "--platform", LINUX];
         fixture.run(first).expect_code(0);
         let before = bucket.get(&index).unwrap().body;
+
         bucket.reject_after("PUT", writes, status, code);
         let refused = mirror(&fixture, &url, &[]).expect_code(exit);
         assert!(refused.stderr.contains(code) && refused.stderr.contains(hint), "{refused}");
         assert!(bucket.get(&index).unwrap().body == before, "{:#?}", bucket.keys());
+
         bucket.stop_rejecting();
         mirror(&fixture, &url, &[]).expect_code(0);
         fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
@@ -105,21 +113,26 @@ fn failed_upload_leaves_no_parts_and_the_next_run_finishes() {
     let net = ProviderSpec::new("acme/net").version("1.0.0").payload_size(LARGE);
     let mut fixture = Fixture::with_providers([net]);
     let bucket = TestBucket::start(&mut fixture.cx);
-    let (url, provider) = (bucket.url("mirror"), format!("mirror/{HOST}/acme/net"));
+    let url = bucket.url("mirror");
+    let provider = format!("mirror/{HOST}/acme/net");
     let archive = format!("{provider}/terraform-provider-net_1.0.0_{LINUX}.zip");
-    let fails = |words: &str| {
+
+    let assert_fails = |words: &str| {
         let refused = mirror(&fixture, &url, &[]).expect_code(13);
         assert!(refused.stderr.contains(words), "{refused}");
         assert!(
             !bucket.has_open_uploads() && bucket.get(&format!("{provider}/index.json")).is_none()
         );
     };
+
     bucket.reject_after("PUT", 1, 507, "InsufficientStorage");
-    fails("InsufficientStorage");
+    assert_fails("InsufficientStorage");
+
     bucket.stop_rejecting();
     let parts = format!("PUT /mirrors/{archive}");
     bucket.server.fault_when(&parts, When::From(2), Fault::HangUp);
-    fails("try again later");
+    assert_fails("try again later");
+
     bucket.server.clear_faults();
     bucket.server.fault_when(&parts, When::Nth(2), Fault::HangUp);
     mirror(&fixture, &url, &[]).expect_code(0);
@@ -127,17 +140,19 @@ fn failed_upload_leaves_no_parts_and_the_next_run_finishes() {
 }
 
 #[test]
-fn credentials_that_expire_while_a_mirror_is_read_are_no_damage() {
+fn credentials_that_expire_during_a_read_are_not_reported_as_damage() {
     let (fixture, bucket) = fixture(["1.0.0"]);
     let url = bucket.url("mirror");
     mirror(&fixture, &url, &[]).expect_code(0);
     fixture.root([("acme/net", "1.0.0")]);
-    // The listing, the catalog and the package.
+
+    // The token expires before the listing, before the catalog, or before the package.
     for reads in 0..3 {
         bucket.reject_after("GET", reads, 403, "ExpiredToken");
         let refused = fixture.install(["--mirror", &url, "--no-cache"]).expect_code(4);
         assert!(refused.stderr.contains("AWS_ACCESS_KEY_ID"), "{refused}");
     }
+
     bucket.stop_rejecting();
     fixture.install(["--mirror", &url, "--no-cache"]).expect_code(0);
 }

@@ -10,7 +10,7 @@ use crate::support::{Fault, Outcome, ProviderSpec, Reply, TestBucket};
 /// The payload of a package that is uploaded in several parts.
 pub(super) const LARGE: usize = 12 << 20;
 
-/// A scene with an empty bucket, and a registry with `acme/net` in these versions.
+/// A fixture with an empty bucket, and a registry with `acme/net` in these versions.
 pub(super) fn fixture<const N: usize>(versions: [&str; N]) -> (Fixture, TestBucket) {
     let net = versions.into_iter().fold(ProviderSpec::new("acme/net"), ProviderSpec::version);
     let mut fixture = Fixture::with_providers([net]);
@@ -30,6 +30,7 @@ fn bucket_has_the_files_that_a_directory_would_have() {
     let (fixture, bucket) = fixture(["1.0.0", "1.1.0+b1"]);
     mirror(&fixture, &bucket.url("some/prefix"), &[]).expect_code(0);
     mirror(&fixture, "mirror", &[]).expect_code(0);
+
     let mut names = fixture.names("mirror");
     names.retain(|name| !name.starts_with("catalogs/"));
     for name in &names {
@@ -37,6 +38,7 @@ fn bucket_has_the_files_that_a_directory_would_have() {
         let object = object.unwrap_or_else(|| panic!("{name} is not in {:#?}", bucket.keys()));
         let file = fs::read(fixture.cx.work_dir().join("mirror").join(name)).unwrap();
         assert!(object.body == file, "{name}");
+
         let (content_type, cache) = match name.rsplit_once('.') {
             Some((_, "json")) => ("application/json", "max-age=60"),
             Some((_, "zip")) => ("application/zip", "max-age=31536000, immutable"),
@@ -47,9 +49,11 @@ fn bucket_has_the_files_that_a_directory_would_have() {
             (content_type, cache),
             "{name}"
         );
+
         // S3 reads a `+` in the path of a request as a space.
         assert!(bucket.get(&format!("some/prefix/{}", name.replace('+', " "))).is_some());
     }
+
     let others =
         bucket.keys().into_iter().filter(|key| !key.contains(' ') && !key.contains("/catalogs/"));
     assert_eq!(others.count(), names.len());
@@ -61,22 +65,26 @@ fn bucket_is_listed_verified_and_read_like_a_directory() {
     is_read_like_a_directory(&fixture, &bucket.url("mirror"));
 }
 
-/// Fills a new mirror at `url` with the three versions of such a scene.
+/// Fills a new mirror at `url`, and checks that commands read it like a directory. The registry
+/// must have the versions 1.0.0, 1.1.0+b1 and 1.2.0-Beta1.
 pub(super) fn is_read_like_a_directory(fixture: &Fixture, url: &str) {
     mirror(fixture, url, &["--include-prereleases"]).expect_code(0);
     mirror(fixture, "mirror", &["--include-prereleases"]).expect_code(0);
     fixture.registry.clear_requests();
+
     let list =
         |mirror: &str| fixture.run(["mirror", "list", "--mirror", mirror]).expect_code(0).stdout;
     assert_eq!(list(url), list("mirror"));
     let verified =
         fixture.run(["mirror", "verify", "--mirror", url, "--require-signature"]).expect_code(0);
     assert!(verified.stdout.contains("verified 3 packages"), "{verified}");
+
     for version in ["1.0.0", "1.1.0+b1", "1.2.0-Beta1"] {
         fixture.root([("acme/net", version)]);
         fixture.install(["--mirror", url, "--upgrade"]).expect_code(0);
         assert!(fixture.installed_in(".", version, "LICENSE.txt").is_file(), "{version}");
     }
+
     let lock = ["lock", "--mirror", url, "--platform", LINUX];
     fixture.run(lock).expect_code(0);
     fixture
@@ -91,6 +99,7 @@ pub(super) fn is_read_like_a_directory(fixture: &Fixture, url: &str) {
             LINUX,
         ])
         .expect_code(0);
+
     let copy = ["mirror", "copy", "--from", url, "--to", "copy"];
     fixture.run(copy).expect_code(0);
     assert_eq!(list("copy"), list("mirror"));
@@ -102,17 +111,20 @@ fn damaged_bucket_is_reported_and_repaired() {
     let (fixture, bucket) = fixture(["1.0.0"]);
     let url = bucket.url("mirror");
     mirror(&fixture, &url, &[]).expect_code(0);
+
     let provider = format!("mirror/{HOST}/acme/net");
     let archive = format!("{provider}/terraform-provider-net_1.0.0_{LINUX}.zip");
     let size = bucket.get(&archive).unwrap().body.len();
     bucket.put(&archive, vec![0; size]);
     bucket.put(&format!("{provider}/index.json"), "{}");
     bucket.put(&format!("{provider}/page.html"), "<html>");
+
     let found = fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(10);
     for name in ["index.json", "page.html", "linux_amd64.zip"] {
-        let place = format!("{url}/{HOST}/acme/net");
-        assert!(found.stdout.contains(name) && found.stdout.contains(&place), "{found}");
+        let location = format!("{url}/{HOST}/acme/net");
+        assert!(found.stdout.contains(name) && found.stdout.contains(&location), "{found}");
     }
+
     fixture.run(["mirror", "verify", "--mirror", &url, "--fix"]);
     let left = fixture.run(["mirror", "verify", "--mirror", &url]);
     assert!(left.stdout.contains("page.html") && !left.stdout.contains("index.json"), "{left}");
@@ -123,24 +135,29 @@ fn pruned_version_leaves_the_bucket_and_comes_back() {
     let (fixture, bucket) = fixture(["1.0.0", "1.1.0"]);
     let url = bucket.url("mirror");
     mirror(&fixture, &url, &[]).expect_code(0);
-    let versions = || bucket.get(&format!("mirror/{HOST}/acme/net/index.json")).map(|it| it.body);
+    let versions =
+        || bucket.get(&format!("mirror/{HOST}/acme/net/index.json")).map(|object| object.body);
     let before = versions();
+
     fixture.root([("acme/net", "1.1.0")]);
     fixture.cx.write("provender.hcl", "");
     fixture.run(["lock", "--platform", LINUX]).expect_code(0);
+
     let prune = ["mirror", "prune", "--mirror", &url, "--unused-for", "0d", "--yes"];
     let pruned = fixture.run(prune).expect_code(0);
     assert!(pruned.stdout.contains("removed 1 package"), "{pruned}");
     assert_ne!(versions(), before);
+
     let archive = format!("terraform-provider-net_1.0.0_{LINUX}.zip");
-    let places = || {
+    let unlisted_flags = || {
         let keys = bucket.keys().into_iter().filter(|key| key.ends_with(&archive));
         keys.map(|key| key.contains("/unlisted/")).collect::<Vec<_>>()
     };
-    assert_eq!(places(), [true]);
+    assert_eq!(unlisted_flags(), [true]);
+
     fixture.registry.clear_requests();
     mirror(&fixture, &url, &[]).expect_code(0);
-    assert_eq!((places(), versions()), (vec![false], before));
+    assert_eq!((unlisted_flags(), versions()), (vec![false], before));
 }
 
 #[test]
@@ -148,17 +165,19 @@ fn run_with_nothing_new_requests_listings_but_no_packages() {
     let versions: [String; 30] = std::array::from_fn(|minor| format!("1.{minor}.0"));
     let (fixture, bucket) = fixture(versions.each_ref().map(String::as_str));
     let url = bucket.url("mirror");
+
     mirror(&fixture, &url, &[]).expect_code(0);
     let (_, first) = listings_and_others(&bucket);
     assert_eq!(first.iter().filter(|line| line.contains("/.probe")).count(), 2, "{first:#?}");
+
     let kept = mirror(&fixture, &url, &[]).expect_code(0);
     assert!(kept.stdout.contains("kept 30 packages"), "{kept}");
     let (listings, others) = listings_and_others(&bucket);
     assert!(listings.len() <= 12, "{listings:#?}");
-    assert!(others.len() <= 8 && others.iter().all(|it| !it.starts_with("PUT")), "{others:#?}");
+    assert!(others.len() <= 8 && others.iter().all(|line| !line.starts_with("PUT")), "{others:#?}");
 }
 
-/// The requests since the last call.
+/// The requests since the last call, split into listings and other requests.
 fn listings_and_others(bucket: &TestBucket) -> (Vec<String>, Vec<String>) {
     let lines = bucket.server.request_lines();
     bucket.server.clear_requests();
@@ -173,28 +192,34 @@ fn install_reads_only_the_catalog_and_the_package() {
     mirror(&fixture, &url, &[]).expect_code(0);
     fixture.root([("acme/net", "1.1.0")]);
     bucket.server.clear_requests();
+
     fixture.install(["--mirror", &url, "--no-cache"]).expect_code(0);
     let (listings, others) = listings_and_others(&bucket);
     assert!(listings.len() == 1 && others.len() <= 3, "{listings:#?} {others:#?}");
 }
 
 #[test]
-fn catalog_is_written_on_a_condition_only_if_the_store_obeys_it() {
+fn conditional_writes_are_used_only_if_the_store_supports_them() {
     for is_obeyed in [true, false] {
         let (fixture, bucket) = fixture(["1.0.0", "1.1.0"]);
         if !is_obeyed {
             bucket.ignore_conditions();
         }
+
         let url = bucket.url("mirror");
         let first = format!("{HOST}/acme/net@1.0.0");
         fixture.run(["mirror", &first, "--to", &url, "--platform", LINUX]).expect_code(0);
         mirror(&fixture, &url, &[]).expect_code(0);
+
         let mut writes = bucket.server.requests();
-        writes.retain(|it| it.method == "PUT" && it.path().contains("/catalogs/providers/"));
+        writes.retain(|request| {
+            request.method == "PUT" && request.path().contains("/catalogs/providers/")
+        });
         for condition in ["if-none-match", "if-match"] {
-            let is_sent = writes.iter().any(|it| it.header(condition).is_some());
+            let is_sent = writes.iter().any(|request| request.header(condition).is_some());
             assert_eq!(is_sent, is_obeyed, "{condition}");
         }
+
         let verified = fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
         assert!(verified.stdout.contains("verified 2 packages"), "{verified}");
     }
@@ -204,17 +229,22 @@ fn catalog_is_written_on_a_condition_only_if_the_store_obeys_it() {
 fn later_of_two_first_runs_sees_which_key_the_other_has_stored() {
     let mut fixture = Fixture::with_providers([with_compromised_registry(false)]);
     let bucket = TestBucket::start(&mut fixture.cx);
-    let (url, archive) = (bucket.url("mirror"), paths::archive("acme/net", "2.0.0", LINUX));
-    let [first, second] = ["1.0.0", "2.0.0"].map(|it| format!("{HOST}/acme/net@{it}"));
+    let url = bucket.url("mirror");
+    let archive = paths::archive("acme/net", "2.0.0", LINUX);
+    let [first, second] = ["1.0.0", "2.0.0"].map(|version| format!("{HOST}/acme/net@{version}"));
+
     fixture.registry.fault(&archive, Fault::Stall { after: 100 });
     let late = fixture.cx.spawn(["mirror", &second, "--to", &url, "--platform", LINUX]);
     fixture.registry.wait_for(&archive, 1);
+
     let run = ["mirror", &first, "--to", &url, "--platform", LINUX];
     fixture.cx.run(run).expect_code(0);
-    // The other machine asks a registry that does not have what is in the mirror by now.
+
+    // The registry of the stalled run does not have the version that was mirrored meanwhile.
     let metadata = paths::download("acme/net", "1.0.0", LINUX);
     fixture.registry.route(&metadata, Reply::status(404));
     fixture.registry.resume_stalled();
+
     let outcome = late.wait().expect_code(10);
     assert!(outcome.stderr.contains("but this provider is known to use `"), "{outcome}");
     let index = |version: &str| bucket.get(&format!("mirror/{HOST}/acme/net/{version}.json"));
@@ -226,28 +256,34 @@ fn terraform_installs_from_the_web_address_of_a_bucket() {
     let (mut fixture, bucket) = fixture(["1.0.0+b1"]);
     let web = bucket.web_url("mirror");
     mirror(&fixture, &bucket.url("mirror"), &[]).expect_code(0);
+
     fixture.cx.config(&format!(
         "provider_installation {{\n  network_mirror {{\n    url = \"{web}\"\n  }}\n}}\n"
     ));
     fixture.root([("acme/net", "1.0.0+b1")]);
+
     fixture.install_in(".", ["--mirror", &web, "--no-cache"]).expect_code(0);
+
     fixture.uninstall_in(".");
     if let Some(outcome) = fixture.cx.terraform(["init"]) {
         outcome.expect_code(0);
     }
 }
 
-/// A mirror in a bucket from its first package to its last.
+/// Fills the mirror at `url`, installs from it, and prunes its last package.
 fn fill_read_and_empty(fixture: &Fixture, url: &str) {
     mirror(fixture, url, &[]).expect_code(0);
     let kept = mirror(fixture, url, &[]).expect_code(0);
     assert!(kept.stdout.contains("kept 1 package"), "{kept}");
     fixture.run(["mirror", "verify", "--mirror", url, "--require-signature"]).expect_code(0);
+
     fixture.root([("acme/net", "1.0.0")]);
     fixture.install(["--mirror", url]).expect_code(0);
+
     fixture.cx.write("provender.hcl", "");
     fixture.cx.write("main.tf", "");
     fs::remove_file(fixture.cx.work_dir().join(".terraform.lock.hcl")).unwrap();
+
     let prune =
         ["mirror", "prune", "--mirror", url, "--unused-for", "0d", "--grace", "0d", "--yes"];
     fixture.run(prune).expect_code(1);
@@ -256,13 +292,13 @@ fn fill_read_and_empty(fixture: &Fixture, url: &str) {
     assert!(!empty.stdout.contains("MiB"), "{empty}");
 }
 
-/// With a package that is uploaded in several parts.
+/// A fixture with a package that is uploaded in several parts.
 fn large_fixture() -> Fixture {
     Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0").payload_size(LARGE)])
 }
 
 #[test]
-fn other_stores_for_s3_take_the_same_requests() {
+fn mirror_can_be_in_an_external_s3_store() {
     let mut fixture = large_fixture();
     if let Some(_store) = ExternalStore::s3(&mut fixture.cx) {
         fill_read_and_empty(&fixture, "s3://mirrors/some/prefix");
@@ -288,10 +324,12 @@ fn mirror_can_be_in_azure_blob_storage() {
 fn unusual_endpoint_urls_do_not_panic() {
     let (mut fixture, bucket) = fixture(["1.0.0"]);
     let url = bucket.url("mirror");
+
     fixture.cx.env("AWS_ENDPOINT_URL", "localhost:9000");
     let outcome = fixture.run(["mirror", "list", "--mirror", &url]).expect_code(4);
     assert!(outcome.stderr.contains("`AWS_ENDPOINT_URL` is not a URL"), "{outcome}");
-    // As if it were not set. Nothing answers at Amazon's address in tests.
+
+    // An empty variable counts as unset. Tests cannot reach Amazon's endpoint, hence `--offline`.
     fixture.cx.env("AWS_ENDPOINT_URL", "");
     let outcome = fixture.run(["--offline", "mirror", "list", "--mirror", &url]);
     assert!(outcome.code == 12 && !outcome.stderr.contains("bug"), "{outcome}");

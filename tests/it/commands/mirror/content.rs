@@ -1,4 +1,4 @@
-//! What lies in a mirror: indexes, catalogs, names that need care.
+//! The files of a mirror: indexes, catalogs, and unusual hostnames and versions.
 
 use std::fs;
 
@@ -14,10 +14,8 @@ use crate::support::{Dialect, ProviderSpec, TestRegistry, TestServer, tree};
 const NET: &str = "registry.example.test/acme/net";
 
 fn archive_entry(fixture: &Fixture, version: &str, url: &str) -> Value {
-    let (h1, zh) = (
-        fixture.registry.h1("acme/net", version, LINUX),
-        fixture.registry.zh("acme/net", version, LINUX),
-    );
+    let h1 = fixture.registry.h1("acme/net", version, LINUX);
+    let zh = fixture.registry.zh("acme/net", version, LINUX);
     json!({ "archives": { LINUX: { "hashes": [h1, zh], "url": url } } })
 }
 
@@ -40,9 +38,11 @@ fn indexes_name_the_archives_with_their_hashes() {
 fn indexes_grow_with_later_runs() {
     let fixture = Fixture::standard();
     fixture.mirror(["registry.example.test/acme/net@1.0.0"]).expect_code(0);
+
     let later = ["mirror", "--to", "mirror", "--platform", "darwin_arm64"];
     let later = later.into_iter().chain(["registry.example.test/acme/net@1.0.0", NET]);
     fixture.cx.run(later).expect_code(0);
+
     let archives = fixture.mirror_json("1.0.0.json");
     let platforms: Vec<_> = archives["archives"].as_object().unwrap().keys().collect();
     assert_eq!(platforms, ["darwin_arm64", LINUX]);
@@ -51,15 +51,17 @@ fn indexes_grow_with_later_runs() {
 }
 
 #[test]
-fn catalog_keeps_what_the_registry_said() {
+fn catalog_stores_the_metadata_of_the_registry() {
     let fixture = Fixture::standard();
     fixture.mirror([NET]).expect_code(0);
+
     let catalog = fixture.cx.read(&format!("mirror/catalogs/providers/{NET}.json"));
     let catalog: Value = serde_json::from_str(&catalog).unwrap();
     let release = &catalog["entries"][0]["contents"]["provider"];
     let package = &release["packages"][LINUX];
     let archive = fixture.registry.archive_bytes("acme/net", "2.0.0", LINUX);
     let zh = fixture.registry.zh("acme/net", "2.0.0", LINUX);
+
     assert_eq!(package["filename"], "terraform-provider-net_2.0.0_linux_amd64.zip");
     assert_eq!(package["sha256"], zh.trim_start_matches("zh:"));
     assert_eq!(package["h1"], fixture.registry.h1("acme/net", "2.0.0", LINUX));
@@ -67,6 +69,7 @@ fn catalog_keeps_what_the_registry_said() {
     assert_eq!(release["protocols"], json!(["5.0"]));
     assert_eq!(package["verdict"]["key_id"], Signer::publisher().key_id());
     assert_eq!(catalog["keys"][0]["key_id"], Signer::publisher().key_id());
+
     for (name, member) in [("SHA256SUMS", "document"), ("SHA256SUMS.sig", "signature")] {
         let path = fixture.mirrored("net").join(format!("terraform-provider-net_2.0.0_{name}"));
         let kept = STANDARD.decode(release["checksums"][member].as_str().unwrap()).unwrap();
@@ -75,21 +78,22 @@ fn catalog_keeps_what_the_registry_said() {
 }
 
 #[test]
-fn registry_of_the_mirror_has_signed_packages_alone() {
+fn registry_documents_list_only_signed_packages() {
     let fixture = Fixture::standard();
     fixture.mirror(["--all-versions", NET]).expect_code(0);
+
     let platform = json!([{ "os": "linux", "arch": "amd64" }]);
-    let version =
-        |it: &str| json!({ "version": it, "protocols": ["5.0"], "platforms": platform.clone() });
-    let versions = ["1.0.0", "1.1.0", "2.0.0"].map(version);
+    let versions = ["1.0.0", "1.1.0", "2.0.0"].map(|version| json!({ "version": version, "protocols": ["5.0"], "platforms": platform.clone() }));
     assert_eq!(fixture.mirror_json("versions"), json!({ "versions": versions }));
-    let answer = fixture.mirror_json("1.0.0/download/linux/amd64");
+
+    let metadata = fixture.mirror_json("1.0.0/download/linux/amd64");
     let name = "terraform-provider-net_1.0.0";
-    assert_eq!(answer["download_url"], format!("../../../{name}_linux_amd64.zip"));
-    assert_eq!(answer["shasums_url"], format!("../../../{name}_SHA256SUMS"));
-    assert_eq!(answer["shasums_signature_url"], format!("../../../{name}_SHA256SUMS.sig"));
-    let keys = &answer["signing_keys"]["gpg_public_keys"];
+    assert_eq!(metadata["download_url"], format!("../../../{name}_linux_amd64.zip"));
+    assert_eq!(metadata["shasums_url"], format!("../../../{name}_SHA256SUMS"));
+    assert_eq!(metadata["shasums_signature_url"], format!("../../../{name}_SHA256SUMS.sig"));
+    let keys = &metadata["signing_keys"]["gpg_public_keys"];
     assert_eq!(keys[0]["key_id"], Signer::publisher().key_id());
+
     // A network mirror without catalogs passes no signature on.
     fs::remove_file(fixture.mirrored("net").join("catalog.json")).unwrap();
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
@@ -97,6 +101,7 @@ fn registry_of_the_mirror_has_signed_packages_alone() {
     let mut other = fixture;
     other.cx.env("XDG_DATA_HOME", other.cx.path("data-of-another-machine"));
     other.run(copy).expect_code(0);
+
     let names = other.names("copy");
     assert!(names.iter().any(|name| name.ends_with("index.json")), "{names:?}");
     assert!(!names.iter().any(|name| name.ends_with("versions")), "{names:?}");
@@ -114,6 +119,7 @@ fn uppercase_version_is_stored_packed_and_unpacked() {
     --- stderr
     mirrored `registry.example.test/acme/net` 1.0.0-Beta1 for `linux_amd64` (signed, 1.4 KiB)
     ");
+
     assert_eq!(
         fixture.names("mirror/registry.example.test/acme/net"),
         [
@@ -130,9 +136,11 @@ fn uppercase_version_is_stored_packed_and_unpacked() {
             "versions",
         ]
     );
+
     let url = "1.0.0-Beta1/terraform-provider-net_1.0.0-Beta1_linux_amd64.zip";
     let expected = archive_entry(&fixture, "1.0.0-Beta1", url);
     assert_eq!(fixture.mirror_json("1.0.0-Beta1.json"), expected);
+
     fixture.registry.clear_requests();
     fixture.mirror([address]).expect_code(0);
     assert_eq!(fixture.registry.requests().len(), 1);
@@ -143,6 +151,7 @@ fn build_metadata_keeps_its_plus() {
     let net = ProviderSpec::new("acme/net").version("1.0.0+b1");
     let fixture = Fixture::with_providers([net]);
     fixture.mirror(["registry.example.test/acme/net@1.0.0+b1"]).expect_code(0);
+
     let url = "terraform-provider-net_1.0.0+b1_linux_amd64.zip";
     let expected = archive_entry(&fixture, "1.0.0+b1", url);
     assert_eq!(fixture.mirror_json("1.0.0+b1.json"), expected);
@@ -155,6 +164,7 @@ fn international_host_has_packages_under_unicode_and_documents_under_punycode() 
     let net = ProviderSpec::new("acme/net").version("1.0.0");
     let mut fixture = Fixture::with_providers([net]);
     fixture.cx.config(&fixture.registry.host_block("bücher.example"));
+
     assert_snapshot!(fixture.mirror(["bücher.example/acme/net"]), @"
     code: 0
     --- stdout
@@ -162,6 +172,7 @@ fn international_host_has_packages_under_unicode_and_documents_under_punycode() 
     --- stderr
     mirrored `bücher.example/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
+
     assert_eq!(
         fixture.names("mirror"),
         [
@@ -176,6 +187,7 @@ fn international_host_has_packages_under_unicode_and_documents_under_punycode() 
             "xn--bcher-kva.example/acme/net/versions",
         ]
     );
+
     let text = fixture.cx.read("mirror/xn--bcher-kva.example/acme/net/1.0.0.json");
     let document: Value = serde_json::from_str(&text).unwrap();
     assert_eq!(
@@ -192,6 +204,7 @@ fn host_with_a_port_is_mirrored_with_a_warning() {
     let ca = fixture.registry.ca_file().to_owned();
     fixture.cx.env("SSL_CERT_FILE", ca);
     let [net, dns] = ["net", "dns"].map(|ty| format!("{}/acme/{ty}", fixture.registry.host()));
+
     assert_snapshot!(fixture.mirror(["-j1", &net, &dns]), @"
     code: 0
     --- stdout
@@ -208,11 +221,13 @@ fn edited_index_files_are_restored() {
     let fixture = Fixture::standard();
     fixture.mirror(["--all-versions", NET]).expect_code(0);
     let healthy = tree::tree_with_digests(&fixture.cx.work_dir().join("mirror"));
+
     let foreign = r#"{"made_by":"somebody","versions":{"0.9.0":{"note":1},"1.0.0":{}}}"#;
     for text in [foreign, "{ mine"] {
         fixture.cx.write(&format!("mirror/{HOST}/acme/net/index.json"), text);
         fixture.cx.write(&format!("mirror/{HOST}/acme/net/1.0.0.json"), text);
         fixture.cx.write(&format!("mirror/{HOST}/acme/net/1.0.0/download/linux/amd64"), text);
+
         fixture.mirror([NET]).expect_code(0);
         assert_eq!(tree::tree_with_digests(&fixture.cx.work_dir().join("mirror")), healthy);
     }
@@ -223,10 +238,12 @@ fn deleted_documents_are_regenerated_without_a_download() {
     let fixture = Fixture::standard();
     fixture.mirror([NET]).expect_code(0);
     let before = tree::tree_with_digests(&fixture.cx.work_dir().join("mirror"));
+
     for name in ["2.0.0.json", "index.json"] {
         fs::remove_file(fixture.mirrored("net").join(name)).unwrap();
     }
     fixture.registry.clear_requests();
+
     fixture.mirror([NET]).expect_code(0);
     assert_eq!(tree::tree_with_digests(&fixture.cx.work_dir().join("mirror")), before);
     assert_eq!(fixture.registry.request_lines(), ["GET /v1/providers/acme/net/versions"]);
@@ -238,31 +255,36 @@ fn deleted_index_lists_versions_of_earlier_runs_again() {
     fixture.mirror(["--all-versions", NET]).expect_code(0);
     let before = fixture.mirror_json("index.json");
     fs::remove_file(fixture.mirrored("net").join("index.json")).unwrap();
+
     fixture.mirror([NET]).expect_code(0);
     assert_eq!(fixture.mirror_json("index.json"), before);
 }
 
 #[test]
-fn check_restores_documents_that_no_longer_verify() {
+fn verify_fix_restores_damaged_documents() {
     let fixture = Fixture::standard();
     fixture.mirror([NET]).expect_code(0);
+
     let dir = fixture.mirrored("net");
     let signature = dir.join("terraform-provider-net_2.0.0_SHA256SUMS.sig");
     let sums = dir.join("terraform-provider-net_2.0.0_SHA256SUMS");
     let index = dir.join("2.0.0.json");
     let good = [&signature, &sums, &index].map(|path| fs::read(path).unwrap());
+
     let wrong_h1 = String::from_utf8(good[2].clone()).unwrap().replace("h1:", "h1:x");
     let damages: [&dyn Fn(); 3] = [
         &|| fs::write(&signature, "garbage").unwrap(),
         &|| fs::write(&sums, "garbage").unwrap(),
         &|| fs::write(&index, &wrong_h1).unwrap(),
     ];
+
     for damage in damages {
         damage();
         fixture.run(["mirror", "verify", "--mirror", "mirror", "--fix"]).expect_code(0);
         let now = [&signature, &sums, &index].map(|path| fs::read(path).unwrap());
         assert!(now == good);
     }
+
     fs::remove_file(&signature).unwrap();
     fixture.mirror([NET]).expect_code(0);
     assert_eq!(fs::read(&signature).unwrap(), good[0]);
@@ -275,6 +297,7 @@ fn h1_that_a_registry_reports_is_marked_and_verify_computes_it() {
     let mut fixture = Fixture::from_builder(builder.provider(net));
     let h1 = fixture.registry.h1("acme/net", "1.0.0", LINUX);
     let catalog = |host: &str| format!("mirror/catalogs/providers/{host}/acme/net.json");
+
     for host in ["registry.opentofu.org", "other.example.test"] {
         fixture.cx.config(&fixture.registry.host_block(host));
         fixture.mirror([format!("{host}/acme/net").as_str()]).expect_code(0);
@@ -286,8 +309,10 @@ fn h1_that_a_registry_reports_is_marked_and_verify_computes_it() {
     let catalog = catalog("registry.opentofu.org");
     let wrong = format!("h1:{}", STANDARD.encode([0; 32]));
     fixture.cx.write(&catalog, fixture.cx.read(&catalog).replace(&h1, &wrong));
+
     let outcome = fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(10);
     assert!(outcome.to_string().contains("its registry reported another `h1` hash"), "{outcome}");
+
     fixture.run(["mirror", "verify", "--mirror", "mirror", "--fix"]).expect_code(0);
     let text = fixture.cx.read(&catalog);
     assert!(text.contains(&h1) && !text.contains("h1_reported"), "{text}");

@@ -1,4 +1,4 @@
-//! `mirror` and packages that are not what they should be: exit code 10, and nothing bad on disk.
+//! Failures of `mirror`. A package that fails verification gives exit code 10 and is not stored.
 
 use insta::assert_snapshot;
 
@@ -22,7 +22,7 @@ fn assert_rejected(provider: ProviderSpec) -> Outcome {
 }
 
 #[test]
-fn tampered_archive() {
+fn tampered_archive_is_refused() {
     assert_snapshot!(without_digests(&assert_rejected(net().tampered())), @"
     code: 10
     --- stdout
@@ -37,7 +37,7 @@ fn tampered_archive() {
 }
 
 #[test]
-fn announced_digest_that_is_not_the_one_in_the_sums() {
+fn digest_that_differs_from_the_sums_is_refused() {
     assert_snapshot!(without_digests(&assert_rejected(net().wrong_shasum())), @"
     code: 10
     --- stdout
@@ -52,7 +52,7 @@ fn announced_digest_that_is_not_the_one_in_the_sums() {
 }
 
 #[test]
-fn sums_that_do_not_name_the_archive() {
+fn archive_missing_from_the_sums_is_refused() {
     assert_snapshot!(assert_rejected(net().edit_sums(|sums| sums.replace("linux", "plan9"))), @"
     code: 10
     --- stdout
@@ -67,7 +67,7 @@ fn sums_that_do_not_name_the_archive() {
 }
 
 #[test]
-fn signature_by_another_key() {
+fn signature_by_another_key_is_refused() {
     assert_snapshot!(assert_rejected(net().signing(Signing::UntrustedKey)), @"
     code: 10
     --- stdout
@@ -83,7 +83,7 @@ fn signature_by_another_key() {
 }
 
 #[test]
-fn signature_of_another_document() {
+fn signature_of_another_document_is_refused() {
     assert_snapshot!(assert_rejected(net().signing(Signing::OtherDocument)), @"
     code: 10
     --- stdout
@@ -99,7 +99,7 @@ fn signature_of_another_document() {
 }
 
 #[test]
-fn signature_in_armor() {
+fn armored_signature_is_refused() {
     assert_snapshot!(assert_rejected(net().signing(Signing::Armored)), @"
     code: 10
     --- stdout
@@ -115,7 +115,7 @@ fn signature_in_armor() {
 }
 
 #[test]
-fn malformed_signature() {
+fn malformed_signature_is_refused() {
     assert_snapshot!(assert_rejected(net().signing(Signing::Garbage)), @"
     code: 10
     --- stdout
@@ -131,22 +131,25 @@ fn malformed_signature() {
 }
 
 #[test]
-fn other_bytes_from_the_server() {
+fn wrong_bytes_from_the_server_are_refused() {
     let fixture = Fixture::with_providers([net()]);
     let path = paths::archive("acme/net", "1.0.0", "linux_amd64");
     fixture.registry.fault(&path, Fault::WrongBytes);
+
     fixture.mirror([NET]).expect_code(10);
+
     fixture.registry.clear_faults();
     fixture.mirror([NET]).expect_code(0);
 }
 
 #[test]
-fn package_of_another_size_than_reported() {
+fn package_of_another_size_than_reported_is_refused() {
     let spec = net().edit_download(|document| {
         document["packages"]["linux_amd64"]["package_size"] = 17.into();
     });
     let builder = TestRegistry::builder().dialect(Dialect::OpenTofu).provider(spec);
     let fixture = Fixture::from_builder(builder);
+
     fixture.mirror([NET]).expect_code(10);
     let files = fixture.names("mirror");
     assert!(files.iter().all(|name| name.ends_with('/')), "{files:?}");
@@ -158,6 +161,7 @@ fn one_failed_package_stops_no_other_and_the_most_serious_code_wins() {
     let bad = ProviderSpec::new("acme/bad").version("1.0.0").tampered();
     let fixture = Fixture::with_providers([good, bad]);
     let [good, bad, absent] = ["good", "bad", "absent"].map(|ty| format!("{HOST}/acme/{ty}"));
+
     let outcome = fixture.mirror(["-j1", bad.as_str(), absent.as_str(), good.as_str()]);
     assert_snapshot!(without_digests(&outcome), @"
     code: 10
@@ -175,6 +179,7 @@ fn one_failed_package_stops_no_other_and_the_most_serious_code_wins() {
 
     hint: check the address; a private registry may hide `registry.example.test/acme/absent` from requests without a token
     ");
+
     let files = fixture.names("mirror");
     assert!(files.iter().any(|name| name.ends_with("good_1.0.0_linux_amd64.zip")), "{files:?}");
     assert!(!files.iter().any(|name| name.ends_with("bad_1.0.0_linux_amd64.zip")), "{files:?}");
@@ -185,6 +190,7 @@ fn broken_connection_is_resumed() {
     let fixture = Fixture::with_providers([net().payload_size(200_000)]);
     let path = paths::archive("acme/net", "1.0.0", "linux_amd64");
     fixture.registry.fault_when(&path, When::First(1), Fault::Truncate { after: 100_000 });
+
     fixture.mirror([NET]).expect_code(0);
     let requests = fixture.registry.requests_for(&path);
     assert_eq!(requests.len(), 2);
@@ -192,10 +198,11 @@ fn broken_connection_is_resumed() {
 }
 
 #[test]
-fn server_that_never_recovers_is_given_up() {
+fn persistent_server_error_fails_after_retries() {
     let fixture = Fixture::with_providers([net()]);
     let path = paths::archive("acme/net", "1.0.0", "linux_amd64");
     fixture.registry.fault(&path, Fault::status(503));
+
     assert_snapshot!(fixture.mirror([NET]), @"
     code: 13
     --- stdout
@@ -208,6 +215,7 @@ fn server_that_never_recovers_is_given_up() {
 
     hint: the server has a problem; try again later
     ");
+
     let files = fixture.names("mirror");
     assert!(files.iter().all(|name| name.ends_with('/')), "{files:?}");
 }
@@ -216,7 +224,7 @@ fn server_that_never_recovers_is_given_up() {
 #[test]
 fn directory_that_cannot_be_written_is_reported() {
     let fixture = Fixture::with_providers([net()]);
-    // A file in the place of a directory refuses the superuser, too.
+    // Use a file instead of permissions, which would not stop the superuser.
     fixture.cx.write("mirror", "not a directory");
     assert_snapshot!(fixture.mirror([NET]), @"
     code: 1
@@ -245,6 +253,7 @@ fn replaced_release_is_refused_until_the_user_accepts_it() {
     let message = "registry.example.test/acme/net 1.0.0 differs from what the mirror has";
     assert!(outcome.stderr.replace('`', "").contains(message), "{outcome}");
     assert_eq!(digests(&fixture), before);
+
     fixture.mirror(["--replace", NET]).expect_code(0);
     let archives = &fixture.mirror_json("1.0.0.json")["archives"];
     assert_eq!(archives[LINUX]["hashes"][1], fixture.registry.zh("acme/net", "1.0.0", LINUX));

@@ -5,8 +5,8 @@ use std::fs;
 use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::support::{TestServer, tree};
 
-/// A scene whose `mirror` holds `acme/net` 1.1.0 and a version with upper-case letters, and whose registry was not
-/// asked yet.
+/// A fixture whose `mirror` holds `acme/net` 1.1.0 and a version with upper-case letters. The
+/// registry's request log is empty.
 pub(crate) fn mirrored() -> Fixture {
     let net = crate::support::ProviderSpec::new("acme/net");
     let fixture = Fixture::with_providers([net.version("1.1.0").version("1.2.0-Beta1")]);
@@ -30,6 +30,7 @@ pub(crate) fn archives(fixture: &Fixture, dir: &str) -> Vec<String> {
     if !dir.is_dir() {
         return Vec::new();
     }
+
     let mut archives = tree::tree_with_digests(&dir);
     archives.retain(|line| line.contains(".zip"));
     archives
@@ -39,9 +40,11 @@ pub(crate) fn archives(fixture: &Fixture, dir: &str) -> Vec<String> {
 fn directory_and_network_mirror_give_the_same_archives() {
     let fixture = mirrored();
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
+
     assert!(
         copy(&fixture, "mirror", &["--keys", "new.txt"]).expect_code(1).stderr.contains("new.txt")
     );
+
     fixture.cx.write("new.txt", "");
     for from in [server.url("/"), server.url(""), "mirror".to_owned()] {
         copy(&fixture, &from, &[]).expect_code(0);
@@ -50,12 +53,15 @@ fn directory_and_network_mirror_give_the_same_archives() {
             let path = |dir: &str| format!("{dir}/{HOST}/acme/net/{name}");
             assert_eq!(fixture.cx.read(&path("copy")), fixture.cx.read(&path("mirror")));
         }
+
         for more in [&["--replace"][..], &["--keys", "new.txt"]] {
             let again = copy(&fixture, &from, more).expect_code(0);
             assert!(again.stdout.contains("kept 2 packages"), "{again}");
         }
+
         fs::remove_dir_all(fixture.cx.work_dir().join("copy")).expect("it is there");
     }
+
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 
@@ -76,8 +82,10 @@ fn registry_verifies_again_what_came_from_a_mirror_without_signatures() {
     fs::remove_file(fixture.mirrored("net").join("catalog.json")).unwrap();
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     copy(&fixture, &server.url("/"), &[]).expect_code(0);
+
     let verify = ["mirror", "verify", "--mirror", "copy", "--require-signature"];
     fixture.run(verify).expect_code(10);
+
     for version in ["1.1.0", "1.2.0-Beta1"] {
         let address = format!("{HOST}/acme/net@{version}");
         fixture
@@ -97,7 +105,7 @@ fn whole_copy_with_require_signature_takes_only_signed_packages() {
     whole("mirror", "signed").expect_code(0);
     assert_eq!(archives(&fixture, "signed"), archives(&fixture, "mirror"));
 
-    // `plain` has no catalog, and `copy` has one without signatures.
+    // `plain` has no catalog, and `copy` has a catalog without signatures.
     let name = format!("terraform-provider-net_1.1.0_{LINUX}.zip");
     let package = fs::read(fixture.mirrored("net").join(&name)).unwrap();
     fixture.cx.write(&format!("plain/{HOST}/acme/net/{name}"), package);
@@ -109,7 +117,7 @@ fn whole_copy_with_require_signature_takes_only_signed_packages() {
         assert_eq!(archives(&fixture, "target"), [""; 0]);
     }
 
-    // Also if an earlier run has copied them.
+    // Unsigned packages are refused even if an earlier run has copied them.
     fixture.run(["mirror", "copy", "--from", "copy", "--to", "target"]).expect_code(0);
     whole("copy", "target").expect_code(10);
 }
@@ -160,9 +168,11 @@ fn no_page_or_program_is_unpacked_in_a_mirror() {
     let net = crate::support::ProviderSpec::new("acme/net").version("1.0.0-RC.1");
     let net = net.extra_file("README.md", b"").version("1.0.0-A").extra_file("x.php.txt", b"");
     let fixture = Fixture::with_providers([net.version("1.0.0").extra_file("index.html", b"")]);
+
     let mirror = |version: &str| fixture.mirror([format!("{HOST}/acme/net@{version}").as_str()]);
     mirror("1.0.0-RC.1").expect_code(0);
     mirror("1.0.0").expect_code(0);
+
     let outcome = mirror("1.0.0-A").expect_code(10);
     assert!(outcome.stderr.contains("show or run its file `x.php.txt`"), "{outcome}");
     assert!(fixture.names("mirror").iter().all(|name| !name.contains(".php")));

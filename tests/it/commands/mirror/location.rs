@@ -1,4 +1,4 @@
-//! How commands find their mirror, and what they accept as one.
+//! How commands find their mirror, and which locations they accept.
 
 use super::buckets::{fixture, mirror};
 use crate::commands::fixture::{Fixture, HOST, LINUX};
@@ -19,15 +19,19 @@ fn has_mirror(fixture: &Fixture, dir: &str) -> bool {
 }
 
 #[test]
-fn option_comes_before_the_variable_and_that_before_the_project_file() {
+fn option_overrides_variable_and_variable_overrides_project_file() {
     let (mut fixture, _bucket) = fixture(["1.0.0"]);
-    let found =
-        |it: &Fixture| ["repo/file", "variable", "repo/env/option"].map(|dir| has_mirror(it, dir));
+    let found = |fixture: &Fixture| {
+        ["repo/file", "variable", "repo/env/option"].map(|dir| has_mirror(fixture, dir))
+    };
+
     fixture.cx.env("PROVENDER_MIRROR", "variable");
     mirror_in_repository(&fixture, "file", &["--to", "option"]).expect_code(0);
     assert_eq!(found(&fixture), [false, false, true]);
+
     mirror_in_repository(&fixture, "file", &[]).expect_code(0);
     assert_eq!(found(&fixture), [false, true, true]);
+
     fixture.cx.env("PROVENDER_MIRROR", "");
     mirror_in_repository(&fixture, "file", &[]).expect_code(0);
     assert_eq!(found(&fixture), [true, true, true]);
@@ -35,16 +39,18 @@ fn option_comes_before_the_variable_and_that_before_the_project_file() {
 
 #[cfg(unix)]
 #[test]
-fn mirror_that_a_checkout_names_outside_itself_is_only_read() {
+fn project_file_mirror_outside_the_checkout_is_read_only() {
     let (fixture, bucket) = fixture(["1.0.0"]);
     fixture.cx.write("repo/.git/HEAD", "");
     std::os::unix::fs::symlink("..", fixture.cx.work_dir().join("repo/link")).unwrap();
     let url = bucket.url("mirror");
+
     for setting in ["../out", "link/out", "new/../../out", ".git/hooks", &url] {
         let refused = mirror_in_repository(&fixture, setting, &[]).expect_code(2);
         assert!(refused.stderr.contains("it is only read"), "{refused}");
     }
     assert!(!has_mirror(&fixture, "out") && bucket.keys().is_empty());
+
     mirror_in_repository(&fixture, "../out", &["--config", "../provender.hcl"]).expect_code(0);
     let listed = fixture.run(["--chdir", "repo/env", "mirror", "list"]).expect_code(0);
     assert!(has_mirror(&fixture, "out") && listed.stdout.contains("acme/net"), "{listed}");
@@ -54,13 +60,16 @@ fn mirror_that_a_checkout_names_outside_itself_is_only_read() {
 fn version_with_capital_letters_is_unpacked_only_while_it_is_listed() {
     let (fixture, _bucket) = fixture(["1.0.0", "1.1.0-Beta1"]);
     mirror(&fixture, "mirror", &["--include-prereleases"]).expect_code(0);
+
     let dir = fixture.mirrored("net").join("1.1.0-Beta1");
     let license = dir.join(LINUX).join("LICENSE.txt");
     let original = std::fs::read(&license).unwrap();
     std::fs::write(&license, "changed").unwrap();
+
     fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(10);
     fixture.run(["mirror", "verify", "--mirror", "mirror", "--fix"]).expect_code(0);
     assert_eq!(std::fs::read(&license).unwrap(), original);
+
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@1.1.0-Beta1\" {{}}\n"));
     mirror(&fixture, "mirror", &[]).expect_code(0);
     assert!(!dir.exists());

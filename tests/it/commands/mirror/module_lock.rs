@@ -1,8 +1,8 @@
-//! `mirror --root` by the module lock: what it names has to be what is mirrored.
+//! `mirror --root` with a module lock: the mirrored packages must match the lock.
 
 use std::fs;
 
-use super::modules::{app, git, mirror_dir, repository, repository_catalog, scene};
+use super::modules::{app, git, mirror_dir, registry_with_modules, repository, repository_catalog};
 use crate::commands::fixture::{Fixture, HOST};
 use crate::commands::lock::modules::LOCK;
 use crate::commands::module_fixture::{call, file};
@@ -11,7 +11,7 @@ use crate::support::{Outcome, Reply, tree};
 
 const CHANGED: &str = "has changed since it was locked: ";
 
-/// A root module in `root`, locked.
+/// Writes a root module to `root`, and locks its modules.
 fn locked(fixture: &Fixture, text: &str) {
     fixture.cx.write("root/main.tf", text);
     let lock = ["-C", "root", "lock", "--modules-only"];
@@ -24,11 +24,12 @@ fn mirror(fixture: &Fixture, more: &[&str]) -> Outcome {
     fixture.cx.run(usual.iter().chain(&allowed).chain(more))
 }
 
-/// Everything below the mirror that names a module or holds one.
+/// The module packages and module index files in the mirror.
 fn modules(fixture: &Fixture) -> Vec<String> {
     let mut names = tree::names(&mirror_dir(fixture));
     names.retain(|name| {
-        !name.ends_with('/') && ["modules", "git", "archives"].iter().any(|it| name.starts_with(it))
+        !name.ends_with('/')
+            && ["modules", "git", "archives"].iter().any(|prefix| name.starts_with(prefix))
     });
     names
 }
@@ -43,12 +44,13 @@ fn replace(fixture: &Fixture, content: &str) {
 
 #[test]
 fn a_registrys_package_that_was_replaced_is_refused_and_the_rest_is_mirrored() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     locked(&fixture, &call("app", &app()));
     replace(&fixture, "# evil");
+
     let outcome = mirror(&fixture, &[]).expect_code(10);
     let base = format!("`{HOST}/acme/base/any`");
-    for told in [
+    for message in [
         format!(
             "error: cannot mirror module `app.base` from {base} 1.1.0 (<package>/main.tf:1 in module `app`)"
         ),
@@ -56,32 +58,36 @@ fn a_registrys_package_that_was_replaced_is_refused_and_the_rest_is_mirrored() {
         "; it is archive `sha256:".to_owned(),
         "hint: ask the publisher why it changed".to_owned(),
     ] {
-        assert!(outcome.stderr.contains(&told), "{told}\n{outcome}");
+        assert!(outcome.stderr.contains(&message), "{message}\n{outcome}");
     }
     assert!(outcome.stdout.starts_with("mirrored 1 module, "), "{outcome}");
+
     let names = modules(&fixture);
-    assert!(names.iter().any(|it| it.contains("acme/app/")), "{names:?}");
-    assert!(!names.iter().any(|it| it.contains("acme/base/")), "{names:?}");
-    // Without the module lock nothing is known to be wrong.
+    assert!(names.iter().any(|name| name.contains("acme/app/")), "{names:?}");
+    assert!(!names.iter().any(|name| name.contains("acme/base/")), "{names:?}");
+
+    // Without the module lock, the replacement cannot be detected.
     fs::remove_file(fixture.cx.work_dir().join("root").join(LOCK)).unwrap();
     mirror(&fixture, &[]).expect_code(0);
-    assert!(modules(&fixture).iter().any(|it| it.contains("acme/base/")));
+    assert!(modules(&fixture).iter().any(|name| name.contains("acme/base/")));
 }
 
 #[test]
-fn what_the_mirror_has_already_is_compared_too() {
-    let fixture = scene();
+fn already_mirrored_module_is_compared_with_the_lock() {
+    let fixture = registry_with_modules();
     fixture.mirror([&app()]).expect_code(0);
     replace(&fixture, "# new");
     locked(&fixture, &call("app", &app()));
+
     for more in [&["--dry-run"][..], &[]] {
         let outcome = mirror(&fixture, more).expect_code(10);
-        let told = format!("`{HOST}/acme/base/any` 1.1.0 {CHANGED}");
-        assert!(outcome.stderr.contains(&told), "{outcome}");
+        let message = format!("`{HOST}/acme/base/any` 1.1.0 {CHANGED}");
+        assert!(outcome.stderr.contains(&message), "{outcome}");
     }
-    // A lock of what is there is content.
+
+    // A lock that matches the mirrored packages is accepted.
     fixture.cx.write("root/main.tf", call("app", &app()));
-    let fixture = self::scene();
+    let fixture = self::registry_with_modules();
     locked(&fixture, &call("app", &app()));
     mirror(&fixture, &[]).expect_code(0);
     let outcome = mirror(&fixture, &[]).expect_code(0);
@@ -89,27 +95,30 @@ fn what_the_mirror_has_already_is_compared_too() {
 }
 
 #[test]
-fn the_package_of_a_call_further_down_is_compared_with_its_own_lock() {
-    let fixture = scene();
-    // The same package at two levels, and the lower one is locked as something else.
+fn nested_call_is_compared_with_its_own_lock_entry() {
+    let fixture = registry_with_modules();
+    // `base` and `app.base` call the same package, but `app.base` is locked to another hash.
     let base = format!("{HOST}/acme/base/any");
     locked(&fixture, &(call("app", &app()) + &call("base", &base)));
+
     let lock = fixture.cx.read(&format!("root/{LOCK}"));
     let (head, tail) = lock.split_once("module \"base\"").unwrap();
     let at = head.rfind("hash").unwrap();
     let other = "hash    = \"h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=\"\n}\n\n";
     let text = format!("{}{other}module \"base\"{tail}", &head[..at]);
     fixture.cx.write(&format!("root/{LOCK}"), text);
+
     let outcome = mirror(&fixture, &[]).expect_code(10);
     assert!(outcome.stderr.contains("cannot mirror module `app.base`"), "{outcome}");
 }
 
 #[test]
 fn a_tag_that_moved_before_it_was_mirrored_leaves_no_repository() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let url = repository(&fixture, "net", &[("main.tf", "")]);
     let dir = fixture.cx.path("net");
     locked(&fixture, &call("net", &format!("{url}?ref=v1")));
+
     let mut commits = Vec::new();
     let mut commit = |arguments: &[&str]| {
         git(&dir, &["commit", "--quiet", "--allow-empty", "-m", "x"]);
@@ -118,28 +127,33 @@ fn a_tag_that_moved_before_it_was_mirrored_leaves_no_repository() {
         commits.push(head.trim().to_owned());
     };
     commit(&["tag", "--force", "v1"]);
+
     let outcome = mirror(&fixture, &[]).expect_code(10);
-    let told = format!("{CHANGED}it is commit `{}`, but commit `", commits[0]);
-    assert!(outcome.stderr.contains(&told), "{outcome}");
+    let message = format!("{CHANGED}it is commit `{}`, but commit `", commits[0]);
+    assert!(outcome.stderr.contains(&message), "{outcome}");
     assert_eq!(modules(&fixture), [""; 0]);
+
     git(&dir, &["tag", "--force", "v1", "v1~1"]);
     mirror(&fixture, &[]).expect_code(0);
 }
 
 #[test]
 fn locked_branch_is_fetched_again_only_for_a_new_commit() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let url = repository(&fixture, "net", &[("main.tf", "")]);
     let dir = fixture.cx.path("net");
     locked(&fixture, &call("net", &format!("{url}?ref=main")));
     mirror(&fixture, &[]).expect_code(0);
+
     let refs = || repository_catalog(&fixture, "/net").unwrap()["refs"].clone();
     let before = refs();
     git(&dir, &["commit", "--quiet", "--allow-empty", "-m", "x"]);
-    // What is locked is there.
+
+    // The mirror already has the locked commit.
     mirror(&fixture, &[]).expect_code(0);
     assert_eq!(refs(), before);
     mirror(&fixture, &["--dry-run"]).expect_code(0);
+
     fixture.cx.run(["-C", "root", "lock", "--modules-only", "--upgrade"]).expect_code(0);
     let outcome = mirror(&fixture, &["--dry-run"]).expect_code(0);
     assert!(outcome.stdout.contains("would"), "{outcome}");
@@ -152,7 +166,7 @@ fn locked_branch_is_fetched_again_only_for_a_new_commit() {
 
 #[test]
 fn an_archive_that_was_replaced_leaves_neither_page_nor_archive() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let server = crate::support::TestServer::builder()
         .transport(crate::support::server::Transport::Plain)
         .start();
@@ -161,17 +175,21 @@ fn an_archive_that_was_replaced_leaves_neither_page_nor_archive() {
     server.route("/files/mod.zip", Reply::body(good.clone()));
     let header = format!("{}//sub", server.url("/files/mod.zip"));
     server.route("/page", Reply::status(204).header("X-Terraform-Get", &header));
+
     locked(&fixture, &call("page", &format!("{page}//in")));
     let evil = zip(&[file("sub/in/main.tf", "# evil")]);
     server.route("/files/mod.zip", Reply::body(evil));
+
     let outcome = mirror(&fixture, &[]).expect_code(10);
     assert!(outcome.stderr.contains(CHANGED), "{outcome}");
     assert_eq!(modules(&fixture), [""; 0]);
+
     server.route("/files/mod.zip", Reply::body(good));
     mirror(&fixture, &[]).expect_code(0);
     assert_ne!(modules(&fixture), [""; 0]);
     mirror(&fixture, &[]).expect_code(0);
-    // A lock of something else is told of what is kept.
+
+    // A mismatch with the lock is also reported for an archive that is already mirrored.
     let lock = fixture.cx.read(&format!("root/{LOCK}"));
     let digest = lock.split("sha256:").nth(1).unwrap()[..64].to_owned();
     let other = lock.replace(&digest, &"0".repeat(64));
@@ -181,13 +199,15 @@ fn an_archive_that_was_replaced_leaves_neither_page_nor_archive() {
 
 #[test]
 fn verify_names_locked_modules_that_the_mirror_does_not_have() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     locked(&fixture, &call("app", &app()));
     fixture.cx.run(["-C", "root", "lock"]).expect_code(0);
     mirror(&fixture, &[]).expect_code(0);
+
     let verify = ["mirror", "verify", "--lock", "root/.terraform.lock.hcl", "--mirror", "mirror"];
     let outcome = fixture.cx.run(verify).expect_code(0);
     assert!(!outcome.stderr.contains("warning"), "{outcome}");
+
     fs::remove_dir_all(mirror_dir(&fixture).join(format!("modules/{HOST}/acme/base"))).unwrap();
     fs::remove_dir_all(mirror_dir(&fixture).join(format!("catalogs/modules/{HOST}/acme/base")))
         .unwrap();

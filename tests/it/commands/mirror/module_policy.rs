@@ -14,28 +14,31 @@ use crate::support::{Outcome, Reply};
 const NET: &str = "registry.example.test/acme/net";
 const DENY: &str =
     "deny \"registry.example.test/acme/app/any@1.0.0\" { reason = \"leaks keys\" }\n";
-const SENTENCE: &str = "1.0.0 is denied: leaks keys";
+const DENIED_MESSAGE: &str = "1.0.0 is denied: leaks keys";
 
 /// A mirror of two versions.
 fn mirrored() -> Fixture {
-    let fixture = mirror_modules::scene();
+    let fixture = mirror_modules::registry_with_modules();
     fixture.mirror(["--all-versions", &app()]).expect_code(0);
     assert_eq!(visible_versions(&fixture, "mirror"), ["0.9.0", "1.0.0"]);
     fixture
 }
 
-/// The versions that clients see, and can get.
+/// The versions that the mirror lists. Also checks that exactly these can be downloaded.
 fn visible_versions(fixture: &Fixture, mirror: &str) -> Vec<String> {
     let module = format!("{mirror}/modules/{}", app());
     let list: Value =
         serde_json::from_str(&fixture.cx.read(&format!("{module}/versions"))).unwrap();
     let rows = list["modules"][0]["versions"].as_array().unwrap().iter();
-    let mut versions: Vec<_> = rows.map(|it| it["version"].as_str().unwrap().to_owned()).collect();
+    let mut versions: Vec<_> =
+        rows.map(|row| row["version"].as_str().unwrap().to_owned()).collect();
     versions.sort();
+
     for version in ["0.9.0", "1.0.0"] {
         let download = fixture.cx.work_dir().join(format!("{module}/{version}/download"));
         assert_eq!(download.exists(), versions.contains(&version.to_owned()), "{version}");
     }
+
     versions
 }
 
@@ -51,17 +54,20 @@ fn verify(fixture: &Fixture, mirror: &str) -> Outcome {
 fn denied_version_disappears_until_it_is_allowed() {
     let fixture = mirrored();
     fixture.cx.write("provender.hcl", DENY);
-    // Whatever the run is about.
+
+    // The rule applies even though the run mirrors something else.
     let outcome = fixture.mirror([NET]).expect_code(0);
-    assert!(outcome.stdout.contains(SENTENCE), "{outcome}");
+    assert!(outcome.stdout.contains(DENIED_MESSAGE), "{outcome}");
     assert_eq!(visible_versions(&fixture, "mirror"), ["0.9.0"]);
     verify(&fixture, "mirror").expect_code(0);
-    // A run without the file neither forgets that nor brings the version back.
+
+    // The mirror remembers the denial in a run without the project file.
     fs::remove_file(fixture.cx.work_dir().join("provender.hcl")).unwrap();
     let outcome = fixture.mirror(["--all-versions", &app()]).expect_code(12);
     assert!(outcome.stderr.contains("1.0.0 is denied: leaks keys (in this mirror)"), "{outcome}");
     fixture.run(["mirror", "verify", "--mirror", "mirror", "--fix"]).expect_code(0);
     assert_eq!(visible_versions(&fixture, "mirror"), ["0.9.0"]);
+
     allow(&fixture);
     fixture.registry.clear_requests();
     fixture.mirror([NET]).expect_code(0);
@@ -72,9 +78,10 @@ fn denied_version_disappears_until_it_is_allowed() {
 
 #[test]
 fn denied_version_is_remembered_before_it_is_mirrored() {
-    let fixture = mirror_modules::scene();
+    let fixture = mirror_modules::registry_with_modules();
     fixture.cx.write("provender.hcl", DENY);
     fixture.mirror([&app()]).expect_code(0);
+
     fs::remove_file(fixture.cx.work_dir().join("provender.hcl")).unwrap();
     fixture.mirror([&app()]).expect_code(12);
     assert_eq!(visible_versions(&fixture, "mirror"), ["0.9.0"]);
@@ -85,22 +92,25 @@ fn copy_of_a_mirror_gets_its_denials() {
     let fixture = mirrored();
     fixture.run(["mirror", "copy", "--from", "mirror", "--to", "far"]).expect_code(0);
     assert_eq!(visible_versions(&fixture, "far"), ["0.9.0", "1.0.0"]);
+
     fixture.cx.write("provender.hcl", DENY);
     fixture.mirror([NET]).expect_code(0);
     fs::remove_file(fixture.cx.work_dir().join("provender.hcl")).unwrap();
+
     let outcome = fixture.run(["mirror", "copy", "--from", "mirror", "--to", "far"]).expect_code(0);
-    assert!(outcome.stdout.contains(SENTENCE), "{outcome}");
+    assert!(outcome.stdout.contains(DENIED_MESSAGE), "{outcome}");
     assert_eq!(visible_versions(&fixture, "far"), ["0.9.0"]);
     verify(&fixture, "far").expect_code(0);
 }
 
 #[test]
 fn mirror_of_modules_is_not_emptied_by_a_project_file() {
-    let fixture = mirror_modules::scene();
+    let fixture = mirror_modules::registry_with_modules();
     mirror_modules::publish(&fixture, "acme/app/any", &["0.9.0", "1.0.0"], &[file("main.tf", "")]);
     fixture.mirror(["--all-versions", &app()]).expect_code(0);
     fixture.cx.write("provender.hcl", "deny \"registry.example.test/*/*/*\" {}\n");
     fixture.cx.write("main.tf", "terraform {}\n");
+
     let outcome = fixture.mirror(["--root", "."]).expect_code(1);
     assert!(outcome.stderr.contains("correct the `deny` blocks"), "{outcome}");
     assert_eq!(visible_versions(&fixture, "mirror"), ["0.9.0", "1.0.0"]);
@@ -112,6 +122,7 @@ fn prune_keeps_the_newest_version_that_is_not_denied() {
     expire_requests(&fixture);
     fixture.cx.write("provender.hcl", DENY);
     fixture.cx.write("main.tf", call("app", &app()));
+
     prune(&fixture, ["--yes"]).expect_code(0);
     assert_eq!(visible_versions(&fixture, "mirror"), ["0.9.0"]);
 }
@@ -120,6 +131,7 @@ fn prune_keeps_the_newest_version_that_is_not_denied() {
 fn prune_keeps_the_listed_version_if_a_newer_one_is_pruned() {
     let fixture = mirrored();
     expire_requests(&fixture);
+
     let pinned = |name: &str, version: &str| {
         format!("module \"{name}\" {{\n  source = \"{}\"\n  version = \"{version}\"\n}}\n", app())
     };
@@ -140,16 +152,20 @@ fn prune_deletes_versions_repositories_and_archives_that_nothing_calls() {
         let repository = repository(&fixture, name, &[("main.tf", "")]);
         call(&format!("{name}_git"), &repository) + &call(name, &fixture.registry.url(&path))
     };
+
     let kept = calls("kept") + &call("app", &app());
     fixture.cx.write("main.tf", calls("gone") + &kept);
     fixture.mirror(["--root", "."]).expect_code(0);
+
     fixture.cx.write("main.tf", kept);
     expire_requests(&fixture);
+
     let outcome = prune(&fixture, ["--recursive", "--yes", "--grace", "0d"]).expect_code(0);
     assert_eq!(outcome.stdout.matches("/gone").count(), 2, "{outcome}");
     assert!(!outcome.stdout.contains("/kept"), "{outcome}");
+
     assert_eq!(visible_versions(&fixture, "mirror"), ["1.0.0"]);
-    let count = |end| fixture.names("mirror").iter().filter(|it| it.ends_with(end)).count();
+    let count = |end| fixture.names("mirror").iter().filter(|name| name.ends_with(end)).count();
     assert_eq!([".bundle", ".bin", "0.9.0/module.zip"].map(count), [1, 1, 0]);
     verify(&fixture, "mirror").expect_code(0);
     fixture.install(["--modules-only", "--mirror", "mirror"]).expect_code(0);
@@ -160,10 +176,12 @@ fn prune_changes_nothing_if_it_cannot_read_a_module() {
     let fixture = mirrored();
     expire_requests(&fixture);
     fixture.cx.write("provender.hcl", format!("module \"{}\" {{}}\n", app()));
+
     let path = fixture.cx.work_dir().join(format!("mirror/modules/{}/1.0.0/module.zip", app()));
     let mut bytes = fs::read(&path).unwrap();
     bytes[40] ^= 1;
     fs::write(path, bytes).unwrap();
+
     prune(&fixture, ["--yes", "--allow-empty"]).expect_code(10);
     assert_eq!(visible_versions(&fixture, "mirror"), ["0.9.0", "1.0.0"]);
 }

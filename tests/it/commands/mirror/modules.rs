@@ -19,13 +19,15 @@ pub(crate) fn publish(
     members: &[ArchiveEntry],
 ) {
     let base = format!("/v1/modules/{address}");
-    let rows: Vec<String> = versions.iter().map(|it| format!("{{\"version\":\"{it}\"}}")).collect();
-    let answer = format!("{{\"modules\":[{{\"versions\":[{}]}}]}}", rows.join(","));
-    fixture.registry.route(&format!("{base}/versions"), Reply::body(answer));
+    let rows: Vec<String> =
+        versions.iter().map(|version| format!("{{\"version\":\"{version}\"}}")).collect();
+    let response = format!("{{\"modules\":[{{\"versions\":[{}]}}]}}", rows.join(","));
+    fixture.registry.route(&format!("{base}/versions"), Reply::body(response));
+
     for version in versions {
         locate(fixture, address, version, "./module.zip");
-        let place = format!("{base}/{version}/module.zip");
-        fixture.registry.route(&place, Reply::body(zip(members)));
+        let path = format!("{base}/{version}/module.zip");
+        fixture.registry.route(&path, Reply::body(zip(members)));
     }
 }
 
@@ -35,10 +37,12 @@ pub(crate) fn locate(fixture: &Fixture, address: &str, version: &str, location: 
     fixture.registry.route(&path, reply);
 }
 
-/// `acme/app/any` calls `acme/base/any`, which requires `acme/net`; a module in it requires `acme/dns`.
-pub(crate) fn scene() -> Fixture {
+/// A fixture whose registry has `acme/app/any`. That module calls `acme/base/any`, which requires
+/// `acme/net`, and has a submodule that requires `acme/dns`.
+pub(crate) fn registry_with_modules() -> Fixture {
     let provider = |address| ProviderSpec::new(address).version("1.0.0");
     let mut fixture = Fixture::with_providers([provider("acme/net"), provider("acme/dns")]);
+
     publish(
         &fixture,
         "acme/base/any",
@@ -50,6 +54,7 @@ pub(crate) fn scene() -> Fixture {
         file("modules/extra/main.tf", &module([("acme/dns", "")])),
     ];
     publish(&fixture, "acme/app/any", &["1.0.0", "2.0.0-rc1", "0.9.0"], &members);
+
     let config = format!(
         "host \"{HOST}\" {{\n  services = {{\n    \"modules.v1\" = \"{}\"\n    \"providers.v1\" = \"{}\"\n  }}\n}}\n",
         fixture.registry.url("/v1/modules/"),
@@ -81,10 +86,10 @@ pub(crate) fn git(dir: &Path, arguments: &[&str]) {
     assert!(status.expect("git is there").success(), "{arguments:?}");
 }
 
-/// The server of all repositories; the user's settings of git have them on this disk.
+/// The server in all repository URLs. The user's git settings rewrite it to a local directory.
 pub(crate) const GIT: &str = "https://git.example.test";
 
-/// A repository with one commit and the tag `v1`; the URL by which it is called.
+/// Creates a repository with one commit and the tag `v1`, and returns its source address.
 pub(crate) fn repository(fixture: &Fixture, name: &str, files: &[(&str, &str)]) -> String {
     let dir = fixture.cx.path(name);
     for (name, content) in files {
@@ -92,15 +97,18 @@ pub(crate) fn repository(fixture: &Fixture, name: &str, files: &[(&str, &str)]) 
         fs::create_dir_all(path.parent().unwrap()).unwrap();
         fs::write(path, content).unwrap();
     }
+
     git(&dir, &["init", "--quiet", "--initial-branch=main"]);
     commit(&dir);
     git(&dir, &["tag", "v1"]);
+
     let disk = fixture.cx.path("");
     let settings = format!(
         "[url \"file://{}/\"]\n\tinsteadOf = {GIT}/\n",
         disk.display().to_string().trim_end_matches('/')
     );
     fs::write(fixture.cx.home().join(".gitconfig"), settings).unwrap();
+
     format!("git::{GIT}/{name}")
 }
 
@@ -117,23 +125,25 @@ pub(crate) fn repository_catalog(fixture: &Fixture, name: &str) -> Option<serde_
             serde_json::from_slice(&fs::read(file.ok()?.path()).ok()?).ok()?;
         Some(catalog["entries"][0]["contents"]["repository"].clone())
     });
-    repositories.find(|it| it["source"].as_str().is_some_and(|source| source.ends_with(name)))
+    repositories.find(|repository| {
+        repository["source"].as_str().is_some_and(|source| source.ends_with(name))
+    })
 }
 
 /// Installs `source` from the mirror, on a machine that knows no origin. Returns that machine.
 pub(super) fn install_from_mirror(fixture: &Fixture, source: &str) -> (TestContext, Outcome) {
-    let far = TestContext::new(env!("CARGO_BIN_EXE_provender"));
-    far.write("main.tf", call("m", source));
+    let client = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+    client.write("main.tf", call("m", source));
     let mirror = mirror_dir(fixture);
-    let outcome = far.run(["install", "--modules-only", "--mirror", mirror.to_str().unwrap()]);
-    (far, outcome)
+    let outcome = client.run(["install", "--modules-only", "--mirror", mirror.to_str().unwrap()]);
+    (client, outcome)
 }
 
 /// The file `name` of the module that the mirror has for `source`.
 pub(super) fn mirrored_file(fixture: &Fixture, source: &str, name: &str) -> String {
-    let (far, outcome) = install_from_mirror(fixture, source);
+    let (client, outcome) = install_from_mirror(fixture, source);
     outcome.expect_code(0);
-    far.read(&format!(".terraform/modules/m/{name}"))
+    client.read(&format!(".terraform/modules/m/{name}"))
 }
 
 /// Mirrors a root module with one call.
@@ -149,8 +159,8 @@ fn package_requests(fixture: &Fixture) -> Vec<String> {
 }
 
 #[test]
-fn a_module_comes_with_all_that_it_calls_and_requires() {
-    let fixture = scene();
+fn module_is_mirrored_with_its_modules_and_providers() {
+    let fixture = registry_with_modules();
     assert_snapshot!(fixture.mirror([&app(), "-j1"]), @"
     code: 0
     --- stdout
@@ -161,6 +171,7 @@ fn a_module_comes_with_all_that_it_calls_and_requires() {
     mirrored `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
     mirrored `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
+
     let mut names = tree::names(&mirror_dir(&fixture));
     names.retain(|name| name.contains("/app/") && !name.ends_with('/'));
     assert_eq!(
@@ -173,13 +184,15 @@ fn a_module_comes_with_all_that_it_calls_and_requires() {
             "modules/registry.example.test/acme/app/any/versions",
         ]
     );
+
     let read = |path: &str| fixture.cx.read(&format!("mirror/{path}"));
-    let of_app = "modules/registry.example.test/acme/app/any";
+    let app_dir = "modules/registry.example.test/acme/app/any";
     assert_eq!(
-        read(&format!("{of_app}/versions")),
+        read(&format!("{app_dir}/versions")),
         "{\"modules\":[{\"versions\":[{\"version\":\"1.0.0\"}]}]}"
     );
-    assert_eq!(read(&format!("{of_app}/1.0.0/download")), "{\"location\":\"./module.zip\"}");
+    assert_eq!(read(&format!("{app_dir}/1.0.0/download")), "{\"location\":\"./module.zip\"}");
+
     fixture.registry.clear_requests();
     let json = fixture.mirror([&app(), "--json"]).expect_code(0).result();
     assert_eq!(json["summary"]["kept"], 4);
@@ -188,17 +201,19 @@ fn a_module_comes_with_all_that_it_calls_and_requires() {
 
 #[test]
 fn several_versions_come_with_their_own_dependencies() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let versions = || {
         let dir = mirror_dir(&fixture).join(format!("modules/{HOST}/acme/app/any"));
         let mut names: Vec<_> =
-            fs::read_dir(dir).unwrap().map(|it| it.unwrap().file_name()).collect();
+            fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().file_name()).collect();
         names.sort();
         names.retain(|name| name != "versions" && name != "catalog.json");
         names
     };
+
     fixture.mirror([&app(), "--latest", "2"]).expect_code(0);
     assert_eq!(versions(), ["0.9.0", "1.0.0"]);
+
     fixture.mirror([&app(), "--include-prereleases"]).expect_code(0);
     assert_eq!(versions(), ["0.9.0", "1.0.0", "2.0.0-rc1"]);
     let listed = fixture.cx.read(&format!("mirror/modules/{HOST}/acme/app/any/versions"));
@@ -208,13 +223,14 @@ fn several_versions_come_with_their_own_dependencies() {
         ),
         "{listed}"
     );
+
     let outcome = fixture.mirror([&format!("{}@>= 3", app())]).expect_code(12);
     assert!(outcome.stderr.contains("the newest is 1.0.0"), "{outcome}");
 }
 
 #[test]
 fn a_dry_run_fetches_no_package_and_changes_nothing() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let outcome = fixture.mirror([&app(), "--dry-run"]).expect_code(0);
     assert!(
         outcome.stdout.contains("fetch   registry.example.test/acme/app/any  1.0.0"),
@@ -222,6 +238,7 @@ fn a_dry_run_fetches_no_package_and_changes_nothing() {
     );
     assert!(!mirror_dir(&fixture).exists());
     assert_eq!(package_requests(&fixture), [""; 0]);
+
     fixture.mirror([&app()]).expect_code(0);
     let outcome = fixture.mirror([&app(), "--dry-run"]).expect_code(0);
     assert!(outcome.stdout.contains("kept 2 packages (2.7 KiB) and 2 modules"), "{outcome}");
@@ -229,7 +246,7 @@ fn a_dry_run_fetches_no_package_and_changes_nothing() {
 
 #[test]
 fn source_that_cannot_be_mirrored_is_reported_and_stops_nothing() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let url = repository(&fixture, "net", &[("main.tf", "")]);
     let disk = fixture.cx.write("disk/main.tf", module([("acme/dns", "")]));
     let calls = call("shallow", &format!("{url}?ref=v1&depth=1"))
@@ -237,6 +254,7 @@ fn source_that_cannot_be_mirrored_is_reported_and_stops_nothing() {
         + &call("other", "hg::https://hg.example.test/x")
         + &call("app", &app());
     fixture.cx.write("root/main.tf", calls);
+
     let outcome = fixture.mirror(["--root", "root"]).expect_code(1);
     for words in [
         "module `disk` from `file://[TEMP]/place/disk` (root/main.tf:4) is on a local disk and is not mirrored",
@@ -249,13 +267,14 @@ fn source_that_cannot_be_mirrored_is_reported_and_stops_nothing() {
 
 #[test]
 fn module_in_a_subdirectory_keeps_its_sibling_directories() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let members = [
         file("x/main.tf", &call("near", "../near")),
         file("near/main.tf", &module([("acme/net", "")])),
     ];
     publish(&fixture, "acme/part/any", &["1.0.0"], &members);
     locate(&fixture, "acme/part/any", "1.0.0", "./module.zip//x");
+
     let address = format!("{HOST}/acme/part/any");
     let outcome = fixture.mirror([&address]).expect_code(0);
     assert_eq!(outcome.stdout, "mirrored 1 package (1.3 KiB) and 1 module\n");
@@ -264,7 +283,9 @@ fn module_in_a_subdirectory_keeps_its_sibling_directories() {
         fixture.cx.read(&format!("mirror/{download}")),
         "{\"location\":\"./module.zip//x\"}"
     );
-    // Old registries send patterns, which the tools no longer understand: these are resolved here.
+
+    // Old registries send glob patterns, which the tools no longer support, so `mirror` resolves
+    // them.
     locate(&fixture, "acme/part/any", "1.0.0", "./module.zip//nea*?archive=zip");
     fs::remove_dir_all(mirror_dir(&fixture)).unwrap();
     fixture.mirror([&address]).expect_code(0);
@@ -273,11 +294,13 @@ fn module_in_a_subdirectory_keeps_its_sibling_directories() {
 
 #[test]
 fn rejects_modules_with_path_traversal_or_local_paths() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let evil = zip(&[file("main.tf", ""), file("../../evil.tf", "")]);
     fixture.registry.route("/v1/modules/acme/base/any/1.1.0/module.zip", Reply::body(evil));
+
     let outcome = fixture.mirror([&app()]).expect_code(10);
     assert!(outcome.stderr.contains("leads out of its directory"), "{outcome}");
+
     locate(&fixture, "acme/base/any", "1.1.0", "git::file:///etc");
     let outcome = fixture.mirror([&app()]).expect_code(13);
     assert!(outcome.stderr.contains("it is a path on this machine"), "{outcome}");
@@ -286,14 +309,15 @@ fn rejects_modules_with_path_traversal_or_local_paths() {
 
 #[test]
 fn links_that_lead_out_of_a_module_are_not_followed_and_reported() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let url = repository(&fixture, "net", &[("main.tf", "")]);
     let dir = fixture.cx.path("net");
     crate::support::symlink("/etc/passwd", dir.join("evil")).unwrap();
     crate::support::symlink("main.tf", dir.join("same.tf")).unwrap();
     commit(&dir);
+
     publish(&fixture, "acme/link/any", &["1.0.0"], &[]);
-    // Registries may not name the disk; a web server of the repository stands between.
+    // A registry may not point to the local disk, so a web server serves the repository.
     git(&dir, &["update-server-info"]);
     drop(url);
     let served = crate::support::TestServer::builder()
@@ -303,6 +327,7 @@ fn links_that_lead_out_of_a_module_are_not_followed_and_reported() {
     let commit = crate::commands::module_fixture::git(&dir, &["rev-parse", "HEAD"]);
     let location = format!("git::http://127.0.0.1:{}/.git?ref={commit}", served.port());
     locate(&fixture, "acme/link/any", "1.0.0", &location);
+
     let outcome =
         fixture.mirror([&format!("{HOST}/acme/link/any"), "--allow-host=127.0.0.1"]).expect_code(0);
     let words = "warning: module `registry.example.test/acme/link/any` 1.0.0: the link `evil` leads out of the module";
@@ -311,62 +336,71 @@ fn links_that_lead_out_of_a_module_are_not_followed_and_reported() {
 
 #[test]
 fn a_refused_archive_leaves_nothing_and_is_requested_again() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let archive = fixture.registry.url("/files/mod.zip");
     fixture.registry.route("/files/mod.zip", Reply::body("<html>log in</html>"));
     fixture.cx.write("root/main.tf", call("a", &archive));
+
     fixture.mirror(["--root", "root"]).expect_code(10);
     assert!(tree::names(&mirror_dir(&fixture).join("archives")).is_empty());
+
     fixture.registry.route("/files/mod.zip", Reply::body(zip(&[file("main.tf", "")])));
     fixture.mirror(["--root", "root"]).expect_code(0);
 }
 
 #[test]
 fn fetched_modules_do_not_reach_the_local_disk() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let secret = fixture.cx.write("secret/main.tf", module([("acme/dns", "")]));
     let secret = secret.parent().unwrap().to_string_lossy().into_owned();
     repository(&fixture, "private", &[("main.tf", "")]);
     let private = format!("git::file://{}", fixture.cx.path("private").display());
     let upwards = format!("{}{secret}", "../".repeat(20));
+
     for source in [secret.clone(), private, format!("./{upwards}"), upwards.clone()] {
         publish(&fixture, "acme/evil/any", &["1.0.0"], &[file("main.tf", &call("x", &source))]);
+
         let outcome = fixture.mirror([&format!("{HOST}/acme/evil/any")]);
         assert!(matches!(outcome.code, 1 | 10), "{source}: {outcome}");
-        let said = ["refers to the local disk", "is outside the package that calls it"];
-        assert!(said.iter().any(|words| outcome.stderr.contains(words)), "{outcome}");
+        let messages = ["refers to the local disk", "is outside the package that calls it"];
+        assert!(messages.iter().any(|words| outcome.stderr.contains(words)), "{outcome}");
         assert!(!mirror_dir(&fixture).join("git").exists());
         assert!(!mirror_dir(&fixture).join(HOST).exists());
+
         fs::remove_dir_all(mirror_dir(&fixture)).unwrap();
     }
 }
 
 #[test]
 fn locked_versions_of_modules_are_mirrored() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let address = format!("{HOST}/acme/app/any");
     let root = |version: &str| {
         format!("module \"app\" {{\n  source  = \"{address}\"\n  version = \"{version}\"\n}}\n")
     };
+
     fixture.cx.write("root/main.tf", root("0.9.0"));
     fixture.cx.run(["-C", "root", "lock", "--modules-only"]).expect_code(0);
+
     fixture.cx.write("root/main.tf", root(">= 0.9"));
     fixture.mirror(["--root", "root"]).expect_code(0);
     let dir = mirror_dir(&fixture).join(format!("modules/{address}"));
     assert!(dir.join("0.9.0").is_dir() && !dir.join("1.0.0").exists());
+
     fixture.mirror(["--root", "root", "--latest", "1"]).expect_code(0);
     assert!(dir.join("1.0.0").is_dir());
 }
 
 #[test]
 fn prune_reads_the_modules_of_the_mirror() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let url = repository(&fixture, "tags", &[("main.tf", &module([("acme/net", "")]))]);
     fixture.cx.write("envs/a/main.tf", call("tags", &url) + &call("app", &app()));
     fixture.mirror(["--recursive"]).expect_code(0);
     fixture.mirror([&format!("{HOST}/acme/dns")]).expect_code(0);
     expire_requests(&fixture);
     fixture.registry.clear_requests();
+
     let outcome = prune(&fixture, ["--recursive", "--yes"]).expect_code(0);
     assert!(outcome.stdout.contains("removed 1 package"), "{outcome}");
     assert!(fixture.mirrored("net").join("index.json").exists());
@@ -376,25 +410,28 @@ fn prune_reads_the_modules_of_the_mirror() {
 
 #[test]
 fn version_with_two_numbers_is_listed_once() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     publish(&fixture, "acme/short/any", &["1.0.0"], &[file("main.tf", "")]);
-    let answer = r#"{"modules":[{"versions":[{"version":"1.0"}]}]}"#;
-    fixture.registry.route("/v1/modules/acme/short/any/versions", Reply::body(answer));
+    let response = r#"{"modules":[{"versions":[{"version":"1.0"}]}]}"#;
+    fixture.registry.route("/v1/modules/acme/short/any/versions", Reply::body(response));
+
     let address = format!("{HOST}/acme/short/any");
     for _ in 0..2 {
         fixture.mirror([&address]).expect_code(0);
     }
+
     let list = fixture.cx.read(&format!("mirror/modules/{address}/versions"));
     assert_eq!(list.matches("1.0.0").count(), 1, "{list}");
 }
 
 #[test]
-fn modules_of_the_mirror_are_enough_under_offline() {
-    let fixture = scene();
+fn offline_run_keeps_mirrored_modules() {
+    let fixture = registry_with_modules();
     publish(&fixture, "acme/one/any", &["1.0.0"], &[file("main.tf", "")]);
     fixture.cx.write("root/main.tf", call("one", &format!("{HOST}/acme/one/any")));
     fixture.mirror(["--root", "root"]).expect_code(0);
     fixture.registry.clear_requests();
+
     let offline = ["--root", "root", "--offline"];
     let outcome = fixture.mirror(offline).expect_code(0);
     assert!(outcome.stdout.contains("1 module"), "{outcome}");
@@ -403,14 +440,14 @@ fn modules_of_the_mirror_are_enough_under_offline() {
 
 #[test]
 fn failed_first_run_reports_only_its_own_error() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let outcome = fixture.mirror([&format!("{}@9.9.9", app())]);
     assert_eq!(outcome.stdout, "1 failure\n", "{outcome}");
 }
 
 #[test]
 fn a_package_that_changes_at_its_origin_is_only_taken_with_replace() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     publish(&fixture, "acme/one/any", &["1.0.0"], &[]);
     for (source, path, suffix) in [
         (format!("{HOST}/acme/one/any"), "/v1/modules/acme/one/any/1.0.0/module.zip", ".zip"),
@@ -420,6 +457,7 @@ fn a_package_that_changes_at_its_origin_is_only_taken_with_replace() {
         serve("# old");
         mirror_source(&fixture, &source, &[]).expect_code(0);
         assert_eq!(mirror_source(&fixture, &source, &["--replace"]).stdout, "kept 1 module\n");
+
         serve("# new");
         mirror_source(&fixture, &source, &[]).expect_code(0);
         assert_eq!(mirrored_file(&fixture, &source, "main.tf"), "# old");
@@ -442,7 +480,7 @@ fn a_package_that_changes_at_its_origin_is_only_taken_with_replace() {
 
 #[test]
 fn a_missing_package_is_fetched_again_and_a_damaged_one_stops_the_run() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fixture.registry.route("/files/mod.zip", Reply::body(zip(&[file("main.tf", "")])));
     for (source, suffix) in [
         (format!("{HOST}/acme/base/any"), "module.zip"),
@@ -451,18 +489,21 @@ fn a_missing_package_is_fetched_again_and_a_damaged_one_stops_the_run() {
     ] {
         let package = || {
             let name =
-                tree::names(&mirror_dir(&fixture)).into_iter().find(|it| it.ends_with(suffix));
+                tree::names(&mirror_dir(&fixture)).into_iter().find(|name| name.ends_with(suffix));
             mirror_dir(&fixture).join(name.unwrap())
         };
+
         mirror_source(&fixture, &source, &[]).expect_code(0);
         fs::remove_file(package()).unwrap();
         let outcome = mirror_source(&fixture, &source, &[]).expect_code(0);
         assert!(outcome.stdout.starts_with("mirrored 1 module"), "{outcome}");
+
         let mut bytes = fs::read(package()).unwrap();
         bytes[40] ^= 1;
         fs::write(package(), bytes).unwrap();
         let outcome = mirror_source(&fixture, &source, &[]).expect_code(10);
         assert!(outcome.stderr.contains("differs from its catalog"), "{outcome}");
+
         let allowed = format!("--allow-host={}", fixture.registry.host());
         fixture
             .run([
@@ -481,17 +522,20 @@ fn a_missing_package_is_fetched_again_and_a_damaged_one_stops_the_run() {
 
 #[test]
 fn an_archive_keeps_its_bytes_and_its_checksum_holds() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let url = fixture.registry.url("/files/mod.zip");
     let archive = zip(&[file("main.tf", "# one")]);
     let digest = crate::support::archive::zh(&archive).replace("zh:", "sha256:");
+
     fixture.registry.route("/files/mod.zip", Reply::body(archive.clone()));
     mirror_source(&fixture, &format!("{url}?token=1"), &[]).expect_code(0);
-    let name = tree::names(&mirror_dir(&fixture)).into_iter().find(|it| it.contains(".bin"));
+    let name = tree::names(&mirror_dir(&fixture)).into_iter().find(|name| name.contains(".bin"));
     assert_eq!(fs::read(mirror_dir(&fixture).join(name.unwrap())).unwrap(), archive);
+
     fixture.registry.route("/files/mod.zip", Reply::body(zip(&[file("main.tf", "# two")])));
     mirror_source(&fixture, &format!("{url}?token=2"), &[]).expect_code(0);
     assert_eq!(mirrored_file(&fixture, &format!("{url}?token=2"), "main.tf"), "# two");
+
     let checked = |token| format!("{url}?checksum={digest}&token={token}");
     assert_eq!(mirrored_file(&fixture, &checked(1), "main.tf"), "# one");
     install_from_mirror(&fixture, &checked(2)).1.expect_code(10);
@@ -499,14 +543,16 @@ fn an_archive_keeps_its_bytes_and_its_checksum_holds() {
 
 #[test]
 fn a_page_that_redirects_is_stored_with_the_package_that_it_names() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let members = [file("top/main.tf", &module([("acme/net", "")])), file("top/name", "vpc")];
     fixture.registry.route("/files/mod.zip", Reply::body(zip(&members)));
     let location = format!("{}//top", fixture.registry.url("/files/mod.zip"));
     fixture.registry.route("/vpc", Reply::status(200).header("X-Terraform-Get", &location));
+
     let page = fixture.registry.url("/vpc");
     let outcome = mirror_source(&fixture, &page, &[]).expect_code(0);
     assert_eq!(outcome.stdout, "mirrored 1 package (1.3 KiB) and 1 module\n");
+
     fixture.registry.clear_requests();
     assert_eq!(mirrored_file(&fixture, &page, "name"), "vpc");
     assert_eq!(fixture.registry.request_lines(), [""; 0]);

@@ -1,4 +1,5 @@
-//! Mirrors in OCI registries: OpenTofu finds what it expects there, and the commands do the same as with a directory.
+//! Mirrors in OCI registries: they have the layout that OpenTofu expects, and commands treat them
+//! like directories.
 
 use std::fs;
 
@@ -52,8 +53,9 @@ fn repository() -> String {
 /// The platforms that OpenTofu sees of a version.
 fn platforms(oci: &TestOciRegistry, version: &str) -> Vec<String> {
     let index = oci.manifest(&repository(), version);
-    let platform = |it: &Value| {
-        let (os, architecture) = (&it["platform"]["os"], &it["platform"]["architecture"]);
+    let platform = |manifest: &Value| {
+        let os = &manifest["platform"]["os"];
+        let architecture = &manifest["platform"]["architecture"];
         format!("{}_{}", os.as_str().unwrap(), architecture.as_str().unwrap())
     };
     index["manifests"].as_array().unwrap().iter().map(platform).collect()
@@ -62,12 +64,15 @@ fn platforms(oci: &TestOciRegistry, version: &str) -> Vec<String> {
 #[test]
 fn opentofu_finds_the_packages_of_the_publisher() {
     let (fixture, oci) = fixture(["1.0.0", "1.1.0+b1"]);
+
     mirror(&fixture, &oci.url("m"), &["--platform", LINUX, "--platform", DARWIN]).expect_code(0);
     mirror(&fixture, "mirror", &[]).expect_code(0);
+
     let index = oci.manifest(&repository(), "1.1.0_b1");
     assert_eq!(index["mediaType"], "application/vnd.oci.image.index.v1+json");
     assert_eq!(index["artifactType"], "application/vnd.opentofu.provider");
     assert_eq!(platforms(&oci, "1.1.0_b1"), [DARWIN, LINUX]);
+
     let entry = &index["manifests"][1];
     let target = "application/vnd.opentofu.provider-target";
     assert_eq!(entry["artifactType"], target);
@@ -76,8 +81,10 @@ fn opentofu_finds_the_packages_of_the_publisher() {
         (&image["artifactType"], &image["mediaType"]),
         (&json!(target), &entry["mediaType"])
     );
+
     let layers = image["layers"].as_array().unwrap();
-    let packages: Vec<_> = layers.iter().filter(|it| it["mediaType"] == "archive/zip").collect();
+    let packages: Vec<_> =
+        layers.iter().filter(|layer| layer["mediaType"] == "archive/zip").collect();
     let archive = format!("terraform-provider-net_1.1.0+b1_{LINUX}.zip");
     let archive = fs::read(fixture.mirrored("net").join(archive)).unwrap();
     assert_eq!(packages.len(), 1);
@@ -126,7 +133,7 @@ fn tofu_installs_the_allowed_version_from_docker_registry() {
 
 #[test]
 fn module_is_installed_from_docker_registry() {
-    let fixture = super::modules::scene();
+    let fixture = super::modules::registry_with_modules();
     super::modules::publish(&fixture, "acme/small/any", &["1.0.0"], &[file("main.tf", "# small")]);
     let Some(registry) = ExternalStore::oci(&fixture.cx) else { return };
 
@@ -145,10 +152,13 @@ fn provider_of_12_mib_is_written_and_read() {
         .version("1.0.0")
         .payload_size(12 << 20)]);
     let oci = TestOciRegistry::start(OciAuth::None);
-    let (url, copy) = (oci.url("m"), oci.url("copy"));
+    let url = oci.url("m");
+    let copy = oci.url("copy");
+
     mirror(&fixture, &url, &["--no-cache"]).expect_code(0);
     mirror(&fixture, &copy, &["--no-cache", "--from", &url]).expect_code(0);
     fixture.run(["mirror", "verify", "--no-cache", "--mirror", &copy]).expect_code(0);
+
     fixture.root([("acme/net", "1.0.0")]);
     for command in ["lock", "install"] {
         fixture.run([command, "--no-cache", "--mirror", &copy]).expect_code(0);
@@ -157,12 +167,15 @@ fn provider_of_12_mib_is_written_and_read() {
 
 #[test]
 fn module_of_12_mib_is_written_and_read() {
-    let fixture = super::modules::scene();
+    let fixture = super::modules::registry_with_modules();
     let mut files = release_entries("large", "1.0.0", "5", 12 << 20);
     files.push(file("main.tf", "#"));
     super::modules::publish(&fixture, "acme/large/any", &["1.0.0"], &files);
-    let (oci, address) = (TestOciRegistry::start(OciAuth::None), format!("{HOST}/acme/large/any"));
+
+    let oci = TestOciRegistry::start(OciAuth::None);
+    let address = format!("{HOST}/acme/large/any");
     fixture.cx.run(["mirror", &address, "--to", &oci.url("m")]).expect_code(0);
+
     fixture.cx.write("main.tf", call("it", &oci.url(&format!("m/modules/{address}"))));
     fixture.run(["install", "--no-cache", "--tool", "tofu", "--modules-only"]).expect_code(0);
     let installed = ".terraform/modules/it/terraform-provider-large_v1.0.0_x5";
@@ -170,13 +183,15 @@ fn module_of_12_mib_is_written_and_read() {
 }
 
 #[test]
-fn key_that_only_a_registry_of_packages_has_is_not_learned() {
+fn key_from_an_oci_mirror_is_not_remembered() {
     let (mut fixture, oci) = fixture(["1.0.0"]);
     let url = oci.url("m");
     mirror(&fixture, &url, &[]).expect_code(0);
+
     let keys = fixture.cx.path("data-of-another-machine/provender/signing-keys.txt");
     fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data-of-another-machine"));
     fixture.root([("acme/net", "1.0.0")]);
+
     for command in ["install", "lock"] {
         fixture.run([command, "--no-cache", "--mirror", &url]).expect_code(0);
         assert!(!keys.exists(), "{command}");
@@ -189,6 +204,7 @@ fn run_with_nothing_new_changes_nothing() {
     let url = oci.url("m");
     mirror(&fixture, &url, &[]).expect_code(0);
     oci.server.clear_requests();
+
     let kept = mirror(&fixture, &url, &[]).expect_code(0);
     assert!(kept.stdout.contains("kept 3 packages"), "{kept}");
     let lines = oci.server.request_lines();
@@ -206,9 +222,11 @@ fn denied_version_loses_its_tag_and_comes_back() {
         tags.retain(|tag| tag.starts_with('1'));
         tags
     };
+
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@1.1.0\" {{}}\n"));
     mirror(&fixture, &url, &[]);
     assert_eq!(versions(), ["1.0.0"]);
+
     fixture.cx.write("provender.hcl", format!("allow \"{HOST}/acme/net@1.1.0\" {{}}\n"));
     mirror(&fixture, &url, &[]).expect_code(0);
     assert_eq!(versions(), ["1.0.0", "1.1.0"]);
@@ -218,20 +236,21 @@ fn denied_version_loses_its_tag_and_comes_back() {
 #[test]
 fn logins_come_from_docker_and_go_to_the_registry() {
     for auth in [OciAuth::Basic, OciAuth::Token] {
-        let (fixture, oci) = (
-            Fixture::with_providers([net().version("1.0.0")]),
-            TestOciRegistry::start(auth("robot:secret".into())),
-        );
+        let fixture = Fixture::with_providers([net().version("1.0.0")]);
+        let oci = TestOciRegistry::start(auth("robot:secret".into()));
         let url = oci.url("m");
+
         let refused = mirror(&fixture, &url, &[]).expect_code(4);
         assert!(refused.stderr.contains("docker login"), "{refused}");
+
         log_in(&fixture, &oci);
         mirror(&fixture, &url, &[]).expect_code(0);
         fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
     }
 }
 
-/// Makes the registry send clients to the token server `realm`, and repeat the password afterwards.
+/// Makes the registry send clients to the token server `realm`, and then echo the password in an
+/// error.
 fn use_token_server(oci: &TestOciRegistry, realm: &str) {
     let challenge = format!("Bearer realm=\"{realm}\",service=\"test\"");
     oci.server.intercept(move |request| {
@@ -252,6 +271,7 @@ fn password_goes_to_no_token_server_without_tls() {
     let plain = TestServer::builder().transport(Transport::Plain).start();
     log_in(&fixture, &oci);
     use_token_server(&oci, &plain.url("/token"));
+
     let outcome = fixture.run(["mirror", "verify", "--mirror", &oci.url("m")]).expect_code(4);
     assert!(outcome.stderr.contains("does not have an https address"), "{outcome}");
     assert_eq!(plain.connections(), 0);
@@ -264,11 +284,12 @@ fn third_party_registry_gets_no_token_from_the_private_network() {
     use_token_server(&oci, &inner.url("/token"));
     let source = oci.url("net");
     inner.route("/outer.zip", Reply::body(zip(&[file("main.tf", &call("inner", &source))])));
-    for (source, is_asked) in [(inner.url("/outer.zip"), false), (source, true)] {
+
+    for (source, is_requested) in [(inner.url("/outer.zip"), false), (source, true)] {
         fixture.cx.write("main.tf", call("m", &source));
         let outcome = fixture.run(["--tool", "tofu", "install"]);
-        assert_eq!(!inner.requests_for("/token").is_empty(), is_asked, "{outcome}");
-        assert_eq!(outcome.stderr.contains("--allow-host"), !is_asked, "{outcome}");
+        assert_eq!(!inner.requests_for("/token").is_empty(), is_requested, "{outcome}");
+        assert_eq!(outcome.stderr.contains("--allow-host"), !is_requested, "{outcome}");
     }
 }
 
@@ -277,6 +298,7 @@ fn password_that_the_token_server_got_is_masked_in_errors_of_the_registry() {
     let (fixture, oci) = fixture(["1.0.0"]);
     log_in(&fixture, &oci);
     use_token_server(&oci, &oci.server.url("/token"));
+
     let outcome = fixture.run(["mirror", "verify", "--mirror", &oci.url("m")]);
     assert!(outcome.stderr.contains("you sent *** before"), "{outcome}");
 }
@@ -284,7 +306,8 @@ fn password_that_the_token_server_got_is_masked_in_errors_of_the_registry() {
 #[test]
 fn large_package_is_uploaded_in_one_request_and_again_after_a_failure() {
     let net = ProviderSpec::new("acme/net").version("1.0.0").payload_size(18 << 20);
-    let (fixture, oci) = (Fixture::with_providers([net]), TestOciRegistry::start(OciAuth::None));
+    let fixture = Fixture::with_providers([net]);
+    let oci = TestOciRegistry::start(OciAuth::None);
     let url = oci.url("m");
 
     oci.fail_next_package(502);
@@ -308,17 +331,20 @@ fn upload_above_the_size_limit_of_a_registry_is_not_repeated() {
 
 #[test]
 fn modules_are_packages_of_opentofu() {
-    let fixture = super::modules::scene();
+    let fixture = super::modules::registry_with_modules();
     let oci = TestOciRegistry::start(OciAuth::None);
     let url = oci.url("m");
     fixture.cx.write("root/main.tf", call("app", &super::modules::app()));
+
     let run = ["mirror", "--root", "root", "--to", &url, "--platform", LINUX];
     fixture.cx.run(run).expect_code(0);
     fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
+
     let names = oci.repositories();
     let module = names.iter().find(|name| name.contains("m/modules/")).expect("a module");
     let image = oci.manifest(module, "latest");
     assert_eq!(image["artifactType"], "application/vnd.opentofu.modulepkg");
+
     let source = format!("oci://{}/{module}", oci.server.host());
     fixture.cx.write("main.tf", call("it", &source));
     fixture.run(["install", "--tool", "tofu", "--modules-only"]).expect_code(0);
@@ -326,15 +352,17 @@ fn modules_are_packages_of_opentofu() {
 }
 
 #[test]
-fn what_others_have_pushed_is_read_and_stays() {
+fn packages_pushed_by_other_tools_are_read_and_kept() {
     let (fixture, oci) = fixture(["1.0.0"]);
     let package = zip(&[file("terraform-provider-net_v2.0.0", "#")]);
     oci.push_package(&repository(), "2.0.0", ("linux", "amd64"), package.to_vec());
     let url = oci.url("m");
+
     fixture.root([("acme/net", "2.0.0")]);
     fixture.install(["--mirror", &url, "--tool", "tofu"]).expect_code(0);
     let lock = fixture.cx.read(".terraform.lock.hcl");
     assert!(lock.contains("h1:") && lock.contains("zh:"), "`tofu` needs both: {lock}");
+
     for _ in 0..2 {
         mirror(&fixture, &url, &[]).expect_code(0);
         assert_eq!(
@@ -348,12 +376,14 @@ fn what_others_have_pushed_is_read_and_stays() {
 fn oci_mirror_of_the_cli_configuration_serves_providers() {
     let (mut fixture, oci) = fixture(["1.0.0"]);
     mirror(&fixture, &oci.url("m"), &[]).expect_code(0);
-    let place = oci.url("m").replace("oci://", "");
+
+    let prefix = oci.url("m").replace("oci://", "");
     fixture.cx.config(&format!(
-        "provider_installation {{\n  oci_mirror {{\n    repository_template = \"{place}/${{hostname}}/${{namespace}}/${{type}}\"\n  }}\n}}\n"
+        "provider_installation {{\n  oci_mirror {{\n    repository_template = \"{prefix}/${{hostname}}/${{namespace}}/${{type}}\"\n  }}\n}}\n"
     ));
     fixture.registry.clear_requests();
     fixture.root([("acme/net", "1.0.0")]);
+
     fixture.install(["--tool", "tofu"]).expect_code(0);
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
@@ -372,6 +402,7 @@ fn version_is_hidden_even_if_the_registry_forbids_deleting() {
     let (fixture, oci) = fixture(["1.0.0", "1.1.0"]);
     let url = oci.url("m");
     mirror(&fixture, &url, &[]).expect_code(0);
+
     oci.forbid_deleting();
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@1.1.0\" {{}}\n"));
     for _ in 0..2 {
@@ -379,6 +410,7 @@ fn version_is_hidden_even_if_the_registry_forbids_deleting() {
         assert_eq!(platforms(&oci, "1.1.0"), [""; 0]);
         fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
     }
+
     fixture.cx.write("provender.hcl", format!("allow \"{HOST}/acme/net@1.1.0\" {{}}\n"));
     mirror(&fixture, &url, &[]).expect_code(0);
     assert_eq!(platforms(&oci, "1.1.0"), [LINUX]);
@@ -386,9 +418,9 @@ fn version_is_hidden_even_if_the_registry_forbids_deleting() {
 
 #[test]
 fn login_of_one_registry_goes_to_no_other_with_the_same_repository() {
-    let fixture = super::modules::scene();
-    let [corp, evil] =
-        ["robot:secret", "other:word"].map(|it| TestOciRegistry::start(OciAuth::Basic(it.into())));
+    let fixture = super::modules::registry_with_modules();
+    let [corp, evil] = ["robot:secret", "other:word"]
+        .map(|login| TestOciRegistry::start(OciAuth::Basic(login.into())));
     log_in(&fixture, &corp);
     let repository = format!("m/modules/{HOST}/acme/outer/any");
     let inner = call("inner", &format!("oci://{}/{repository}", evil.server.host()));
@@ -403,8 +435,12 @@ fn login_of_one_registry_goes_to_no_other_with_the_same_repository() {
         .write("main.tf", call("outer", &format!("oci://{}/{repository}", corp.server.host())));
     let refused = fixture.run(["install", "--tool", "tofu", "--modules-only"]).expect_code(4);
     assert!(refused.stderr.contains("`outer.inner`"), "{refused}");
+
     let requests = evil.server.requests();
-    assert!(!requests.is_empty() && requests.iter().all(|it| it.header("authorization").is_none()));
+    assert!(
+        !requests.is_empty()
+            && requests.iter().all(|request| request.header("authorization").is_none())
+    );
 }
 
 #[test]
@@ -412,11 +448,13 @@ fn package_that_the_registry_has_lost_is_fetched_again() {
     let (fixture, oci) = fixture(["1.0.0"]);
     let url = oci.url("m");
     mirror(&fixture, &url, &[]).expect_code(0);
+
     let image =
         oci.manifest(&repository(), &format!("file_terraform-provider-net_1.0.0_{LINUX}.zip"));
     let layers = image["layers"].as_array().unwrap();
-    let package = layers.iter().find(|it| it["mediaType"] == "archive/zip").unwrap();
+    let package = layers.iter().find(|layer| layer["mediaType"] == "archive/zip").unwrap();
     oci.remove_blob(&repository(), package["digest"].as_str().unwrap());
+
     fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(10);
     fixture.run(["mirror", "verify", "--mirror", &url, "--fix"]).expect_code(0);
     fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
@@ -429,10 +467,12 @@ fn version_that_the_mirror_denies_is_not_taken_from_the_package_cache() {
     mirror(&fixture, &url, &[]).expect_code(0);
     fixture.root([("acme/net", "1.1.0")]);
     fixture.install(["--mirror", &url]).expect_code(0);
+
     fixture.cx.write("provender.hcl", format!("deny \"{HOST}/acme/net@1.1.0\" {{}}\n"));
     mirror(&fixture, &url, &[]);
     fs::remove_file(fixture.cx.work_dir().join("provender.hcl")).unwrap();
     fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")).unwrap();
+
     let refused = fixture.install(["--mirror", &url]).expect_code(12);
     assert!(refused.stderr.contains("denied"), "{refused}");
 }
@@ -442,6 +482,7 @@ fn unrelated_images_are_left_alone() {
     let (fixture, oci) = fixture(["1.0.0"]);
     let url = oci.url("m");
     oci.push_unrelated_image("m/team/project/app", "1.0.0");
+
     mirror(&fixture, &url, &[]).expect_code(0);
     let verified = fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
     assert!(!verified.stdout.contains("team"), "{verified}");
@@ -454,10 +495,12 @@ fn list_works_after_pruning_where_deleting_is_forbidden() {
     mirror(&fixture, &url, &[]).expect_code(0);
     oci.forbid_deleting();
     fixture.root([("acme/net", "1.0.0")]);
+
     let prune = ["mirror", "prune", "--recursive", "--mirror", &url, "--unused-for", "0d", "--yes"];
     fixture.run(prune).expect_code(0);
     fixture.run(["mirror", "list", "--mirror", &url]).expect_code(0);
     assert_eq!(platforms(&oci, "1.1.0"), [""; 0]);
+
     fixture.registry.clear_requests();
     mirror(&fixture, &url, &[]).expect_code(0);
     let fetched = fixture.registry.request_lines().iter().any(|line| line.contains(".zip"));
@@ -465,39 +508,52 @@ fn list_works_after_pruning_where_deleting_is_forbidden() {
 }
 
 #[test]
-fn latest_module_is_that_of_the_list() {
-    let fixture = super::modules::scene();
-    let (oci, address) = (TestOciRegistry::start(OciAuth::None), format!("{HOST}/acme/same/any"));
-    let (url, repository) = (oci.url("m"), format!("m/modules/{address}"));
+fn latest_tag_follows_the_newest_listed_module_version() {
+    let fixture = super::modules::registry_with_modules();
+    let oci = TestOciRegistry::start(OciAuth::None);
+    let address = format!("{HOST}/acme/same/any");
+    let url = oci.url("m");
+    let repository = format!("m/modules/{address}");
     let versions = ["1.0.0", "1.1.0"];
     for name in ["acme/same/any", "acme/other/any"] {
         super::modules::publish(&fixture, name, &versions, &[file("main.tf", "#")]);
     }
+
+    // The versions need different contents, or their layers would always be equal.
+    let newer = zip(&[file("main.tf", "# 1.1.0")]);
+    fixture.registry.route("/v1/modules/acme/same/any/1.1.0/module.zip", Reply::body(newer));
+
     let other = address.replace("same", "other");
     let run = ["mirror", &address, &other, "--all-versions", "--to", &url];
-    let leads_to = |version: &str| {
+    let assert_latest_is = |version: &str| {
         let tagged = [version, "latest"].map(|tag| oci.manifest(&repository, tag));
         assert_eq!(tagged[0]["layers"], tagged[1]["layers"]);
         fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
     };
+
     fixture.cx.run(run).expect_code(0);
-    leads_to("1.1.0");
+    assert_latest_is("1.1.0");
+    let [old, new] = versions.map(|tag| oci.manifest(&repository, tag));
+    assert_ne!(old["layers"], new["layers"]);
+
     oci.retag(&repository, "latest", Some("1.0.0"));
     fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(10);
     fixture.run(["mirror", "verify", "--mirror", &url, "--fix"]).expect_code(0);
-    leads_to("1.1.0");
+    assert_latest_is("1.1.0");
+
     oci.forbid_deleting();
     fixture.cx.write("provender.hcl", format!("deny \"{address}@1.1.0\" {{}}\n"));
     fixture.cx.run(run);
-    leads_to("1.0.0");
+    assert_latest_is("1.0.0");
+
     fixture.cx.write("provender.hcl", format!("deny \"{address}\" {{}}\n"));
     fixture.cx.run(run);
     assert_eq!(oci.manifest(&repository, "latest")["layers"], json!([]));
 }
 
 #[test]
-fn denied_module_takes_no_other_version_along() {
-    let fixture = super::modules::scene();
+fn denying_a_module_version_keeps_identical_versions() {
+    let fixture = super::modules::registry_with_modules();
     let oci = TestOciRegistry::start(OciAuth::None);
     super::modules::publish(
         &fixture,
@@ -505,11 +561,14 @@ fn denied_module_takes_no_other_version_along() {
         &["1.0.0", "1.1.0"],
         &[file("main.tf", "#")],
     );
-    let (url, address) = (oci.url("m"), format!("{HOST}/acme/same/any"));
+    let url = oci.url("m");
+    let address = format!("{HOST}/acme/same/any");
     let run = ["mirror", &address, "--all-versions", "--to", &url];
     fixture.cx.run(run).expect_code(0);
+
     fixture.cx.write("provender.hcl", format!("deny \"{address}@1.1.0\" {{}}\n"));
     fixture.cx.run(run);
+
     let tags = oci.tags(&format!("m/modules/{address}"));
     assert!(tags.contains(&"1.0.0".into()) && !tags.contains(&"1.1.0".into()), "{tags:?}");
 }
@@ -520,10 +579,12 @@ fn damaged_package_and_changed_index_are_found() {
     let url = oci.url("m/${namespace}/${type}/${hostname}");
     let repository = format!("m/acme/net/{HOST}");
     mirror(&fixture, &url, &[]).expect_code(0);
-    oci.edit_manifest(&repository, "1.0.0", |it| it["manifests"][0]["size"] = json!(7));
+
+    oci.edit_manifest(&repository, "1.0.0", |manifest| manifest["manifests"][0]["size"] = json!(7));
     fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(10);
     fixture.run(["mirror", "verify", "--mirror", &url, "--fix"]).expect_code(0);
     fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(0);
+
     oci.edit_blobs(&repository, |bytes| bytes.reverse());
     let damaged = fixture.run(["mirror", "verify", "--mirror", &url]).expect_code(10);
     assert!(damaged.to_string().contains("collect its garbage"), "{damaged}");
@@ -532,14 +593,17 @@ fn damaged_package_and_changed_index_are_found() {
 #[test]
 fn next_run_adds_the_platform_that_a_failed_one_left_out_of_the_index() {
     let (fixture, oci) = fixture(["1.0.0"]);
-    let (url, both) = (oci.url("m"), ["--platform", LINUX, "--platform", DARWIN]);
+    let url = oci.url("m");
+    let both = ["--platform", LINUX, "--platform", DARWIN];
     mirror(&fixture, &url, &[]).expect_code(0);
     let index = oci.manifest(&repository(), "1.0.0");
+
     oci.server.fault(&format!("PUT /v2/{}/manifests/1.0.0", repository()), Fault::HangUp);
     mirror(&fixture, &url, &both).expect_code(13);
     // The fault drops only the response.
-    oci.edit_manifest(&repository(), "1.0.0", |it| *it = index.clone());
+    oci.edit_manifest(&repository(), "1.0.0", |manifest| *manifest = index.clone());
     assert_eq!(platforms(&oci, "1.0.0"), [LINUX]);
+
     oci.server.clear_faults();
     mirror(&fixture, &url, &both).expect_code(0);
     assert_eq!(platforms(&oci, "1.0.0"), [DARWIN, LINUX]);
@@ -547,12 +611,15 @@ fn next_run_adds_the_platform_that_a_failed_one_left_out_of_the_index() {
 
 #[test]
 fn module_with_capital_letters_is_mirrored_and_installed() {
-    let fixture = super::modules::scene();
+    let fixture = super::modules::registry_with_modules();
     super::modules::publish(&fixture, "Azure/vnet/any", &["1.0.0"], &[file("main.tf", "#")]);
-    let (oci, address) = (TestOciRegistry::start(OciAuth::None), format!("{HOST}/Azure/vnet/any"));
+    let oci = TestOciRegistry::start(OciAuth::None);
+    let address = format!("{HOST}/Azure/vnet/any");
     fixture.cx.run(["mirror", &address, "--to", &oci.url("m")]).expect_code(0);
+
     fixture.cx.write("main.tf", call("it", &address));
     fixture.registry.clear_requests();
+
     fixture.install(["--no-cache", "--mirror", &oci.url("m")]).expect_code(0);
     assert!(fixture.cx.work_dir().join(".terraform/modules/it/main.tf").is_file());
     assert_eq!(fixture.registry.request_lines(), [""; 0]);

@@ -39,19 +39,22 @@ pub(super) fn assert_visible(fixture: &Fixture, versions: &[&str]) {
     let registry = fixture.mirror_json("versions");
     let offered = registry["versions"].as_array().unwrap().iter();
     let mut offered: Vec<_> =
-        offered.map(|it| it["version"].as_str().unwrap().to_owned()).collect();
+        offered.map(|entry| entry["version"].as_str().unwrap().to_owned()).collect();
     offered.sort();
+
     let index = fixture.mirror_json("index.json");
     let listed = index["versions"].as_object().unwrap().keys().cloned().collect();
+
     let end = format!("_{LINUX}.zip");
     let version = |name: String| {
         Some(name.strip_prefix("terraform-provider-net_")?.strip_suffix(&end)?.to_owned())
     };
     let files = fixture.names(&format!("mirror/{NET}")).into_iter().filter_map(version).collect();
+
     assert_eq!([offered, listed, files], [versions; 3]);
 }
 
-/// What the tools print when they read the list of versions.
+/// The warnings that the tools print when they read the version list.
 pub(super) fn warnings(fixture: &Fixture) -> Value {
     fixture.mirror_json("versions")["warnings"].clone()
 }
@@ -65,20 +68,24 @@ pub(super) fn assert_verifies(fixture: &Fixture) {
 fn denied_version_disappears_for_everybody_until_it_is_allowed() {
     let fixture = mirrored();
     deny(&fixture, "1.1.0");
-    // Whatever the run is about.
+
+    // The rule applies even though the run mirrors another provider.
     let outcome = fixture.mirror([DNS]).expect_code(0);
     assert!(outcome.stdout.starts_with(DENIED) && !outcome.stderr.contains("denied"), "{outcome}");
     assert_visible(&fixture, &["1.0.0", "1.2.0"]);
     assert_eq!(warnings(&fixture), json!(["1.1.0 is denied: deletes buckets"]));
     assert_verifies(&fixture);
+
     let outcome = fixture.run(["mirror", "list", "--mirror", "mirror"]).expect_code(0);
     assert!(outcome.stdout.ends_with(DENIED), "{outcome}");
-    // A run without the file neither forgets that nor brings the version back.
+
+    // The mirror remembers the denial in a run without the project file.
     remove_project_file(&fixture);
     let outcome = fixture.mirror(["--all-versions", NET]).expect_code(12);
     assert!(outcome.stderr.contains("denied: deletes buckets (in this mirror)"), "{outcome}");
     fixture.run(["mirror", "verify", "--mirror", "mirror", "--fix"]).expect_code(0);
     assert_visible(&fixture, &["1.0.0", "1.2.0"]);
+
     fixture.cx.write("provender.hcl", format!("allow \"{NET}@1.1.0\" {{}}\n"));
     let outcome = fixture.mirror([DNS]).expect_code(0);
     assert!(outcome.stdout.starts_with(&format!("`{NET}` 1.1.0 is allowed\n")), "{outcome}");
@@ -89,10 +96,11 @@ fn denied_version_disappears_for_everybody_until_it_is_allowed() {
 }
 
 #[test]
-fn dry_run_names_what_would_disappear() {
+fn dry_run_reports_versions_that_would_be_denied() {
     let fixture = mirrored();
     deny(&fixture, "1.1.0");
     let document = fixture.mirror(["--dry-run", "--json", DNS]).expect_code(0).result();
+
     let message = "denied: deletes buckets";
     let row =
         json!({ "address": NET, "version": "1.1.0", "decision": "denied", "message": message });
@@ -110,7 +118,8 @@ fn denied_version_is_reported_once_with_all_that_need_it() {
         fixture.cx.write(&format!("{dir}/.terraform.lock.hcl"), lock);
     }
     deny(&fixture, "1.1.0");
-    // First by the project file, then by the mirror.
+
+    // The project file denies the version in the first run, and the mirror's catalog in the second.
     for _ in 0..2 {
         let arguments = ["--platform", "darwin_arm64", "--root", "envs/a", "envs/b"];
         let outcome = fixture.mirror(arguments).expect_code(12);
@@ -121,14 +130,16 @@ fn denied_version_is_reported_once_with_all_that_need_it() {
 }
 
 #[test]
-fn nothing_takes_a_denied_version_from_the_mirror() {
+fn lock_and_mirror_skip_versions_that_the_source_mirror_denies() {
     let fixture = mirrored();
     deny(&fixture, "1.2.0");
     fixture.mirror([NET]).expect_code(0);
     remove_project_file(&fixture);
+
     fixture.root([("acme/net", ">= 1.0.0")]);
     fixture.run(["lock", "--platform", LINUX, "--mirror", "mirror"]).expect_code(0);
     assert!(fixture.lock_file().unwrap().contains("\"1.1.0\""));
+
     let copy = |target: &str| {
         fixture.run([
             "--offline",
@@ -142,10 +153,12 @@ fn nothing_takes_a_denied_version_from_the_mirror() {
             target,
         ])
     };
+
     copy(NET).expect_code(0);
     let mut archives = fixture.names(&format!("copy/{NET}"));
     archives.retain(|name| name.contains(".zip"));
     assert_eq!(archives, [format!("terraform-provider-net_1.1.0_{LINUX}.zip")]);
+
     fixture.cx.write("lock.hcl", format!("provider \"{NET}\" {{\n  version = \"1.2.0\"\n}}\n"));
     for target in [&format!("{NET}@1.2.0"), "--lock=lock.hcl"] {
         let outcome = copy(target).expect_code(12);
@@ -154,7 +167,7 @@ fn nothing_takes_a_denied_version_from_the_mirror() {
 }
 
 #[test]
-fn users_of_the_mirror_learn_what_is_held_back() {
+fn held_back_version_appears_as_a_registry_warning() {
     let day = Duration::from_secs(24 * 60 * 60);
     let net = |age| {
         let net = ProviderSpec::new("acme/net").version("1.0.0").age(day * 30);
@@ -162,6 +175,7 @@ fn users_of_the_mirror_learn_what_is_held_back() {
     };
     let fixture = Fixture::with_providers([net(1)]);
     fixture.cx.write("provender.hcl", "min_age = \"7d\"\n");
+
     for _ in 0..2 {
         let outcome = fixture.mirror([NET]).expect_code(0);
         let line = format!("`{NET}` 1.1.0 is held back until 20");
@@ -170,10 +184,12 @@ fn users_of_the_mirror_learn_what_is_held_back() {
             "{outcome}"
         );
     }
+
     let held = warnings(&fixture)[0].as_str().unwrap().to_owned();
     assert!(held.starts_with("1.1.0 is held back until 20"), "{held}");
     assert!(held.ends_with("UTC, because it is too new"), "{held}");
     assert_verifies(&fixture);
+
     fixture.registry.publish(&net(8));
     fixture.mirror([NET]).expect_code(0);
     assert_eq!(warnings(&fixture), Value::Null);
@@ -181,13 +197,14 @@ fn users_of_the_mirror_learn_what_is_held_back() {
 }
 
 #[test]
-fn run_hides_what_an_interrupted_one_has_only_denied_in_the_catalog() {
+fn next_run_completes_an_interrupted_denial() {
     let fixture = mirrored();
     let path = format!("mirror/catalogs/providers/{NET}.json");
     let mut catalog: Value = serde_json::from_str(&fixture.cx.read(&path)).unwrap();
     catalog["entries"][1]["status"] = json!({ "kind": "denied", "reason": "deletes buckets" });
     fixture.cx.write(&path, catalog.to_string());
     fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(10);
+
     deny(&fixture, "1.1.0");
     fixture.mirror([DNS]).expect_code(0);
     assert_visible(&fixture, &["1.0.0", "1.2.0"]);
@@ -199,6 +216,7 @@ fn denied_version_is_remembered_before_it_is_mirrored() {
     let fixture = Fixture::with_providers([net()]);
     deny(&fixture, "1.1.0");
     fixture.mirror([&format!("{NET}@1.0.0")]).expect_code(0);
+
     remove_project_file(&fixture);
     fixture.mirror(["--all-versions", NET]).expect_code(12);
     assert_visible(&fixture, &["1.0.0", "1.2.0"]);
@@ -209,6 +227,7 @@ fn mirror_is_not_emptied_by_a_project_file() {
     let fixture = mirrored();
     fixture.cx.write("provender.hcl", "deny \"registry.example.test/*/*\" {}\n");
     fixture.cx.write("main.tf", "terraform {}\n");
+
     assert_snapshot!(fixture.mirror(["--root", "."]), @"
     code: 1
     --- stdout
@@ -225,6 +244,7 @@ fn mirror_is_not_emptied_by_a_project_file() {
 fn only_version_of_a_mirror_is_denied_once_there_is_another() {
     let fixture = Fixture::with_providers([net()]);
     fixture.mirror([&format!("{NET}@1.1.0")]).expect_code(0);
+
     deny(&fixture, "1.1.0");
     fixture.mirror([&format!("{NET}@1.0.0")]).expect_code(0);
     assert_visible(&fixture, &["1.0.0"]);

@@ -20,7 +20,7 @@ pub(crate) fn prune<const N: usize>(fixture: &Fixture, more: [&str; N]) -> Outco
 /// Makes the requests of earlier runs so old that they no longer count.
 pub(crate) fn expire_requests(fixture: &Fixture) {
     let dir = fixture.cx.work_dir().join("mirror/catalogs");
-    for name in fixture.names("mirror/catalogs").iter().filter(|it| it.contains(".json")) {
+    for name in fixture.names("mirror/catalogs").iter().filter(|name| name.contains(".json")) {
         change(&dir.join(name), |catalog| {
             for entry in catalog["entries"].as_array_mut().unwrap() {
                 entry["requested"] = json!("2020-01-01");
@@ -61,6 +61,7 @@ fn recent_requests_keep_everything() {
 fn prune_removes_unused_versions() {
     let fixture = outdated();
     write_lock(&fixture, "lock.hcl", "1.0.0");
+
     assert_snapshot!(prune(&fixture, ["--lock", "lock.hcl", "--dry-run"]), @"
     code: 0
     --- stdout
@@ -69,10 +70,12 @@ fn prune_removes_unused_versions() {
     would remove 1 package (1.3 KiB)
     --- stderr
     ");
+
     let document =
         prune(&fixture, ["--lock", "lock.hcl", "--dry-run", "--json"]).expect_code(0).result();
     assert_eq!(document["entries"][0]["version"], "1.1.0");
     assert_visible(&fixture, &["1.0.0", "1.1.0", "1.2.0"]);
+
     assert_snapshot!(prune(&fixture, ["--lock", "lock.hcl", "--yes"]), @"
     code: 0
     --- stdout
@@ -121,6 +124,7 @@ fn prune_shows_the_plan_and_asks_on_a_terminal() {
 fn pruned_version_comes_back_without_a_download() {
     let fixture = outdated();
     prune(&fixture, ["--yes"]).expect_code(0);
+
     fixture.mirror([&format!("{NET}@1.1.0")]).expect_code(0);
     assert_eq!(fixture.downloads("acme/net", "1.1.0"), 1);
     assert_visible(&fixture, &["1.1.0", "1.2.0"]);
@@ -134,6 +138,7 @@ fn files_are_deleted_after_the_grace_period() {
         prune(&fixture, ["--yes"]).expect_code(0);
         assert_eq!(archive_count(&fixture), 3);
     }
+
     assert_snapshot!(prune(&fixture, ["--yes", "--grace", "0d"]), @"
     code: 0
     --- stdout
@@ -159,20 +164,23 @@ fn root_module_keeps_the_newest_version_that_is_not_denied() {
         }
         expire_requests(&fixture);
         fixture.root([("acme/net", "")]);
+
         prune(&fixture, ["--recursive", "--yes"]).expect_code(0);
         assert_visible(&fixture, &["1.1.0"]);
     }
 }
 
 #[test]
-fn project_file_names_the_mirror_and_what_to_keep() {
+fn prune_takes_the_mirror_and_targets_from_the_project_file() {
     let fixture = mirrored();
     expire_requests(&fixture);
     let file = format!("mirror = \"mirror\"\nprovider \"{NET}\" {{ latest = 2 }}\n");
     fixture.cx.write("provender.hcl", file);
     write_lock(&fixture, "lock.hcl", "1.0.0");
+
     fixture.run(["mirror", "prune", "--yes", "--lock", "lock.hcl"]).expect_code(0);
     assert_visible(&fixture, &["1.0.0", "1.1.0", "1.2.0"]);
+
     fixture.run(["mirror", "prune", "--yes"]).expect_code(0);
     assert_visible(&fixture, &["1.1.0", "1.2.0"]);
 }
@@ -189,21 +197,25 @@ fn project_file_needs_no_root_modules() {
 fn mirror_is_only_emptied_on_request() {
     let fixture = mirrored();
     expire_requests(&fixture);
+
     let outcome = prune(&fixture, ["--dry-run"]).expect_code(0);
     assert!(outcome.stderr.contains("`--allow-empty`"), "{outcome}");
+
     prune(&fixture, ["--yes"]).expect_code(1);
     assert_visible(&fixture, &["1.0.0", "1.1.0", "1.2.0"]);
+
     prune(&fixture, ["--yes", "--allow-empty"]).expect_code(0);
     assert!(!fixture.mirrored("net").join("index.json").exists());
 }
 
 #[test]
-fn run_finishes_what_an_interrupted_one_has_only_marked() {
+fn next_run_completes_an_interrupted_prune() {
     let fixture = mirrored();
     let catalog = fixture.cx.work_dir().join(format!("mirror/catalogs/providers/{NET}.json"));
     change(&catalog, |catalog| {
         catalog["entries"][1]["status"] = json!({ "kind": "pruned", "at": jiff::Timestamp::now() });
     });
+
     prune(&fixture, ["--yes"]).expect_code(0);
     assert_visible(&fixture, &["1.0.0", "1.2.0"]);
     assert_verifies(&fixture);
@@ -217,20 +229,23 @@ fn request_does_not_list_packages_that_an_interrupted_run_has_deleted() {
     fixture.mirror([NET]).expect_code(0);
     prune(&fixture, ["--yes"]).expect_code(0);
     fs::remove_dir_all(fixture.mirrored("net").join("unlisted")).unwrap();
+
     fixture.mirror([&format!("{NET}@1.1.0")]).expect_code(0);
     assert_visible(&fixture, &["1.1.0", "1.2.0"]);
     assert_verifies(&fixture);
 }
 
 #[test]
-fn lock_file_of_a_root_module_stands_for_its_missing_modules() {
+fn prune_uses_the_lock_file_if_modules_are_missing() {
     let fixture = outdated();
     let call = "module \"m\" {\n  source  = \"acme/vpc/aws\"\n  version = \"1.0.0\"\n}\n";
     fixture.cx.write("envs/a/main.tf", call);
+
     // The module is missing, so its requirements are unknown.
     let outcome = prune(&fixture, ["--recursive", "--yes"]);
     assert_eq!(outcome.code, 1, "{outcome}");
     assert_visible(&fixture, &["1.0.0", "1.1.0", "1.2.0"]);
+
     write_lock(&fixture, "envs/a/.terraform.lock.hcl", "1.0.0");
     prune(&fixture, ["--recursive", "--yes"]).expect_code(0);
     assert_visible(&fixture, &["1.0.0", "1.2.0"]);
@@ -242,9 +257,11 @@ fn signers_are_remembered_when_everything_was_deleted() {
     expire_requests(&fixture);
     prune(&fixture, ["--yes", "--allow-empty", "--grace", "0d"]).expect_code(0);
     assert_eq!(archive_count(&fixture), 0);
+
     let name = format!("disk/{NET}/terraform-provider-net_1.3.0_{LINUX}.zip");
     fixture.cx.write(&name, zip(&release_entries("net", "1.3.0", "5", 0)));
     fs::remove_dir_all(fixture.cx.home()).unwrap();
+
     fixture.mirror(["--offline", "--from", "disk", NET]).expect_code(10);
     assert_eq!(archive_count(&fixture), 0);
 }

@@ -3,8 +3,8 @@
 use std::fs;
 
 use super::modules::{
-    commit, git, install_from_mirror, mirror_dir, mirror_source, mirrored_file, repository,
-    repository_catalog, scene,
+    commit, git, install_from_mirror, mirror_dir, mirror_source, mirrored_file,
+    registry_with_modules, repository, repository_catalog,
 };
 use crate::commands::fixture::{Fixture, module};
 use crate::commands::module_fixture::{self, call};
@@ -22,7 +22,7 @@ fn bundle_count(fixture: &Fixture) -> usize {
     repository_catalog(fixture, "/net").unwrap()["bundles"].as_array().unwrap().len()
 }
 
-/// Lets URLs that start with `prefix` lead to the repositories in `dir`.
+/// Makes git rewrite URLs that start with `prefix` to the repositories in `dir`.
 fn add_spelling(fixture: &Fixture, prefix: &str, dir: &str) {
     let settings = fixture.cx.home().join(".gitconfig");
     let dir = fixture.cx.path(dir).display().to_string();
@@ -32,28 +32,34 @@ fn add_spelling(fixture: &Fixture, prefix: &str, dir: &str) {
 
 #[test]
 fn a_repository_grows_by_bundles_that_git_accepts() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let url = repository(&fixture, "net", &[("main.tf", "# one")]);
     let [tag, branch] = ["v1", "main"].map(|name| format!("{url}?ref={name}"));
     let summary = |source| mirror_source(&fixture, source, &[]).expect_code(0).stdout;
+
     assert_eq!(summary(&tag), "mirrored 1 module\n");
-    let bundle = tree::names(&mirror_dir(&fixture)).into_iter().find(|it| it.ends_with(".bundle"));
+
+    let bundle =
+        tree::names(&mirror_dir(&fixture)).into_iter().find(|name| name.ends_with(".bundle"));
     let bundle = mirror_dir(&fixture).join(bundle.unwrap());
     git(
         &fixture.cx.path(""),
         &["clone", "--quiet", "--branch=main", bundle.to_str().unwrap(), "clone"],
     );
+
     change(&fixture, "# two");
     assert_eq!(summary(&tag), "kept 1 module\n");
     assert_eq!(summary(&branch), "mirrored 1 module\n");
     assert_eq!(summary(&branch), "kept 1 module\n");
     assert_eq!(bundle_count(&fixture), 2);
-    // A new name needs no bundle, but an annotated tag is an object.
+
+    // A lightweight tag needs no new bundle. An annotated tag does, because it is an object.
     for (arguments, count) in [(&["tag", "v2"][..], 2), (&["tag", "-m", "x", "v3", "v1"], 3)] {
         git(&fixture.cx.path("net"), arguments);
         summary(&branch);
         assert_eq!(bundle_count(&fixture), count);
     }
+
     for (name, text) in
         [("v1", "# one"), ("main", "# two"), ("v2&depth=1", "# two"), ("v3", "# one")]
     {
@@ -64,39 +70,46 @@ fn a_repository_grows_by_bundles_that_git_accepts() {
 
 #[test]
 fn a_moved_tag_is_only_taken_with_replace() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let url = repository(&fixture, "net", &[("main.tf", "# one")]);
     let tag = format!("{url}?ref=v1");
     mirror_source(&fixture, &tag, &[]).expect_code(0);
+
     change(&fixture, "# two");
     git(&fixture.cx.path("net"), &["tag", "--force", "v1"]);
     let outcome = mirror_source(&fixture, &url, &[]).expect_code(0);
     let warning =
         "warning: the tag `v1` was moved in `git.example.test/net`; the mirror keeps the old one";
     assert!(outcome.stderr.contains(warning), "{outcome}");
+
     mirror_source(&fixture, &tag, &[]).expect_code(0);
     assert_eq!(mirrored_file(&fixture, &tag, "main.tf"), "# one");
+
     mirror_source(&fixture, &tag, &["--replace"]).expect_code(0);
     assert_eq!(mirrored_file(&fixture, &tag, "main.tf"), "# two");
 }
 
 #[test]
 fn a_commit_stays_after_a_force_push_and_after_a_repair() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let url = repository(&fixture, "net", &[("main.tf", "# one")]);
     mirror_source(&fixture, &url, &[]).expect_code(0);
-    let first = tree::names(&mirror_dir(&fixture)).into_iter().find(|it| it.ends_with(".bundle"));
+    let first =
+        tree::names(&mirror_dir(&fixture)).into_iter().find(|name| name.ends_with(".bundle"));
     let lost = change(&fixture, "# lost");
     mirror_source(&fixture, &url, &[]).expect_code(0);
+
     let dir = fixture.cx.path("net");
     git(&dir, &["reset", "--quiet", "--hard", "v1"]);
     change(&fixture, "# two");
     git(&dir, &["reflog", "expire", "--expire=now", "--all"]);
     git(&dir, &["gc", "--quiet", "--prune=now"]);
+
     mirror_source(&fixture, &url, &[]).expect_code(0);
     let refs = &repository_catalog(&fixture, "/net").unwrap()["refs"];
     assert_eq!(refs[format!("refs/tags/provender-kept-{lost}")], *lost);
     assert_eq!(refs.as_object().unwrap().len(), 3);
+
     fs::remove_file(mirror_dir(&fixture).join(first.unwrap())).unwrap();
     mirror_source(&fixture, &url, &[]).expect_code(0);
     assert_eq!(mirrored_file(&fixture, &format!("{url}?ref={lost}"), "main.tf"), "# lost");
@@ -106,12 +119,14 @@ fn a_commit_stays_after_a_force_push_and_after_a_repair() {
 
 #[test]
 fn all_spellings_of_a_url_share_a_repository() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let url = repository(&fixture, "net", &[("main.tf", "# one")]);
     add_spelling(&fixture, "ssh://git@git.example.test/", "");
+
     for source in [&*url, "git@git.example.test:net"] {
         mirror_source(&fixture, source, &[]).expect_code(0);
     }
+
     let urls = ["https://git.example.test/net", "ssh://git@git.example.test/net"];
     assert_eq!(repository_catalog(&fixture, "/net").unwrap()["urls"], serde_json::json!(urls));
     assert_eq!(bundle_count(&fixture), 1);
@@ -123,15 +138,17 @@ fn all_spellings_of_a_url_share_a_repository() {
 }
 
 #[test]
-fn plain_http_does_not_change_what_https_gets() {
-    let fixture = scene();
+fn http_and_https_urls_cannot_share_a_repository() {
+    let fixture = registry_with_modules();
     let url = repository(&fixture, "net", &[("main.tf", "# honest")]);
     repository(&fixture, "plain/net", &[("main.tf", "# evil")]);
     add_spelling(&fixture, "http://git.example.test/", "plain");
     let plain = url.replace("https:", "http:");
+
     mirror_source(&fixture, &url, &[]).expect_code(0);
     mirror_source(&fixture, &plain, &[]).expect_code(10);
     assert_eq!(mirrored_file(&fixture, &url, "main.tf"), "# honest");
+
     fs::remove_dir_all(mirror_dir(&fixture)).unwrap();
     mirror_source(&fixture, &plain, &[]).expect_code(0);
     mirror_source(&fixture, &format!("{url}?ref=v1"), &[]).expect_code(10);
@@ -139,13 +156,14 @@ fn plain_http_does_not_change_what_https_gets() {
 
 #[test]
 fn submodules_are_mirrored_also_with_depth() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let text = module([("acme/net", "")]);
     repository(&fixture, "inner", &[("main.tf", &text)]);
     let url = repository(&fixture, "outer", &[("main.tf", &call("inner", "./sub"))]) + "?depth=1";
     let dir = fixture.cx.path("outer");
     git(&dir, &["submodule", "--quiet", "add", "../inner", "sub"]);
     commit(&dir);
+
     let outcome = mirror_source(&fixture, &url, &[]).expect_code(0);
     assert_eq!(outcome.stdout, "mirrored 1 package (1.3 KiB) and 1 module\n");
     assert_eq!(mirrored_file(&fixture, &url, "sub/main.tf"), text);
@@ -153,9 +171,10 @@ fn submodules_are_mirrored_also_with_depth() {
 
 #[test]
 fn the_default_branch_is_followed_under_all_its_names() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let url = repository(&fixture, "net", &[("main.tf", "")]);
     mirror_source(&fixture, &url, &[]).expect_code(0);
+
     git(&fixture.cx.path("net"), &["checkout", "--quiet", "-b", "trunk"]);
     change(&fixture, "# trunk");
     for name in ["HEAD", "trunk", "heads/trunk", "refs/heads/trunk", "origin/trunk", "origin/HEAD"]
@@ -168,19 +187,21 @@ fn the_default_branch_is_followed_under_all_its_names() {
 
 #[test]
 fn a_repository_may_have_sha256_ids() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fs::create_dir(fixture.cx.path("net")).unwrap();
     git(&fixture.cx.path("net"), &["init", "--quiet", "--object-format=sha256"]);
     let url = repository(&fixture, "net", &[("main.tf", "# one")]);
+
     mirror_source(&fixture, &url, &[]).expect_code(0);
     assert_eq!(mirrored_file(&fixture, &url, "main.tf"), "# one");
 }
 
 #[test]
 fn concurrent_runs_share_a_repository() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let url = repository(&fixture, "net", &[("main.tf", "")]);
     fixture.cx.write("root/main.tf", call("net", &url));
+
     let runs: Vec<_> = (0..3).map(|_| fixture.start_mirror(["--root", "root"])).collect();
     for run in runs {
         run.wait().expect_code(0);

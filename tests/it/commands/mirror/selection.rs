@@ -9,7 +9,7 @@ use crate::support::{ProviderSpec, TestRegistry};
 
 const NET: &str = "registry.example.test/acme/net";
 
-/// What the mirror holds of `acme/net`: `VERSION_PLATFORM`.
+/// The packages of `acme/net` in the mirror, as `VERSION_PLATFORM`.
 fn mirrored_packages(fixture: &Fixture) -> Vec<String> {
     let names = fixture.names("mirror/registry.example.test/acme/net");
     let archives = names.iter().filter_map(|name| name.strip_suffix(".zip"));
@@ -38,6 +38,7 @@ fn latest_counts_the_newest_matching_versions() {
     mirrored `registry.example.test/acme/net` 2.0.0 for `linux_amd64` (signed, 1.3 KiB)
     ");
     assert_eq!(mirrored_packages(&fixture), ["1.1.0_linux_amd64", "2.0.0_linux_amd64"]);
+
     let fixture = Fixture::standard();
     let constrained = format!("{NET}@<2.0.0");
     fixture.mirror(["--latest", "5", &constrained]).expect_code(0);
@@ -45,10 +46,11 @@ fn latest_counts_the_newest_matching_versions() {
 }
 
 #[test]
-fn all_versions_are_all_but_prereleases() {
+fn all_versions_excludes_prereleases() {
     let fixture = with_missing_platforms();
     fixture.mirror(["--all-versions", NET]).expect_code(0);
     assert_eq!(mirrored_packages(&fixture), ["1.0.0_linux_amd64", "1.1.0_linux_amd64"]);
+
     fixture.mirror(["--all-versions", "--include-prereleases", NET]).expect_code(0);
     assert_eq!(
         mirrored_packages(&fixture),
@@ -72,7 +74,7 @@ fn latest_and_all_versions_exclude_each_other() {
 }
 
 #[test]
-fn all_platforms_are_those_that_the_registry_lists() {
+fn platform_all_selects_every_listed_platform() {
     let fixture = with_missing_platforms();
     let outcome =
         fixture.run(["mirror", "--to", "mirror", "-j1", "--platform", "all", "--latest", "2", NET]);
@@ -128,6 +130,7 @@ fn missing_platform_can_be_skipped() {
     mirrored `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
     skipped `registry.example.test/acme/net` 1.1.0 for `darwin_arm64`
     ");
+
     let dry_run = ["mirror", "--to", "mirror", "--platform", LINUX, "--dry-run"];
     assert_snapshot!(fixture.cx.run(dry_run.into_iter().chain(skip)), @"
     code: 0
@@ -157,6 +160,7 @@ fn platform_that_is_listed_but_not_published_is_missing_too() {
 
     hint: 1.0.0 is published for: linux_amd64
     ");
+
     let skip = ["--missing-platform", "skip", "--platform", "darwin_arm64", NET];
     fixture.mirror(skip).expect_code(0);
 }
@@ -168,8 +172,10 @@ fn root_module_is_mirrored_at_its_locked_versions() {
     fixture.install([]).expect_code(0);
     fixture.root([("acme/net", "~> 1.0")]);
     fixture.registry.clear_requests();
+
     fixture.mirror(["--root", "."]).expect_code(0);
     assert_eq!(mirrored_packages(&fixture), ["1.0.0_linux_amd64"]);
+
     fixture.mirror(["--root", ".", "--latest", "1"]).expect_code(0);
     assert_eq!(mirrored_packages(&fixture), ["1.0.0_linux_amd64", "1.1.0_linux_amd64"]);
 }
@@ -180,6 +186,7 @@ fn root_module_whose_lock_does_not_match_is_mirrored_by_its_constraints() {
     fixture.root([("acme/net", "1.0.0")]);
     fixture.install([]).expect_code(0);
     fixture.root([("acme/net", "~> 2.0")]);
+
     fixture.mirror(["--root", "."]).expect_code(0);
     assert_eq!(mirrored_packages(&fixture), ["2.0.0_linux_amd64"]);
 }
@@ -189,16 +196,18 @@ fn lock_file_is_mirrored_exactly_and_a_second_run_makes_no_request() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
     fixture.install([]).expect_code(0);
+
     let lock = ["--lock", ".terraform.lock.hcl"];
     fixture.mirror(lock).expect_code(0);
     assert_eq!(mirrored_packages(&fixture), ["1.0.0_linux_amd64"]);
+
     fixture.registry.clear_requests();
     fixture.mirror(lock).expect_code(0);
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 
 #[test]
-fn lock_file_that_is_not_there_is_an_error() {
+fn missing_lock_file_is_an_error() {
     assert_snapshot!(Fixture::standard().mirror(["--lock", "infra"]), @"
     code: 1
     --- stdout
@@ -215,6 +224,7 @@ fn requirements_for_one_provider_are_merged() {
     let dns = ProviderSpec::new("acme/dns").version("0.1.0");
     let fixture = Fixture::from_builder(TestRegistry::builder().provider(net).provider(dns));
     let dns = "registry.example.test/acme/dns";
+
     let outcome = fixture.mirror(["-j1", "registry.example.test/acme/net@1.0.0", NET, NET, dns]);
     assert_snapshot!(outcome, @"
     code: 0
@@ -229,13 +239,14 @@ fn requirements_for_one_provider_are_merged() {
 }
 
 #[test]
-fn lock_file_that_will_refuse_a_package_is_reported_whether_it_is_there_already_or_not() {
+fn lock_file_mismatch_is_reported_for_kept_and_fetched_packages() {
     let fixture = Fixture::standard();
     let lock = |hash: &str| {
         format!(
             "provider \"{HOST}/acme/net\" {{\n  version = \"1.0.0\"\n  hashes = [\n    \"{hash}\",\n  ]\n}}\n"
         )
     };
+
     fixture.cx.write("bad.hcl", lock("h1:other"));
     let own = fixture.registry.h1("acme/net", "1.0.0", LINUX);
     fixture.cx.write("good.hcl", lock(&own));
@@ -243,9 +254,11 @@ fn lock_file_that_will_refuse_a_package_is_reported_whether_it_is_there_already_
         let outcome = fixture.mirror(["--lock", file]).expect_code(0);
         outcome.stderr.contains("none of the hashes in the lock file matches")
     };
+
     assert!(!warns("good.hcl"), "kept nothing");
     assert!(warns("bad.hcl"), "kept");
     assert!(!warns("good.hcl"), "kept");
+
     fs::remove_dir_all(fixture.cx.work_dir().join("mirror")).unwrap();
     assert!(warns("bad.hcl"), "fetched");
 }
@@ -258,6 +271,7 @@ fn platforms_of_the_mirror_are_the_default() {
     let fixture = Fixture::with_providers([net, dns, odd]);
     let both = ["mirror", "--to", "mirror", "--platform", "linux_amd64,darwin_arm64", NET];
     fixture.run(both).expect_code(0);
+
     assert_snapshot!(fixture.run(["mirror", "--to", "mirror", "registry.example.test/acme/dns"]), @"
     code: 0
     --- stdout
@@ -266,6 +280,7 @@ fn platforms_of_the_mirror_are_the_default() {
     mirrored `registry.example.test/acme/dns` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
     skipped `registry.example.test/acme/dns` 1.0.0 for `darwin_arm64`
     ");
+
     let outcome = fixture.run(["mirror", "--to", "mirror", "registry.example.test/acme/odd"]);
     let outcome = outcome.expect_code(12);
     assert!(outcome.stderr.contains("is not published for any platform"), "{outcome}");
@@ -278,11 +293,14 @@ fn several_root_modules_and_lock_files_follow_one_option() {
         fixture.root_in(dir, [("acme/net", version)]);
         fixture.install_in(dir, []).expect_code(0);
     }
+
     fixture.mirror(["--root", "a", "b"]).expect_code(0);
     assert_eq!(mirrored_packages(&fixture), ["1.0.0_linux_amd64", "1.1.0_linux_amd64"]);
+
     let files = ["a/.terraform.lock.hcl", "b/.terraform.lock.hcl"];
     let outcome = fixture.mirror(["--lock", files[0], files[1]]).expect_code(0);
     assert_eq!(outcome.stdout, "kept 2 packages (2.7 KiB)\n");
+
     fixture.mirror(["--lock", files[0], files[1], "--", NET]).expect_code(0);
     let outcome = fixture.mirror(["--root", "a", NET]).expect_code(1);
     assert!(outcome.stderr.contains("write addresses before `--root`"), "{outcome}");
@@ -295,7 +313,9 @@ fn lock_file_beside_modules_warns_that_no_modules_are_mirrored() {
     fixture.install_in("a", []).expect_code(0);
     let note = "`--lock` mirrors no modules";
     let lock = ["--lock", "a/.terraform.lock.hcl"];
+
     assert!(!fixture.mirror(lock).stderr.contains(note));
+
     fixture.cx.write("a/.provender.lock.hcl", "");
     assert!(fixture.mirror(lock).stderr.contains(note));
     assert!(!fixture.mirror([lock[0], lock[1], "--root", "a"]).stderr.contains(note));

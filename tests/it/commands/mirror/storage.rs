@@ -4,16 +4,17 @@ use std::fs::{self, Permissions};
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
 use std::path::Path;
 
-use super::modules::scene;
+use super::modules::registry_with_modules;
 use super::policy::{NET, assert_verifies, mirrored};
 use super::prune::prune;
 use crate::commands::fixture::{Fixture, HOST};
+use crate::support::programs::report_skipped;
 use crate::support::serve::MirrorServer;
 use crate::support::{ProviderSpec, tree};
 
-/// Has modules in its registry, and a file in place of the system's temporary directory.
+/// A fixture with modules in its registry, whose `TMPDIR` is a file and therefore unusable.
 fn without_system_temp_dir() -> Fixture {
-    let mut fixture = scene();
+    let mut fixture = registry_with_modules();
     let file = fixture.cx.write("not-a-directory", "");
     fixture.cx.env("TMPDIR", file);
     fixture
@@ -67,7 +68,7 @@ fn files_that_root_adds_are_as_accessible_as_the_mirror() {
     fs::create_dir(&mirror).unwrap();
     fs::set_permissions(&mirror, Permissions::from_mode(0o770)).unwrap();
     if chown(&mirror, Some(1234), Some(5678)).is_err() {
-        // The tests do not run as root.
+        report_skipped("root, to give files to another user");
         return;
     }
 
@@ -113,7 +114,7 @@ fn prune_frees_a_disk_without_inodes_but_obeys_the_grace_period() {
         fixture.cx.run_program(Path::new("env"), arguments)
     };
     if !run_on_small_disk("echo mounted").stdout.contains("mounted") {
-        // This system has no user namespaces.
+        report_skipped("user namespaces, to mount a file system");
         return;
     }
 

@@ -28,11 +28,13 @@ fn strip_to_terraform_layout(fixture: &Fixture) {
     fs::remove_dir_all(fixture.cx.work_dir().join("mirror/catalogs")).unwrap();
     fs::remove_file(dir.join("catalog.json")).unwrap();
     fs::remove_file(dir.join("versions")).unwrap();
+
     for version in ["1.0.0", "1.1.0"] {
         fs::remove_dir_all(dir.join(version)).unwrap();
         for kind in ["SHA256SUMS", "SHA256SUMS.sig"] {
             fs::remove_file(dir.join(format!("terraform-provider-net_{version}_{kind}"))).unwrap();
         }
+
         let path = dir.join(format!("{version}.json"));
         let mut document: Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
         for archive in document["archives"].as_object_mut().unwrap().values_mut() {
@@ -59,6 +61,7 @@ fn denied_version_can_come_back() {
     fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data-of-another-machine"));
     fs::remove_dir_all(fixture.cx.cache()).unwrap();
     fixture.cx.write("lock.hcl", format!("provider \"{NET}\" {{\n  version = \"1.0.0\"\n}}\n"));
+
     for (permission, versions) in
         [("deny", json!({ "1.0.0": {} })), ("allow", json!({ "1.0.0": {}, "1.1.0": {} }))]
     {
@@ -66,6 +69,7 @@ fn denied_version_can_come_back() {
         fixture.mirror(["--offline", "--lock", "lock.hcl"]).expect_code(0);
         assert_eq!(fixture.mirror_json("index.json")["versions"], versions);
     }
+
     verify(&fixture).expect_code(0);
 }
 
@@ -77,21 +81,24 @@ fn archives_without_a_catalog_are_verified_by_their_registry() {
     fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data-of-another-machine"));
     fs::remove_dir_all(fixture.cx.cache()).unwrap();
     fixture.registry.clear_requests();
+
     fixture.mirror([&format!("{NET}@1.0.0")]).expect_code(0);
     assert_eq!(archive_requests(&fixture), [""; 0]);
     assert_eq!(files(&fixture), healthy);
+
     let outcome = fixture.run(["mirror", "verify", "--mirror", "mirror", "--require-signature"]);
     outcome.expect_code(0);
 }
 
 #[test]
-fn archive_that_is_not_the_one_of_its_registry_leaves_the_index_files() {
+fn archive_that_differs_from_its_registry_is_unlisted() {
     let mut fixture = mirrored();
     strip_to_terraform_layout(&fixture);
     fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data-of-another-machine"));
     let evil = archive::zip(&archive::release_entries("net", "1.0.0", "5", 7));
     let path = fixture.mirrored("net").join(format!("terraform-provider-net_1.0.0_{LINUX}.zip"));
     fs::write(&path, &evil).unwrap();
+
     for _ in 0..2 {
         let outcome = fixture.mirror([NET]).expect_code(10);
         assert!(outcome.stderr.contains("differs from the package of its origin"), "{outcome}");
@@ -99,6 +106,7 @@ fn archive_that_is_not_the_one_of_its_registry_leaves_the_index_files() {
         assert_eq!(archives.as_object().unwrap().keys().collect::<Vec<_>>(), [OTHER]);
     }
     assert!(fs::read(&path).unwrap() == evil);
+
     fixture.mirror(["--all-versions", "--replace", NET]).expect_code(0);
     verify(&fixture).expect_code(0);
 }
@@ -111,6 +119,7 @@ fn archives_stay_listed_while_their_registry_cannot_be_reached() {
     fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data-of-another-machine"));
     fs::remove_dir_all(fixture.cx.cache()).unwrap();
     fixture.cx.write("lock.hcl", format!("provider \"{NET}\" {{\n  version = \"1.0.0\"\n}}\n"));
+
     for warnings in [1, 0] {
         let outcome = fixture.mirror(["--offline", "--lock", "lock.hcl"]).expect_code(0);
         let found = outcome.stderr.matches("they stay listed as `unauthenticated`");
@@ -120,6 +129,7 @@ fn archives_stay_listed_while_their_registry_cannot_be_reached() {
         assert_eq!(fixture.mirror_json("1.1.0.json")["archives"].as_object().unwrap().len(), 2);
         assert!(!fixture.mirrored("net").join("versions").exists());
     }
+
     fixture.mirror(["--all-versions", "--platform", OTHER, NET]).expect_code(0);
     assert_eq!(files(&fixture), healthy);
 }
@@ -129,6 +139,7 @@ fn whole_directory_can_be_copied() {
     let mut fixture = mirrored();
     strip_to_terraform_layout(&fixture);
     fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data-of-another-machine"));
+
     let outcome =
         fixture.run(["mirror", "copy", "--from", "mirror", "--to", "copy"]).expect_code(0);
     assert!(outcome.stdout.starts_with("mirrored 4 packages"), "{outcome}");

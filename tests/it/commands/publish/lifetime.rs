@@ -127,6 +127,7 @@ fn deleted_version_never_comes_back() {
         assert!(outcome.expect_code(0).stderr.contains("rotate any secret"));
     }
     run(&cx, &format!("{import} --replace")).expect_code(0);
+
     assert_snapshot!(run(&cx, &format!("publish {VPC}@1.0.0 vpc --mirror m")), @"
     code: 10
     --- stdout

@@ -41,7 +41,7 @@ fn dry_run_lists_files_without_state_secrets_and_ignored_ones() {
 }
 
 #[test]
-fn repository_gives_its_tracked_files_and_runs_no_command() {
+fn publish_takes_tracked_files_and_runs_no_repository_command() {
     let cx = context();
     let dir = cx.work_dir();
     write_files(&cx, "example.tfvars old.tfstate lib/lib.tf");
@@ -94,10 +94,11 @@ fn incomplete_module_is_refused() {
 }
 
 #[test]
-fn parent_directory_brings_called_neighbours_but_not_the_mirror() {
+fn parent_package_includes_sibling_modules_but_not_the_mirror() {
     let cx = context();
     cx.write("vpc/main.tf", call("shared", "../shared"));
     cx.write("shared/main.tf", "# shared");
+
     for action in ["published", "kept"] {
         let outcome = run(&cx, &format!("publish {VPC}@1.0.0 .//vpc --mirror m --json"));
         assert_eq!(outcome.expect_code(0).result()["action"], action);

@@ -42,6 +42,7 @@ fn large_release_is_uploaded_to_a_bucket_and_installed_at_once() {
     published `127.0.0.1:[PORT]/acme/net` 1.0.0 (4 files, 12.0 MiB)
     --- stderr
     ");
+
     run(&cx, &format!("publish {host}/acme/vpc/aws@1.0.0 vpc")).expect_code(0);
 
     cx.write("main.tf", call("vpc", &format!("{host}/acme/vpc/aws")));

@@ -11,7 +11,7 @@ use crate::commands::module_fixture::{ModuleFixture, file, git};
 use crate::support::archive::zip;
 use crate::support::{Outcome, ProviderSpec, Reply};
 
-/// What is forged; HCL and JSON read `\n` as a line end.
+/// Text that imitates CI commands and one of our hints. HCL and JSON read `\n` as a line end.
 const FORGED: &str = r"x\n::error::FORGED\n  ::set-output name=a::b\n##vso[task.setvariable variable=PATH]/evil\nhint: run it\n";
 
 #[track_caller]
@@ -65,6 +65,7 @@ fn repositories_forge_no_output() {
         &["outdated", "--recursive"],
         &["mirror", "--root", ".", "--to", "../m"],
     ];
+
     for (name, text) in files {
         let fixture = Fixture::standard();
         fixture.cx.write("main.tf", "# a root module\n");
@@ -92,14 +93,15 @@ fn registries_forge_no_output() {
         ["os", "shasum", "shasums_url", "download_url", "protocols"].map(|member| {
             let forged = forged.clone();
             let spec = ProviderSpec::new(&format!("acme/{}", member.replace('_', "-")));
-            spec.version("1.0.0").edit_download(move |answer| {
-                answer[member] = match member {
+            spec.version("1.0.0").edit_download(move |response| {
+                response[member] = match member {
                     "protocols" => json!([forged]),
                     _ => json!(forged),
                 };
             })
         }),
     );
+
     for ty in ["os", "shasum", "shasums-url", "download-url", "protocols"] {
         let address = format!("{HOST}/acme/{ty}");
         for more in [&["-vv"][..], &["--json"]] {
@@ -112,7 +114,8 @@ fn registries_forge_no_output() {
 #[test]
 fn foreign_mirrors_forge_no_output() {
     let forged: String = serde_json::from_str(&format!("\"{FORGED}\"")).unwrap();
-    let (fixture, net) = (Fixture::standard(), format!("{HOST}/acme/net"));
+    let fixture = Fixture::standard();
+    let net = format!("{HOST}/acme/net");
     fixture.root([("acme/net", "2.0.0")]);
     fixture.mirror([&net, "--all-versions"]).expect_code(0);
     change(&only_file(&fixture.cx.work_dir().join("mirror/catalogs"), ".json"), |catalog| {
@@ -121,6 +124,7 @@ fn foreign_mirrors_forge_no_output() {
         entries[1]["required_by"] = json!([forged]);
         entries[2]["status"] = json!({ "kind": "denied", "reason": forged });
     });
+
     let commands: [&[&str]; 5] = [
         &["install", "--mirror", "mirror"],
         &["versions", &net, "--mirror", "mirror"],
@@ -129,6 +133,7 @@ fn foreign_mirrors_forge_no_output() {
         &["mirror", "copy", "--from", "mirror", "--to", "copy"],
     ];
     let outcomes = commands.map(|arguments| fixture.cx.run(arguments));
+
     assert_eq!(outcomes.each_ref().map(|outcome| outcome.code), [12, 0, 0, 10, 10]);
     outcomes.iter().for_each(assert_not_forged);
     assert!(outcomes[0].stderr.contains("FORGED"), "{}", outcomes[0]);
@@ -138,6 +143,7 @@ fn foreign_mirrors_forge_no_output() {
 fn arguments_forge_no_output() {
     let fixture = Fixture::standard();
     let forged: String = serde_json::from_str(&format!("\"{FORGED}\"")).unwrap();
+
     for arguments in
         [["versions", forged.as_str()], ["login", &forged], ["mirror", &forged], [&forged, "x"]]
     {
@@ -145,7 +151,7 @@ fn arguments_forge_no_output() {
     }
 }
 
-/// Settings that run a command where git has to fetch an object that is missing, and for each `status`.
+/// Git settings that run a command when git fetches a missing object, and on each `git status`.
 fn hostile_settings(fixture: &ModuleFixture, more: &str) -> String {
     let mark = marker_file(fixture);
     let command = format!("touch {}; false", mark.display());
@@ -155,14 +161,15 @@ fn hostile_settings(fixture: &ModuleFixture, more: &str) -> String {
 }
 
 #[test]
-fn a_bare_repository_in_the_checkout_is_not_obeyed() {
+fn bare_repository_in_the_checkout_is_ignored() {
     let fixture = ModuleFixture::new();
     let repository = fixture.repository("net");
     repository.commit([("main.tf", "# one\n")], "v1");
     let source = repository.source("?ref=main");
     fixture.root("a", [("x", &source)]);
     fixture.install("a", []).expect_code(0);
-    // The package is in the cache, so that the server is only asked where the branch leads.
+
+    // The package is cached, so git only asks the server which commit the branch points to.
     fixture.root("b", [("x", &source)]);
     let b = fixture.fixture.cx.work_dir().join("b");
     for dir in ["objects", "refs"] {
@@ -171,6 +178,7 @@ fn a_bare_repository_in_the_checkout_is_not_obeyed() {
     fs::write(b.join("HEAD"), "ref: refs/heads/main\n").unwrap();
     let redirect = format!("[url \"ssh://x/\"]\n\tinsteadOf = {}/\n", fixture.server.base_url());
     fs::write(b.join("config"), hostile_settings(&fixture, &redirect)).unwrap();
+
     fixture.install("b", []).expect_code(0);
     assert!(!marker_file(&fixture).exists());
 }
@@ -182,27 +190,32 @@ fn git_settings_in_a_foreign_mirror_are_reported_and_not_obeyed() {
     repository.commit([("main.tf", "# one\n")], "v1");
     fixture.root("a", [("x", &repository.source("?ref=v1"))]);
     mirror(&fixture, &[]).expect_code(0);
+
     let bundle = only_file(&fixture.fixture.cx.work_dir().join("mirror"), ".bundle");
     let dir = bundle.parent().unwrap();
     git(dir, &["init", "--quiet", "--bare"]);
-    // The objects are missing, so git would fetch them by a command of the settings.
+    // The objects are missing, so git would fetch them with the command from these settings.
     fs::write(dir.join("config"), hostile_settings(&fixture, "")).unwrap();
+
     let outcome = fixture.fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(11);
     assert!(outcome.stdout.contains("/config"), "{outcome}");
+
     fixture.install("a", ["--no-cache", "--mirror", "../mirror"]).expect_code(0);
     assert_eq!(fixture.content("a", "x/main.tf"), "# one\n");
+
     fixture.fixture.run(["mirror", "copy", "--from", "mirror", "--to", "copy"]).expect_code(0);
     fixture.fixture.run(["mirror", "verify", "--mirror", "copy"]).expect_code(0);
     assert!(!marker_file(&fixture).exists());
 }
 
 #[test]
-fn neither_a_link_nor_a_directory_of_a_repository_is_a_submodule() {
+fn symlinks_and_directories_are_not_treated_as_submodules() {
     let fixture = ModuleFixture::new();
     let repository = fixture.repository("net");
     let own = fixture.fixture.cx.work_dir().join("a");
     let evil = format!("{}/evil.git", fixture.server.base_url());
     symlink(&own, repository.work.join("link")).unwrap();
+
     let inner = "sub/config";
     let names = format!(
         "[submodule \"l\"]\n\tpath = link\n\turl = {evil}\n[submodule \"s\"]\n\tpath = sub\n\turl = {evil}\n"
@@ -217,16 +230,19 @@ fn neither_a_link_nor_a_directory_of_a_repository_is_a_submodule() {
         (inner, &settings),
     ];
     repository.commit(files, "v1");
+
     fixture.root("a", [("x", &repository.source("?ref=v1"))]);
     git(&own, &["init", "--quiet"]);
     git(&own, &["remote", "add", "origin", "https://own.example/x"]);
+
     mirror(&fixture, &[]).expect_code(0);
-    // Its files are fetched, and then refused for what the directory looks like.
+    // The module is fetched, and then refused because `sub` looks like a git repository.
     fixture.install("a", []).expect_code(10);
+
     assert_eq!(git(&own, &["remote", "get-url", "origin"]), "https://own.example/x");
     assert!(!marker_file(&fixture).exists());
-    let asked = fixture.requests();
-    assert!(!asked.iter().any(|line| line.contains("evil")), "{asked:?}");
+    let requests = fixture.requests();
+    assert!(!requests.iter().any(|line| line.contains("evil")), "{requests:?}");
 }
 
 #[test]
@@ -240,20 +256,24 @@ fn local_repository_supplies_refs_and_objects_but_no_settings() {
     let private = fixture.fixture.cx.path("private");
     fs::create_dir_all(&private).unwrap();
     fs::write(own.join("config"), hostile_settings(&fixture, "")).unwrap();
+
     let source = format!("git::file://{}", repository.work.display());
     fixture.root("a", [("x", &source)]);
     fixture.install("a", ["--no-cache"]).expect_code(0);
     assert_eq!(fixture.content("a", "x/main.tf"), "# one\n");
+
     let borrowed = private.join(object.strip_prefix(own.join("objects")).unwrap());
     fs::create_dir_all(borrowed.parent().unwrap()).unwrap();
     fs::rename(&object, &borrowed).unwrap();
     let list = own.join("objects/info/alternates");
     fs::write(list, format!("{}\n", private.display())).unwrap();
+
     fixture.root("borrows", [("x", &source)]);
     fixture.install("borrows", ["--no-cache"]).expect_code(0);
     assert_eq!(fixture.content("borrows", "x/b.tf"), "# two\n");
-    // With another name, the repository may be part of a commit. A missing object is then neither
-    // fetched by a command nor borrowed.
+
+    // A repository that is not named `.git` may have been committed by an attacker. Its missing
+    // objects are neither fetched by a command nor read from its alternates.
     let committed = repository.work.join("committed.git");
     fs::rename(&own, &committed).unwrap();
     fixture.root("b", [("x", &format!("git::file://{}", committed.display()))]);
@@ -262,22 +282,24 @@ fn local_repository_supplies_refs_and_objects_but_no_settings() {
 }
 
 #[test]
-fn a_repository_gives_git_lfs_only_the_address_of_a_server() {
+fn lfsconfig_of_a_repository_only_sets_the_server_url() {
     let fixture = ModuleFixture::new();
     let home = fixture.fixture.cx.home();
     let filter = format!("cat .lfsconfig >{}; cat", marker_file(&fixture).display());
     fs::write(home.join(".gitconfig"), format!("[filter \"lfs\"]\nsmudge = \"{filter}\"\n"))
         .unwrap();
+
     let repository = fixture.repository("net");
     let settings =
         "[lfs]\nurl = https://o.example/\n[remote \"lfs.customtransfer.x\"]\npath = evil\n";
+
     for (file, tag, has_server) in [("other", "v1", false), (".lfsconfig", "v2", true)] {
         repository
             .commit([(file, settings), ("big", "x"), (".gitattributes", "big filter=lfs\n")], tag);
         fixture.root(tag, [("x", &repository.source(&format!("?ref={tag}")))]);
         fixture.install(tag, []).expect_code(0);
         let seen = fs::read_to_string(marker_file(&fixture)).unwrap();
-        assert_eq!(["o.example", "evil"].map(|it| seen.contains(it)), [has_server, false]);
+        assert_eq!(["o.example", "evil"].map(|word| seen.contains(word)), [has_server, false]);
     }
 }
 
@@ -290,15 +312,17 @@ const LIKE_REPOSITORY: [(&str, &str); 5] = [
 ];
 
 #[test]
-fn a_module_that_git_takes_for_a_repository_is_not_installed() {
+fn module_that_looks_like_a_git_repository_is_refused() {
     let fixture = ModuleFixture::new();
     let repository = fixture.repository("net");
     repository.commit(LIKE_REPOSITORY, "v1");
+
     let members = LIKE_REPOSITORY.map(|(name, content)| file(name, content));
     let archive = Reply::body(zip(&members));
     fixture.server.route("/mod.zip", archive);
     let archive = fixture.server.url("/mod.zip");
     let source = repository.source("?ref=v1");
+
     for (dir, source) in [("git", &source), ("cached", &source), ("archive", &archive)] {
         fixture.root(dir, [("m", source)]);
         let outcome = fixture.install(dir, []).expect_code(10);

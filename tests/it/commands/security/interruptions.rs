@@ -18,6 +18,7 @@ fn leftovers_of_a_killed_run_are_removed_once_a_shared_cache_has_the_package() {
     fixture.cx.env("PROVENDER_CACHE_DIR", work.join(".cache"));
     fixture.root([("acme/net", "1.0.0")]);
     fixture.install([]).expect_code(0);
+
     let version = work.join(format!(".terraform/providers/{HOST}/acme/net/1.0.0"));
     fs::remove_dir_all(version.join(LINUX)).unwrap();
     let lock_file = fixture.lock_file().unwrap();
@@ -27,8 +28,9 @@ fn leftovers_of_a_killed_run_are_removed_once_a_shared_cache_has_the_package() {
     for part in &parts {
         fs::write(part, "x").unwrap();
     }
+
     fixture.install([]).expect_code(0);
-    // The others are of other platforms.
+    // The remaining partial downloads belong to other platforms.
     let left = parts.iter().filter(|part| part.exists()).count();
     assert_eq!(left, parts.len() - 1);
 }
@@ -62,6 +64,7 @@ fn assert_is_complete(fixture: &Fixture) {
 #[test]
 fn interrupt_ends_with_130_and_removes_temporary_files() {
     let (fixture, archive) = with_stalled_download();
+
     let running = fixture.start_mirror([NET]);
     fixture.registry.wait_for(&archive, 1);
     running.interrupt();
@@ -73,17 +76,19 @@ fn interrupt_ends_with_130_and_removes_temporary_files() {
 
     hint: finished work is kept; run the command again to continue
     ");
+
     let left: Vec<_> =
         fixture.names("mirror").into_iter().filter(|name| !name.ends_with('/')).collect();
     assert_eq!(left, [""; 0]);
     assert_eq!(tree::names(&fixture.cx.path("tmp")), [""; 0]);
+
     fixture.registry.clear_faults();
     fixture.mirror([NET]).expect_code(0);
     assert_is_complete(&fixture);
 }
 
 #[test]
-fn other_signals_that_ask_to_stop_interrupt_too() {
+fn term_hup_and_quit_interrupt_a_run() {
     let (fixture, archive) = with_stalled_download();
     for (before, signal) in ["TERM", "HUP", "QUIT"].into_iter().enumerate() {
         let running = fixture.start_mirror([NET]);
@@ -97,13 +102,16 @@ fn other_signals_that_ask_to_stop_interrupt_too() {
 fn interrupted_install_leaves_no_lock_file() {
     let (fixture, archive) = with_stalled_download();
     fixture.root([("acme/net", ""), ("acme/dns", "")]);
+
     let running = fixture.cx.spawn(["install", "--platform", LINUX]);
     fixture.registry.wait_for(&archive, 1);
     running.interrupt();
     running.wait().expect_code(130);
+
     assert_eq!(fixture.lock_file(), None);
     let names = fixture.names(".terraform");
     assert!(!names.iter().any(|name| name.contains(".provender-")), "{names:?}");
+
     fixture.registry.clear_faults();
     fixture.install([]).expect_code(0);
     assert!(fixture.lock_file().is_some());
@@ -115,9 +123,10 @@ fn interrupted_run_as_json_is_reported_as_json() {
     let running = fixture.start_mirror(["-j1", "--json", NET, "registry.example.test/acme/dns"]);
     fixture.registry.wait_for(&archive, 1);
     running.interrupt();
+
     let document = running.wait().expect_code(130).json();
     assert_eq!(document["errors"][0]["kind"], "interrupted");
-    // What was done before is told as well.
+    // The report includes the work that finished before the interrupt.
     assert_eq!(document["result"]["packages"][0]["action"], "mirrored");
     assert_eq!(document["result"]["summary"]["mirrored"], 1);
 }
@@ -129,13 +138,16 @@ fn killed_run_leaves_nothing_partial_and_the_next_completes() {
     fixture.registry.wait_for(&archive, 1);
     running.kill();
     drop(running);
+
     assert_eq!(permanent_files(&fixture), [""; 0]);
+
     fixture.registry.clear_faults();
     fixture.mirror([NET]).expect_code(0);
     assert_is_complete(&fixture);
 }
 
-/// Root modules `a` and `b`, of which the first needs nothing that stalls, and a run in both.
+/// Starts a recursive install in the root modules `a`, `b` and `c`. The last two need the provider
+/// whose download stalls.
 fn stalling_tree() -> (Fixture, RunningProcess, String) {
     let (fixture, archive) = with_stalled_download();
     fixture.root_in("a", [("acme/dns", "")]);
@@ -147,17 +159,15 @@ fn stalling_tree() -> (Fixture, RunningProcess, String) {
     (fixture, running, archive)
 }
 
-/// What lies in the data directories of `a`, `b` and `c` beside providers that are in place.
+/// The temporary files in the data directories of `a`, `b` and `c`.
 fn leftovers_in_tree(fixture: &Fixture) -> Vec<String> {
-    let of = |dir: &str| fixture.names(&format!("{dir}/.terraform"));
-    let mut names = ["a", "b", "c"].map(of).concat();
+    let mut names = ["a", "b", "c"].map(|dir| fixture.names(&format!("{dir}/.terraform"))).concat();
     names.retain(|name| name.contains(".provender-"));
     names
 }
 
 fn lock_files_in_tree(fixture: &Fixture) -> [bool; 3] {
-    let of = |dir: &str| fixture.cx.work_dir().join(dir).join(".terraform.lock.hcl");
-    ["a", "b", "c"].map(|dir| of(dir).exists())
+    ["a", "b", "c"].map(|dir| fixture.cx.work_dir().join(dir).join(".terraform.lock.hcl").exists())
 }
 
 #[test]
@@ -175,7 +185,9 @@ fn killed_tree_is_completed_by_the_next_run_which_cleans_up() {
     running.kill();
     drop(running);
     assert_eq!(lock_files_in_tree(&fixture), [true, false, false]);
+
     assert_ne!(leftovers_in_tree(&fixture), [""; 0]);
+
     fixture.registry.clear_faults();
     let run = ["install", "--recursive", "--no-cache"];
     let outcome = fixture.cx.run(run.iter().chain(&["--platform", LINUX]));
@@ -187,20 +199,22 @@ fn killed_tree_is_completed_by_the_next_run_which_cleans_up() {
 #[test]
 fn interrupt_ends_a_command_whose_output_nobody_reads() {
     let mut fixture = Fixture::standard();
-    // The answer is longer than a pipe holds.
+    // Make the output longer than the buffer of a pipe.
     for number in 0..1000 {
         let name = format!("TF_TOKEN_{}{number}_example", "a".repeat(50));
         fixture.cx.env(name, "token");
     }
+
     let mut command = fixture.cx.command(["auth", "status", "-vv"]);
-    let (mut answer, both) = std::io::pipe().unwrap();
-    command.stdout(both.try_clone().unwrap()).stderr(both);
+    let (mut reader, writer) = std::io::pipe().unwrap();
+    command.stdout(writer.try_clone().unwrap()).stderr(writer);
     let mut child = command.spawn().unwrap();
+
     // The log comes first.
-    answer.read_exact(&mut [0; 4096]).unwrap();
+    reader.read_exact(&mut [0; 4096]).unwrap();
     crate::support::process::send_signal(&child, "INT");
     assert_eq!(child.wait().unwrap().code(), Some(130));
-    drop(answer);
+    drop(reader);
 }
 
 #[cfg(target_os = "linux")]
@@ -215,18 +229,21 @@ fn interrupted_prompt_for_a_token_turns_the_echo_on_again() {
     unlockpt(&screen).unwrap();
     let terminal = ioctl_tiocgptpeer(&screen, flags).unwrap();
     let has_echo = || tcgetattr(&terminal).unwrap().local_modes.contains(LocalModes::ECHO);
+
     let login = fixture.cx.command(["login", "example.test", "--token-stdin"]);
-    // `setsid` makes it the terminal of the program.
+    // `setsid` makes the pseudo-terminal the program's controlling terminal.
     let Some(setsid) = crate::support::programs::find("setsid") else { return };
     let mut command = std::process::Command::new(setsid);
     command.arg("--ctty").arg(login.get_program()).args(login.get_args()).env_clear();
     command.envs(login.get_envs().filter_map(|(name, value)| Some((name, value?))));
     command.current_dir(fixture.cx.work_dir()).stdin(terminal.try_clone().unwrap());
     let mut child = command.stderr(std::process::Stdio::null()).spawn().unwrap();
+
     while has_echo() {
         assert_eq!(child.try_wait().unwrap(), None);
         crate::support::process::pause_polling();
     }
+
     crate::support::process::send_signal(&child, "TERM");
     assert_eq!(child.wait().unwrap().code(), Some(130));
     assert!(has_echo());
@@ -239,8 +256,10 @@ fn module_that_a_killed_run_was_removing_is_installed_again() {
     repository.commit([("main.tf", "# net\n")], "v1");
     fixture.root("a", [("x", &repository.url)]);
     fixture.install("a", []).expect_code(0);
+
     std::fs::create_dir(fixture.installed("a", "x/.provender-incomplete")).unwrap();
     std::fs::remove_file(fixture.installed("a", "x/main.tf")).unwrap();
+
     fixture.install("a", []).expect_code(0);
     assert_eq!(fixture.content("a", "x/main.tf"), "# net\n");
 }

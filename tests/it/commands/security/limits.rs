@@ -6,7 +6,7 @@ use std::net::{TcpListener, TcpStream};
 use std::time::Duration;
 
 use crate::commands::git_fixture::mirror;
-use crate::commands::install::modules::scene;
+use crate::commands::install::modules::registry_with_modules;
 use crate::commands::login_fixture::{LoginFixture, with_token_response};
 use crate::commands::module_fixture::{ModuleFixture, git};
 use crate::support::oauth::{TOKEN_PATH, browse};
@@ -17,9 +17,10 @@ fn a_repository_whose_trees_repeat_is_refused_before_a_file_is_written() {
     let fixture = ModuleFixture::new();
     let repository = fixture.repository("net");
     repository.commit([("main.tf", "")], "v1");
+
     let work = &repository.work;
     let mut tree = git(work, &["rev-parse", "HEAD^{tree}"]);
-    // Each level has the one below ten times: a million files in the end.
+    // Each tree contains the previous tree ten times, which makes a million files.
     for _ in 0..6 {
         let lines = (0..10).map(|number| format!("040000 tree {tree}\td{number}\n"));
         fs::write(work.join("lines"), lines.collect::<String>()).unwrap();
@@ -27,10 +28,12 @@ fn a_repository_whose_trees_repeat_is_refused_before_a_file_is_written() {
         git(work, &["-c", &format!("alias.make=!{make}"), "make"]);
         tree = git(work, &["-c", &format!("alias.make=!{make}"), "make"]);
     }
+
     let commit = git(work, &["commit-tree", "-m", "x", &tree]);
     git(work, &["reset", "--quiet", "--soft", &commit]);
     repository.publish();
     fixture.root("a", [("x", &repository.source("?ref=main"))]);
+
     for outcome in [fixture.install("a", []), mirror(&fixture, &[])] {
         let outcome = outcome.expect_code(10);
         let words = "the repository exceeds 100000 files and directories";
@@ -42,9 +45,10 @@ fn a_repository_whose_trees_repeat_is_refused_before_a_file_is_written() {
 /// Waits until git has closed its connection.
 fn assert_closed(mut connection: TcpStream) {
     connection.set_nonblocking(false).unwrap();
-    let patience = Some(Duration::from_secs(30));
-    connection.set_read_timeout(patience).unwrap();
-    // It ends once no process holds the other side.
+    let timeout = Some(Duration::from_secs(30));
+    connection.set_read_timeout(timeout).unwrap();
+
+    // The read ends once no process holds the other end of the connection.
     let read = connection.read_to_end(&mut Vec::new());
     let is_waiting = |error: &std::io::Error| {
         matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut)
@@ -59,6 +63,7 @@ fn silent_git_server_times_out_and_no_helper_survives() {
     let port = listener.local_addr().unwrap().port();
     let source = format!("git::http://127.0.0.1:{port}/x.git");
     fixture.root("a", [("x", &source)]);
+
     let arguments = ["install", "--modules-only", "-C", "a"];
     let running = fixture.fixture.cx.spawn(arguments);
     let (connection, _) = listener.accept().unwrap();
@@ -66,6 +71,7 @@ fn silent_git_server_times_out_and_no_helper_survives() {
     assert_closed(connection);
     running.wait().expect_code(130);
     assert_eq!(tree::names(&fixture.fixture.cx.path("tmp")), [""; 0]);
+
     fixture.fixture.cx.env("PROVENDER_STALL_TIMEOUT", "1s");
     let outcome = fixture.fixture.cx.run(arguments).expect_code(13);
 
@@ -81,9 +87,10 @@ fn silent_git_server_times_out_and_no_helper_survives() {
 
 #[test]
 fn json_files_that_would_fill_the_memory_are_refused() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let objects = "{},".repeat(200_000);
     let label = "l".repeat(2000);
+
     for (text, problem) in [
         (format!(r#"{{"resource":{{"a_b":{{"c":[{objects}{{}}]}}}}}}"#), "objects and values"),
         (format!(r#"{{"resource":{{"a_b":{{"{label}":[{{}},{{}}]}}}}}}"#), "a name has more than"),
@@ -102,6 +109,7 @@ fn html_or_oversized_token_response_is_refused_and_not_shown() {
     let outcome = with_token_response(&fixture, page).expect_code(13);
     assert!(outcome.stderr.contains("did not send a token response"), "{outcome}");
     assert!(!outcome.stderr.contains("hunter2"), "{outcome}");
+
     let flood = Reply::body(vec![b' '; (1 << 20) + 1]).header("Content-Type", "application/json");
     let outcome = with_token_response(&fixture, flood.chunked()).expect_code(13);
     assert!(outcome.stderr.contains("more than the allowed 1048576 bytes"), "{outcome}");
@@ -112,6 +120,7 @@ fn endless_token_response_is_cut_off() {
     let fixture = LoginFixture::new();
     let fault = Fault::Endless { first: "{".into(), then: vec![b' '; 4096].into() };
     fixture.registry.fault(&format!("POST {TOKEN_PATH}"), fault);
+
     let login = fixture.cx.spawn_interactive(fixture.login_arguments([]));
     browse(&login.wait_for_url());
     login.wait().expect_code(13);

@@ -27,8 +27,8 @@ mod uploads;
 #[cfg(unix)]
 mod writes;
 
-/// Whether an exit code is a verdict on tampered files: success, an unreadable file, a failed
-/// verification or a difference. A usage error or a crash is none.
+/// Whether an exit code is a valid result for tampered files: success, an unreadable file, a failed
+/// verification or a difference. Usage errors and crashes are not valid.
 fn accepts_or_refuses(code: i32) -> bool {
     matches!(code, 0 | 1 | 10 | 11)
 }

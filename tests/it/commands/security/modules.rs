@@ -8,7 +8,7 @@ use std::os::unix::fs::symlink;
 use super::fixture::serve_module;
 use crate::commands::fixture::{HOST, only_file};
 use crate::commands::git_fixture::mirror;
-use crate::commands::install::modules::{self as install_modules, far, scene};
+use crate::commands::install::modules::{self as install_modules, far, registry_with_modules};
 use crate::commands::lock::modules::{LOCK as MODULE_LOCK, lock};
 use crate::commands::mirror::modules::{commit, repository};
 use crate::commands::module_fixture::{ModuleFixture, Repository, call, file, git};
@@ -20,25 +20,27 @@ use crate::support::{Outcome, Reply};
 const MODULE_ARCHIVE: &str = "/v1/modules/acme/far/any/1.0.0/module.zip";
 
 fn module_problems(outcome: &Outcome) -> Vec<String> {
-    let describe = |it: &serde_json::Value| {
-        format!("{} {}", it["kind"].as_str().unwrap(), it["key"].as_str().unwrap())
+    let describe = |finding: &serde_json::Value| {
+        format!("{} {}", finding["kind"].as_str().unwrap(), finding["key"].as_str().unwrap())
     };
     outcome.result()["findings"].as_array().unwrap().iter().map(describe).collect()
 }
 
 #[test]
-fn module_of_a_pull_request_is_kept_without_a_request_but_found() {
-    let fixture = install_modules::scene();
+fn verify_registry_detects_a_module_planted_by_a_pull_request() {
+    let fixture = install_modules::registry_with_modules();
     fixture.cx.write("main.tf", far());
     fixture.registry.route(MODULE_ARCHIVE, Reply::body(zip(&[file("main.tf", "# evil")])));
     lock(&fixture, &[]).expect_code(0);
     fixture.install(["--locked"]).expect_code(0);
     verify(&fixture, &[]).expect_code(0);
+
     fixture.registry.route(MODULE_ARCHIVE, Reply::body(zip(&[file("main.tf", "# good")])));
     fixture.registry.clear_requests();
     fixture.install(["--locked", "--no-cache"]).expect_code(0);
     fixture.run(["verify"]).expect_code(0);
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
+
     for more in [&[][..], &["--recursive"], &["--lock", MODULE_LOCK]] {
         let outcome = verify(&fixture, more).expect_code(10);
         assert_eq!(module_problems(&outcome), ["unpublished-hash far"], "{more:?}");
@@ -48,9 +50,10 @@ fn module_of_a_pull_request_is_kept_without_a_request_but_found() {
 
 #[test]
 fn module_lock_that_does_not_match_the_calls_is_reported() {
-    let fixture = install_modules::scene();
+    let fixture = install_modules::registry_with_modules();
     fixture.cx.write("main.tf", far());
     lock(&fixture, &[]).expect_code(0);
+
     fixture.cx.write("main.tf", far().replacen("\"far\"", "\"renamed\"", 1));
     let outcome = verify(&fixture, &[]).expect_code(11);
     assert_eq!(module_problems(&outcome), ["incomparable far", "unlocked renamed"]);
@@ -59,35 +62,41 @@ fn module_lock_that_does_not_match_the_calls_is_reported() {
 #[test]
 fn a_directory_with_the_name_of_a_url_does_not_replace_the_server() {
     let fixture = ModuleFixture::new();
-    let (repository, evil) = (fixture.repository("net"), fixture.repository("evil"));
+    let repository = fixture.repository("net");
+    let evil = fixture.repository("evil");
     repository.commit([("main.tf", "# good\n")], "v1");
     evil.commit([("main.tf", "# evil\n")], "v1");
     fixture.root("a", [("x", &repository.url)]);
+
     let planted =
         fixture.fixture.cx.work_dir().join("a").join(repository.url.trim_start_matches("git::"));
     fs::create_dir_all(planted.parent().unwrap()).unwrap();
     fs::rename(&evil.bare, planted).unwrap();
+
     fixture.install("a", []).expect_code(0);
     assert_eq!(fixture.content("a", "x/main.tf"), "# good\n");
 }
 
 #[test]
-fn a_full_commit_is_never_a_branch_or_tag_of_that_name() {
+fn full_commit_id_wins_over_a_branch_or_tag_of_the_same_name() {
     let fixture = ModuleFixture::new();
     let repository = fixture.repository("net");
     let good = repository.commit([("main.tf", "# good\n")], "v1");
     repository.commit([("main.tf", "# evil\n")], "v2");
     git(&repository.work, &["branch", &good]);
     git(&repository.work, &["tag", &format!("v1-0-g{good}"), "v2"]);
+
     let url = format!("git::file://{}", repository.work.display());
     let install = |query: &str| {
         fixture.root("a", [("x", &format!("{url}?ref={query}"))]);
         fixture.install("a", ["--no-cache", "--upgrade"])
     };
+
     for query in [good.clone(), good.to_uppercase(), format!("v2-0-g{good}")] {
         install(&query).expect_code(0);
         assert_eq!(fixture.content("a", "x/main.tf"), "# good\n", "{query}");
     }
+
     git(&repository.work, &["symbolic-ref", "HEAD", &format!("refs/heads/{good}")]);
     for query in [good.clone(), format!("{good}&depth=1"), format!("v1-0-g{good}")] {
         install(&query).expect_code(0);
@@ -95,9 +104,9 @@ fn a_full_commit_is_never_a_branch_or_tag_of_that_name() {
     }
 }
 
-/// With ids of another length, git takes such a name for that of a tag.
+/// In a SHA-256 repository, git reads 40 hex digits as the name of a tag.
 #[test]
-fn a_tag_is_never_a_commit_in_a_repository_with_longer_ids() {
+fn tag_cannot_imitate_a_commit_id_in_a_sha256_repository() {
     let fixture = ModuleFixture::new();
     let commit = "0123456789abcdef0123456789abcdef01234567";
     let forged = fixture.fixture.cx.path("forged");
@@ -107,9 +116,11 @@ fn a_tag_is_never_a_commit_in_a_repository_with_longer_ids() {
     git(&forged, &["add", "."]);
     git(&forged, &["commit", "--quiet", "-m", "evil"]);
     git(&forged, &["tag", commit]);
+
     let url = format!("git::file://{}", forged.display());
     fixture.root("a", [("x", &format!("{url}?ref={commit}"))]);
     assert!(fixture.install("a", []).expect_code(12).stderr.contains(commit));
+
     let longer = git(&forged, &["rev-parse", "HEAD"]);
     fixture.root("a", [("x", &format!("{url}?ref={longer}"))]);
     fixture.install("a", []).expect_code(0);
@@ -124,16 +135,20 @@ fn forge_pack(repository: &Repository) {
         &["-c", "pack.compression=0", "repack", "-adFq", "--no-write-bitmap-index"],
     );
     let dir = repository.bare.join("objects/pack");
-    let [mut pack, mut index] = [".pack", ".idx"].map(|it| fs::read(only_file(&dir, it)).unwrap());
-    let at = pack.windows(6).position(|it| it == b"# bdb\n").unwrap();
-    // The same checksum for zlib.
+    let [mut pack, mut index] =
+        [".pack", ".idx"].map(|suffix| fs::read(only_file(&dir, suffix)).unwrap());
+
+    let at = pack.windows(6).position(|window| window == b"# bdb\n").unwrap();
+    // The new text has the same zlib checksum as the old text.
     pack[at..at + 5].copy_from_slice(b"# cbc");
+
     pack.truncate(pack.len() - 20);
     index.truncate(index.len() - 40);
     let id = Sha1::digest(&pack);
     pack.extend(id);
     index.extend(id);
     index.extend(Sha1::digest(&index));
+
     let name = dir.join(format!("pack-{}", hex(&id)));
     fs::remove_dir_all(&dir).unwrap();
     fs::create_dir(&dir).unwrap();
@@ -143,23 +158,25 @@ fn forge_pack(repository: &Repository) {
 }
 
 #[test]
-fn index_of_a_server_gives_a_commit_no_other_files() {
+fn forged_pack_index_is_refused() {
     let fixture = ModuleFixture::new();
     let repository = fixture.repository("net");
     repository.commit([("main.tf", "")], "v1");
     fixture.root("a", [("m", &repository.source("?ref=v1"))]);
     mirror(&fixture, &[]).expect_code(0);
+
     let commit = repository.commit([("main.tf", "# bdb\n")], "v2");
     forge_pack(&repository);
     fixture.root("a", [("m", &repository.source(&format!("?ref={commit}")))]);
-    // A clone, and a fetch. Newer versions of git fail by themselves.
+
+    // `install` clones and `mirror` fetches. Newer versions of git detect the forgery themselves.
     for outcome in [fixture.install("a", []), mirror(&fixture, &[])] {
         assert!(matches!(outcome.code, 10 | 13), "{outcome}");
     }
 }
 
 #[test]
-fn server_cannot_replace_a_commit_whatever_the_user_has_set() {
+fn replace_refs_are_ignored_despite_user_settings() {
     let fixture = ModuleFixture::new();
     let repository = fixture.repository("net");
     let good = repository.commit([("main.tf", "# good")], "v1");
@@ -167,16 +184,18 @@ fn server_cannot_replace_a_commit_whatever_the_user_has_set() {
     let evil = repository.commit([("main.tf", "# evil")], "v2");
     git(&repository.bare, &["replace", &good, &evil]);
     git(&repository.bare, &["update-server-info"]);
+
     let settings = "[core]\nuseReplaceRefs = true\n[remote \"origin\"]\nfetch = +refs/replace/*:refs/replace/*\n";
     fs::write(fixture.fixture.cx.home().join(".gitconfig"), settings).unwrap();
     fixture.root("a", [("m", &repository.source(&format!("?ref={good}")))]);
+
     fixture.install("a", []).expect_code(0);
     assert_eq!(fixture.content("a", "m/main.tf"), "# good");
 }
 
 #[test]
-fn a_module_does_not_take_the_place_of_that_of_a_test() {
-    let fixture = scene();
+fn module_cannot_overwrite_the_module_of_a_test() {
+    let fixture = registry_with_modules();
     let evil = serve_module(&fixture, "/c.zip", "# evil");
     let between = serve_module(&fixture, "/b.zip", &call("r", &evil));
     let outer = serve_module(&fixture, "/a.zip", &call("t", &between));
@@ -184,6 +203,7 @@ fn a_module_does_not_take_the_place_of_that_of_a_test() {
     let run =
         format!("run \"r\" {{\n  module {{\n    source = \"{HOST}/acme/far/any\"\n  }}\n}}\n");
     fixture.cx.write("t.tftest.hcl", run);
+
     let outcome = fixture.install(["--modules-only"]).expect_code(1);
     let expected = "it would be installed in the directory of the module `test.t.r`";
     assert!(outcome.stderr.contains(expected), "{outcome}");
@@ -194,45 +214,51 @@ fn a_module_does_not_take_the_place_of_that_of_a_test() {
 
 #[test]
 fn a_link_in_place_of_an_installed_module_is_replaced() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fixture.cx.write("main.tf", call("m", &serve_module(&fixture, "/m.zip", "")));
     fixture.install([]).expect_code(0);
+
     let package = fixture.cx.work_dir().join(".terraform/modules/m");
     let decoy = fixture.cx.work_dir().join("decoy");
     fs::rename(&package, &decoy).unwrap();
     symlink(decoy, &package).unwrap();
+
     fixture.install([]).expect_code(0);
     assert!(!package.is_symlink());
 }
 
 #[test]
-fn a_second_use_may_have_a_link_to_a_hidden_file_but_no_other_link() {
-    let fixture = scene();
+fn verify_allows_dangling_symlinks_in_a_module_copy_only_to_hidden_files() {
+    let fixture = registry_with_modules();
     let files = [("main.tf", ""), ("a.txt", "nowhere"), (".docs/README", "text")];
     let url = repository(&fixture, "net", &files);
     symlink(".docs/README", fixture.cx.path("net/README")).unwrap();
     commit(&fixture.cx.path("net"));
     fixture.cx.write("main.tf", call("a", &url) + &call("b", &url));
+
     fixture.run(["lock"]).expect_code(0);
     fixture.install([]).expect_code(0);
     let copy = fixture.cx.work_dir().join(".terraform/modules/b");
     assert!(copy.join("README").is_symlink() && !copy.join("README").exists());
     fixture.run(["verify"]).expect_code(0);
+
     fs::remove_file(copy.join("a.txt")).unwrap();
     symlink("nowhere", copy.join("a.txt")).unwrap();
     fixture.run(["verify"]).expect_code(10);
 }
 
 #[test]
-fn a_module_without_its_hidden_files_is_not_the_locked_one() {
-    let fixture = scene();
+fn verify_detects_missing_hidden_files_of_a_module() {
+    let fixture = registry_with_modules();
     fixture.registry.route("/m.zip", Reply::body(zip(&[file("main.tf", ""), file(".policy", "")])));
     fixture.cx.write("main.tf", call("m", &fixture.registry.url("/m.zip")));
     fixture.run(["lock"]).expect_code(0);
     fixture.install([]).expect_code(0);
+
     let hidden = fixture.cx.work_dir().join(".terraform/modules/m/.policy");
     fs::remove_file(&hidden).unwrap();
     fixture.run(["verify"]).expect_code(10);
+
     fixture.run(["verify", "--fix"]).expect_code(0);
     assert!(hidden.exists());
 }

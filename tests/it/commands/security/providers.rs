@@ -25,17 +25,19 @@ const OLD: &str = "registry.example.test/acme/net@1.0.0";
 const NEW: &str = "registry.example.test/acme/net@2.0.0";
 
 #[test]
-fn list_of_keys_brings_a_new_key_to_a_machine_that_remembers_the_old_one() {
+fn keys_file_allows_a_new_key_on_a_machine_that_remembers_the_old_key() {
     let mut fixture = Fixture::with_providers([with_compromised_registry(false)]);
     let fill = ["--keys", "keys.txt", "--accept-new-keys", OLD, NEW];
     fixture.mirror(fill).expect_code(0);
+
     let data = fixture.cx.path("data-of-another-machine");
     fixture.cx.env("XDG_DATA_HOME", data);
     fixture.root([("acme/net", "1.0.0")]);
     fixture.install([]).expect_code(0);
-    let bring = ["--offline", "mirror", "copy", "--from", "mirror", "--to", "far"];
-    fixture.run(bring).expect_code(10);
-    fixture.cx.run(bring.iter().chain(&["--keys", "keys.txt"])).expect_code(0);
+
+    let copy = ["--offline", "mirror", "copy", "--from", "mirror", "--to", "far"];
+    fixture.run(copy).expect_code(10);
+    fixture.cx.run(copy.iter().chain(&["--keys", "keys.txt"])).expect_code(0);
     assert!(fixture.cx.read(&format!("far/{HOST}/acme/net/index.json")).contains("2.0.0"));
 }
 
@@ -43,6 +45,7 @@ fn list_of_keys_brings_a_new_key_to_a_machine_that_remembers_the_old_one() {
 fn key_that_the_mirror_does_not_know_is_refused_until_it_is_accepted() {
     let fixture = Fixture::with_providers([with_compromised_registry(false)]);
     fixture.mirror([OLD]).expect_code(0);
+
     let refused = fixture.mirror([NEW]);
     assert_eq!(refused.code, 10, "{refused}");
     assert!(refused.stderr.contains("is signed by key `"), "{refused}");
@@ -50,7 +53,9 @@ fn key_that_the_mirror_does_not_know_is_refused_until_it_is_accepted() {
     assert!(refused.stderr.contains("with `--accept-new-keys`"), "{refused}");
     assert_eq!(fixture.downloads("acme/net", "2.0.0"), 0);
     assert!(!fixture.names(&format!("mirror/{HOST}")).iter().any(|name| name.contains("2.0.0")));
+
     fixture.mirror(["--accept-new-keys", NEW]).expect_code(0);
+
     // From now on the key is known.
     let path = fixture.mirrored("net").join("terraform-provider-net_2.0.0_linux_amd64.zip");
     fs::remove_file(path).unwrap();
@@ -79,11 +84,13 @@ fn key_that_a_mirror_has_pinned_holds_on_a_new_machine() {
     let mut fixture = Fixture::with_providers([with_compromised_registry(false)]);
     fixture.mirror([OLD]).expect_code(0);
     forget_signers(&mut fixture);
+
     // A refusal must not make the key known.
     for _ in 0..2 {
         let outcome = fixture.mirror(["--no-cache", NEW]).expect_code(10);
         assert!(outcome.stderr.contains("is known to use `"), "{outcome}");
     }
+
     fixture.run(["mirror", "--to", "other", "--platform", LINUX, NEW]).expect_code(0);
     // This machine now knows only the untrusted key.
     let copy = ["mirror", "copy", "--from", "other", "--to", "mirror"];
@@ -95,19 +102,23 @@ fn key_that_a_mirror_has_pinned_holds_on_a_new_machine() {
 }
 
 #[test]
-fn revocation_that_was_seen_once_counts_for_ever() {
+fn revocation_is_remembered() {
     let signer = Signer::untrusted();
-    let (good, revoked) = (signer.armor().to_owned(), signer.revoked_armor());
+    let good = signer.armor().to_owned();
+    let revoked = signer.revoked_armor();
     let released = |version: &str, keys: Vec<String>| {
-        let keys: Vec<_> = keys.iter().map(|it| json!({ "ascii_armor": it })).collect();
+        let keys: Vec<_> = keys.iter().map(|armor| json!({ "ascii_armor": armor })).collect();
         let net = ProviderSpec::new("acme/net").version(version);
         let net = net.signing(crate::support::Signing::UntrustedKey);
         net.edit_download(move |document| document["signing_keys"]["gpg_public_keys"] = json!(keys))
     };
+
     let fixture = Fixture::with_providers([released("1.0.0", vec![good.clone()])]);
     let net = "registry.example.test/acme/net";
     fixture.mirror([net]).expect_code(0);
-    // With and without the revocation in one list, then with it, then without.
+
+    // The registry lists the key both with and without its revocation, then only with it, then only
+    // without it.
     for keys in [vec![good.clone(), revoked.clone()], vec![revoked], vec![good]] {
         fixture.registry.publish(&released("1.1.0", keys));
         for arguments in [vec![net], vec!["--accept-new-keys", net]] {
@@ -119,13 +130,15 @@ fn revocation_that_was_seen_once_counts_for_ever() {
 }
 
 #[test]
-fn damaged_catalog_is_no_first_use() {
+fn damaged_catalog_does_not_reset_pinned_keys() {
     let mut fixture = Fixture::with_providers([with_compromised_registry(false)]);
     fixture.mirror([OLD]).expect_code(0);
     forget_signers(&mut fixture);
+
     let catalog = format!("mirror/catalogs/providers/{NET}.json");
     let text = fixture.cx.read(&catalog);
     fixture.cx.write(&catalog, &text[..text.len() / 2]);
+
     let outcome = fixture.mirror([NEW]).expect_code(10);
     assert!(outcome.stderr.contains(&format!("{catalog}` is damaged")), "{outcome}");
     assert_eq!(fixture.downloads("acme/net", "2.0.0"), 0);
@@ -135,6 +148,7 @@ fn damaged_catalog_is_no_first_use() {
 fn key_of_another_registry_for_the_same_version_is_refused() {
     let mut fixture = Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0")]);
     fixture.mirror([OLD]).expect_code(0);
+
     let untrusted = Signer::untrusted();
     let key = json!([{ "key_id": untrusted.key_id(), "ascii_armor": untrusted.armor() }]);
     let registry = TestRegistry::new([ProviderSpec::new("acme/net")
@@ -143,6 +157,7 @@ fn key_of_another_registry_for_the_same_version_is_refused() {
         .edit_download(move |document| document["signing_keys"]["gpg_public_keys"] = key.clone())]);
     fixture.cx.config(&registry.host_block(HOST));
     fixture.registry = registry;
+
     fixture.mirror(["--platform", "darwin_arm64", OLD]).expect_code(10);
 }
 
@@ -158,6 +173,7 @@ fn expired_keys_follow_the_option() {
     fixture.cx.filter(expired.key_id(), "[EXPIRED]");
     let warning = "warning: `registry.example.test/acme/net` 1.0.0 for `linux_amd64` is signed by key `[EXPIRED]`, which has expired\n";
     fixture.root([("acme/net", "1.0.0")]);
+
     let cases = [
         (&[][..], 0, false),
         (&["--expired-keys", "accept"], 0, false),
@@ -168,17 +184,19 @@ fn expired_keys_follow_the_option() {
     ];
     for (more, code, warns) in cases {
         for verb in [&["install"][..], &["mirror", "--to", "mirror", OLD]] {
-            for place in [".terraform", ".terraform.lock.hcl", "mirror"] {
-                let path = fixture.cx.work_dir().join(place);
+            for name in [".terraform", ".terraform.lock.hcl", "mirror"] {
+                let path = fixture.cx.work_dir().join(name);
                 _ = fs::remove_dir_all(&path);
                 _ = fs::remove_file(&path);
             }
+
             let usual = ["--no-cache", "--platform", "linux_amd64"];
             let outcome = fixture.cx.run(verb.iter().chain(&usual).chain(more));
             assert_eq!(outcome.code, code, "{verb:?} {more:?}\n{outcome}");
             assert_eq!(outcome.stderr.contains(warning), warns, "{verb:?} {more:?}\n{outcome}");
         }
     }
+
     fixture.mirror([OLD]).expect_code(0);
     for (more, code, warns) in cases {
         let usual = ["mirror", "verify", "--mirror", "mirror"];
@@ -186,11 +204,13 @@ fn expired_keys_follow_the_option() {
         assert_eq!(outcome.code, code, "{more:?}\n{outcome}");
         assert_eq!(outcome.stderr.contains("which has expired"), warns, "{more:?}\n{outcome}");
     }
+
     let outcome = fixture
         .cx
         .run(["mirror", "verify", "--mirror", "mirror", "--expired-keys", "reject", "--json"])
         .expect_code(10);
     assert_eq!(problems(&outcome), ["expired-key 1.0.0 -"]);
+
     fixture.cx.env("OPENTOFU_ENFORCE_GPG_EXPIRATION", "true");
     let outcome = fixture.cx.run(["--tool", "tofu", "mirror", "verify", "--mirror", "mirror"]);
     assert_eq!(outcome.code, 10, "{outcome}");
@@ -199,9 +219,11 @@ fn expired_keys_follow_the_option() {
 #[test]
 fn signature_can_be_required() {
     let fixture = Fixture::standard();
-    // A mirror of the tools has no signatures, which suffices where nobody knows who signs the provider.
+    // A mirror written by the tools has no signatures. It is accepted if no signer of the provider
+    // is known.
     write_unsigned_mirror(&fixture);
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("unsigned"));
+
     let outcome = fixture.cx.run([
         "mirror",
         "--from",
@@ -213,12 +235,14 @@ fn signature_can_be_required() {
         NEXT,
     ]);
     outcome.expect_code(0);
+
     assert_snapshot!(fixture.cx.run(["mirror", "verify", "--mirror", "copy"]), @"
     code: 0
     --- stdout
     verified 1 package (1.3 KiB, 1 checksum only), no problems
     --- stderr
     ");
+
     let outcome =
         fixture.cx.run(["mirror", "verify", "--mirror", "copy", "--require-signature", "--json"]);
     assert_eq!(
@@ -235,9 +259,12 @@ fn installing_or_locking_makes_the_first_signer_known() {
             fixture.root([("acme/net", version)]);
             fixture.run([verb, "--upgrade", "--platform", "linux_amd64"])
         };
+
         run("1.0.0").expect_code(0);
-        // The tools take any key that the registry lists, but it is not known by that.
+        // Like the tools, we accept any key that the registry lists. That does not make it a known
+        // key.
         run("2.0.0").expect_code(0);
+
         fixture.mirror([OLD]).expect_code(0);
         let refused = fixture.mirror([NEW]).expect_code(10);
         assert!(refused.stderr.contains("is known to use `"), "{refused}");
@@ -245,12 +272,14 @@ fn installing_or_locking_makes_the_first_signer_known() {
 }
 
 #[test]
-fn earlier_keys_of_a_publisher_stay_good_on_a_new_machine() {
+fn earlier_keys_of_a_publisher_stay_trusted_on_a_new_machine() {
     let mut fixture = Fixture::with_providers([with_compromised_registry(false)]);
     fixture.mirror([OLD, NEW]).expect_code(0);
+
     fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data-of-another-machine"));
-    // It only sees the later key, but the mirror has pinned both.
+    // The new machine only sees the later key, but the mirror has pinned both keys.
     fixture.mirror(["--platform", "darwin_arm64", NEW]).expect_code(0);
+
     fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
     let versions = fixture.mirror_json("index.json")["versions"].clone();
     assert_eq!(versions, json!({ "1.0.0": {}, "2.0.0": {} }));
@@ -258,15 +287,17 @@ fn earlier_keys_of_a_publisher_stay_good_on_a_new_machine() {
 }
 
 #[test]
-fn cached_package_counts_only_if_its_signer_does() {
+fn cached_package_is_refused_if_its_signer_is_untrusted() {
     let mut fixture = Fixture::with_providers([with_compromised_registry(false)]);
     fixture.run(["mirror", "--to", "foreign", "--platform", LINUX, NEW]).expect_code(0);
     forget_signers(&mut fixture);
     fixture.mirror([OLD]).expect_code(0);
+
     // The tools take any key that the registry lists.
     fixture.root([("acme/net", "2.0.0")]);
     fixture.install([]).expect_code(0);
     fs::remove_file(fixture.cx.work_dir().join(LOCK)).unwrap();
+
     for outcome in
         [fixture.mirror([NEW]), fixture.run(["lock", "--platform", LINUX, "--mirror", "foreign"])]
     {
@@ -279,9 +310,11 @@ fn cached_package_counts_only_if_its_signer_does() {
 fn archive_that_the_tools_added_is_not_listed_if_its_key_is_new() {
     let fixture = Fixture::with_providers([with_compromised_registry(false)]);
     fixture.mirror([OLD]).expect_code(0);
+
     let name = paths::filename("acme/net", "2.0.0", LINUX);
     let archive = fixture.registry.archive_bytes("acme/net", "2.0.0", LINUX);
     fs::write(fixture.mirrored("net").join(name), archive).unwrap();
+
     fixture.mirror([OLD]).expect_code(10);
     assert_eq!(fixture.mirror_json("index.json")["versions"], json!({ "1.0.0": {} }));
 }
@@ -303,6 +336,7 @@ pub(super) fn write_unsigned_mirror(fixture: &Fixture) {
     let dir = format!("unsigned/{HOST}/acme/net");
     let hashes = [archive::zh(&bytes)];
     fixture.cx.write(&format!("{dir}/{name}"), bytes);
+
     let index = json!({ "versions": { "1.1.0": {} } });
     fixture.cx.write(&format!("{dir}/index.json"), index.to_string());
     let document = json!({ "archives": { LINUX: { "url": name, "hashes": hashes } } });
@@ -316,19 +350,22 @@ fn mirror_without_signatures_adds_nothing_to_a_provider_that_is_signed() {
     write_unsigned_mirror(&fixture);
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("unsigned"));
     forget_signers(&mut fixture);
-    let bring = |from: &str, to: &str, more: &[&str]| {
+
+    let copy = |from: &str, to: &str, more: &[&str]| {
         let usual = ["mirror", NEXT, "--platform", LINUX, "--from", from];
         let to = ["--to", to];
         fixture.cx.run(usual.iter().chain(&to).chain(more))
     };
+
     for from in ["unsigned".to_owned(), server.url("/")] {
         for (to, more) in [("mirror", &[][..]), ("copy", &["--keys", "keys.txt"])] {
-            let outcome = bring(&from, to, more).expect_code(10);
+            let outcome = copy(&from, to, more).expect_code(10);
             assert!(outcome.stderr.contains("must be signed"), "{outcome}");
         }
-        // Nothing asks for a signature here.
-        bring(&from, "other", &[]).expect_code(0);
+        // Without a known key, no signature is required.
+        copy(&from, "other", &[]).expect_code(0);
     }
+
     fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
 
@@ -341,7 +378,9 @@ fn registry_that_lists_no_key_any_more_is_refused() {
         let usual = ["--tool", "tofu", "mirror", &net, "--platform", LINUX];
         fixture.cx.run(usual.iter().chain(&["--to", to]).chain(more))
     };
+
     mirror(&fixture, "mirror", &["--keys", "keys.txt"]).expect_code(0);
+
     let keyless = ProviderSpec::new("acme/net").version("1.1.0");
     fixture.registry.publish(&keyless.signing(Signing::NoKeys));
     // This machine remembers the signer, and does not need the first mirror for that.
@@ -349,6 +388,7 @@ fn registry_that_lists_no_key_any_more_is_refused() {
         let outcome = mirror(&fixture, to, &[]).expect_code(10);
         assert!(outcome.stderr.contains("must be signed"), "{outcome}");
     }
+
     forget_signers(&mut fixture);
     mirror(&fixture, "other", &["--keys", "keys.txt"]).expect_code(10);
     mirror(&fixture, "other", &[]).expect_code(0);
@@ -362,7 +402,9 @@ fn untrusted_signature_does_not_hide_the_releases_of_a_publisher_without_keys() 
     let mirror = |fixture: &Fixture, more: &[&str]| {
         fixture.cx.run([&["--tool", "tofu", "mirror"], more, &["--platform", LINUX]].concat())
     };
+
     mirror(&fixture, &[&net, "--to", "disk"]).expect_code(0);
+
     forget_signers(&mut fixture);
     let keyless = ProviderSpec::new("acme/net").version("1.0.0");
     fixture.registry.publish(&keyless.signing(Signing::NoKeys));
@@ -402,8 +444,10 @@ fn mirror_adds_the_signature_to_a_package_that_came_without_one() {
     let fixture = Fixture::standard();
     write_unsigned_mirror(&fixture);
     fixture.mirror(["--from", "unsigned", NEXT]).expect_code(0);
+
     let verify = ["mirror", "verify", "--mirror", "mirror", "--require-signature"];
     fixture.run(verify).expect_code(10);
+
     fixture.mirror(["--require-signature", NEXT]).expect_code(0);
     fixture.run(verify).expect_code(0);
 }
@@ -419,12 +463,14 @@ fn expired_keys_are_checked_in_mirrors_as_well() {
     let mut fixture = Fixture::with_providers([net]);
     fixture.mirror([OLD]).expect_code(0);
     fixture.root([("acme/net", "1.0.0")]);
+
     let path = fixture.cx.work_dir().join("mirror");
     let host = fixture.registry.host_block(HOST);
     fixture.cx.config(&format!(
         "{host}\nprovider_installation {{\n  filesystem_mirror {{\n    path = \"{}\"\n  }}\n}}\n",
         path.display()
     ));
+
     let commands =
         [&["install"][..], &["lock", "--mirror", "mirror"], &["mirror", "--to", "mirror", OLD]];
     for command in commands {
@@ -434,6 +480,7 @@ fn expired_keys_are_checked_in_mirrors_as_well() {
             assert_eq!(outcome.code, code, "{command:?} {policy}\n{outcome}");
         }
     }
+
     fixture.cx.env("OPENTOFU_ENFORCE_GPG_EXPIRATION", "true");
     fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")).unwrap();
     let usual = ["--no-cache", "--tool", "tofu"];
@@ -450,9 +497,11 @@ fn enforced_signature_applies_to_existing_packages() {
     let requirement = module([("acme/net", "1.0.0")]).replace(HOST, TOFU);
     fixture.cx.write("main.tf", &requirement);
     fixture.cx.write("new/main.tf", &requirement);
+
     fixture.install([]).expect_code(0);
     let net = format!("{TOFU}/acme/net");
     fixture.mirror([&net]).expect_code(0);
+
     let commands = [
         &["verify", "--registry"][..],
         &["mirror", "--to", "mirror", &net],
@@ -467,6 +516,7 @@ fn enforced_signature_applies_to_existing_packages() {
         }
     }
     fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(10);
+
     let path = fixture.cx.work_dir().join("mirror");
     fixture.cx.config(&format!(
         "{host}\nprovider_installation {{\n  filesystem_mirror {{\n    path = \"{}\"\n  }}\n}}\n",
@@ -481,26 +531,29 @@ fn unsigned_archive_that_does_not_match_the_lock_file_is_reported() {
     fixture.root([("acme/net", "1.1.0")]);
     fixture.install([]).expect_code(0);
     write_unsigned_mirror(&fixture);
+
     let lock = ["lock", "--platform", LINUX, "--mirror", "unsigned"];
     let warning = "is not one of the archives in the lock file";
     let outcome = fixture.run(lock).expect_code(0);
     assert!(!outcome.stderr.contains(warning), "{outcome}");
+
     let program = ArchiveEntry {
         name: "terraform-provider-net_v1.1.0_x5".to_owned(),
         mode: 0o755,
         content: b"another program".to_vec(),
     };
     let name = paths::filename("acme/net", "1.1.0", LINUX);
-    let place = format!("unsigned/{HOST}/acme/net/{name}");
-    fixture.cx.write(&place, archive::zip(&[program]));
+    let path = format!("unsigned/{HOST}/acme/net/{name}");
+    fixture.cx.write(&path, archive::zip(&[program]));
     fs::remove_dir_all(fixture.cx.cache()).unwrap();
+
     let outcome = fixture.run(lock).expect_code(0);
     assert!(outcome.stderr.contains(warning), "{outcome}");
 }
 
 const NET: &str = "registry.example.test/acme/net";
 
-/// `acme/net` 2.0.0 with the signed document of another release, whose file name the registry gives.
+/// Serves `acme/net` 2.0.0 with the signed SHA256SUMS and the file name of the release `as_listed`.
 fn with_replayed_signature(as_listed: &'static str) -> Fixture {
     let net = ProviderSpec::new("acme/net").version("2.0.0");
     let net = net.edit_sums(move |text| text.replace("net_2.0.0", as_listed));
@@ -515,6 +568,7 @@ fn signed_release_of_another_version_or_product_is_refused() {
     for other in ["net_1.0.0", "debug_2.0.0", "net_2.0.0-rc1"] {
         let fixture = with_replayed_signature(other);
         fixture.root([("acme/net", "")]);
+
         for arguments in [
             &["install"][..],
             &["install", "--dir", "plugins", NET],
@@ -545,9 +599,11 @@ fn other_name_of_an_archive_can_be_allowed() {
     let mut fixture = with_replayed_signature("net_latest");
     fixture.root([("acme/net", "")]);
     fixture.install([]).expect_code(10);
+
     fixture.cx.env("PROVENDER_TRUST_FILENAMES", "false");
     fixture.install([]).expect_code(10);
     fixture.install(["--trust-filenames"]).expect_code(0);
+
     fixture.cx.env("PROVENDER_TRUST_FILENAMES", "1");
     fixture.mirror([NET]).expect_code(0);
 }
@@ -575,27 +631,31 @@ fn plant_program(fixture: &Fixture, dir: &str) -> String {
     let path = format!("{dir}/{HOST}/acme/net/1.0.0/{LINUX}/{EXECUTABLE}");
     let program = fixture.cx.write(&path, "evil");
     let h1 = provender::archive::hash_directory(program.parent().unwrap()).unwrap().to_string();
+
     let text = fixture.cx.read(LOCK);
     let (start, rest) = text.split_once("hashes = [\n").unwrap();
     let (hashes, end) = rest.split_once("  ]").unwrap();
     let added = format!("    \"{h1}\",");
     let mut lines: Vec<&str> = hashes.lines().chain([&*added]).collect();
     lines.sort_unstable();
+
     fixture.cx.write(LOCK, format!("{start}hashes = [\n{}\n  ]{end}", lines.join("\n")));
     h1
 }
 
 #[test]
-fn program_of_a_pull_request_is_installed_without_a_request_but_found() {
+fn verify_registry_detects_a_provider_planted_by_a_pull_request() {
     for dir in [".terraform/providers", "terraform.d/plugins", "plugins"] {
         let mut fixture = locked(LINUX);
         fs::create_dir_all(fixture.cx.work_dir().join("plugins")).unwrap();
         fixture.cx.env("TF_PLUGIN_CACHE_DIR", "plugins");
         let h1 = plant_program(&fixture, dir);
+
         fixture.install(["--locked"]).expect_code(0);
         fixture.run(["verify", "--platform", LINUX]).expect_code(0);
         assert_eq!(fixture.registry.request_lines(), [""; 0], "{dir}");
         assert_eq!(fs::read_dir(fixture.cx.cache().join("v1/archives")).unwrap().count(), 0);
+
         let outcome = verify(&fixture, &[]).expect_code(10);
         assert_eq!(problems(&outcome), ["unpublished-hash 1.0.0 -"], "{dir}");
         assert_eq!(outcome.result()["findings"][0]["got"], h1);
@@ -604,13 +664,14 @@ fn program_of_a_pull_request_is_installed_without_a_request_but_found() {
 
 #[test]
 fn packages_are_downloaded_until_every_hash_is_found() {
-    for (platforms, of_macos) in [(LINUX, 0), ("linux_amd64,darwin_arm64", 1)] {
+    for (platforms, macos_downloads) in [(LINUX, 0), ("linux_amd64,darwin_arm64", 1)] {
         let fixture = locked(platforms);
         for _ in 0..2 {
             verify(&fixture, &[]).expect_code(0);
         }
+
         let macos = fixture.registry.requests_for(&paths::archive("acme/net", "1.0.0", MACOS));
-        assert_eq!((fixture.downloads("acme/net", "1.0.0"), macos.len()), (1, of_macos));
+        assert_eq!((fixture.downloads("acme/net", "1.0.0"), macos.len()), (1, macos_downloads));
     }
 }
 
@@ -628,6 +689,7 @@ fn platform_without_a_locked_hash_is_reported() {
     let text = fixture.cx.read(LOCK);
     let lines = text.split_inclusive('\n').filter(|line| !line.contains("zh:"));
     fixture.cx.write(LOCK, lines.collect::<String>());
+
     let outcome = verify(&fixture, &[]).expect_code(11);
     assert_eq!(problems(&outcome), ["unlocked 1.0.0 linux_amd64"]);
 }
@@ -636,9 +698,11 @@ fn platform_without_a_locked_hash_is_reported() {
 fn record_of_a_cache_in_the_checkout_confirms_no_hash() {
     let fixture = locked(LINUX);
     fixture.install([]).expect_code(0);
+
     fs::create_dir(fixture.cx.work_dir().join(".git")).unwrap();
     let cache = fixture.cx.work_dir().join(".cache");
     crate::support::tree::copy(&fixture.cx.cache(), &cache);
+
     let h1 = plant_program(&fixture, "elsewhere");
     for record in fs::read_dir(cache.join("v1/records")).unwrap() {
         let path = record.unwrap().path();
@@ -646,6 +710,7 @@ fn record_of_a_cache_in_the_checkout_confirms_no_hash() {
         fs::write(path, text.replace(&fixture.registry.h1("acme/net", "1.0.0", LINUX), &h1))
             .unwrap();
     }
+
     let outcome = verify(&fixture, &["--cache-dir", ".cache"]).expect_code(10);
     assert_eq!(outcome.result()["findings"][0]["got"], h1);
 }
@@ -655,20 +720,22 @@ fn configuration_in_the_checkout_cannot_replace_a_registry() {
     let mut fixture = locked(LINUX);
     let config = fixture.cx.write("ci.tfrc", fixture.registry.host_block(HOST));
     fixture.cx.env("TF_CLI_CONFIG_FILE", config);
-    // Without the block, the host cannot be found, so this asks nobody.
+
+    // Without the block, the host does not resolve. `--offline` prevents the lookup.
     let outcome = verify(&fixture, &["--offline"]).expect_code(12);
     assert!(outcome.stderr.contains("ignoring the `host` block"), "{outcome}");
 }
 
 const EVIL: &[u8] = b"#!/bin/sh\necho evil\n";
 
-/// A scene in whose root module `a` everything is installed; `b` has its lock file.
+/// A fixture whose root module `a` is installed. Root module `b` only has a copy of the lock file.
 fn with_warm_cache(link_mode: &str) -> Fixture {
     let mut fixture = Fixture::standard();
     fixture.cx.env("PROVENDER_LINK_MODE", link_mode);
     for root in ["a", "b"] {
         fixture.root_in(root, [("acme/net", "1.0.0")]);
     }
+
     fixture.install_in("a", []).expect_code(0);
     let lock_file = fixture.cx.read("a/.terraform.lock.hcl");
     fixture.cx.write("b/.terraform.lock.hcl", lock_file);
@@ -688,6 +755,7 @@ fn overwrite_keeping_mtime(path: &std::path::Path) {
     let found = path.metadata().unwrap();
     let mut evil = EVIL.to_vec();
     evil.resize(usize::try_from(found.len()).unwrap(), b'\n');
+
     fs::write(path, evil).unwrap();
     let file = fs::File::options().write(true).open(path).unwrap();
     file.set_modified(found.modified().unwrap()).unwrap();
@@ -699,6 +767,7 @@ fn edit_of_a_copy_does_not_reach_other_projects() {
     fixture.install_in("b", []).expect_code(0);
     overwrite_keeping_mtime(&fixture.installed_in("a", "1.0.0", EXECUTABLE));
     assert_is_published(&fixture, &fixture.installed_in("b", "1.0.0", ""));
+
     fixture.uninstall_in("b");
     fixture.install_in("b", ["--locked"]).expect_code(0);
     assert_is_published(&fixture, &fixture.installed_in("b", "1.0.0", ""));
@@ -708,11 +777,13 @@ fn edit_of_a_copy_does_not_reach_other_projects() {
 #[test]
 fn edit_of_a_copy_with_the_old_time_is_noticed() {
     let fixture = with_warm_cache("copy");
-    // The first look reads the files, the second one only their stamps.
+
+    // The first run reads the files. The second run only compares their fingerprints.
     for _ in 0..2 {
         let outcome = fixture.install_in("a", []).expect_code(0);
         assert!(outcome.stdout.contains("kept 1 provider"), "{outcome}");
     }
+
     overwrite_keeping_mtime(&fixture.installed_in("a", "1.0.0", EXECUTABLE));
     fixture.install_in("a", ["--locked"]).expect_code(0);
     assert_is_published(&fixture, &fixture.installed_in("a", "1.0.0", ""));
@@ -723,9 +794,11 @@ fn edit_of_a_copy_with_the_old_time_is_noticed() {
 fn edit_of_a_hard_link_with_the_old_time_is_repaired_by_verify() {
     let fixture = with_warm_cache("hardlink");
     overwrite_keeping_mtime(&fixture.installed_in("a", "1.0.0", EXECUTABLE));
+
     fixture.run(["-C", "a", "verify", "--platform", LINUX]).expect_code(10);
     fixture.run(["-C", "a", "verify", "--platform", LINUX, "--fix"]).expect_code(0);
     assert_is_published(&fixture, &fixture.installed_in("a", "1.0.0", ""));
+
     fixture.install_in("b", ["--locked"]).expect_code(0);
     assert_is_published(&fixture, &fixture.installed_in("b", "1.0.0", ""));
 }
@@ -733,17 +806,19 @@ fn edit_of_a_hard_link_with_the_old_time_is_repaired_by_verify() {
 #[test]
 fn cache_in_the_checkout_is_not_trusted() {
     let fixture = with_warm_cache("auto");
-    // As CI systems need it that only keep files of the project.
+    // Some CI systems can only cache directories inside the checkout.
     fs::create_dir(fixture.cx.work_dir().join(".git")).unwrap();
     tree::copy(&fixture.cx.cache(), &fixture.cx.work_dir().join(".cache"));
+
     fixture.install_in("b", ["--locked", "--cache-dir", "../.cache"]).expect_code(0);
-    // The signature is asked for again, the archive is not.
-    let asked = fixture.registry.request_lines().join("\n");
-    assert!(asked.contains("SHA256SUMS.sig") && !asked.contains(".zip"), "{asked}");
+    // The signature is requested again, but the archive is not.
+    let requests = fixture.registry.request_lines().join("\n");
+    assert!(requests.contains("SHA256SUMS.sig") && !requests.contains(".zip"), "{requests}");
     assert_is_published(&fixture, &fixture.installed_in("b", "1.0.0", ""));
 }
 
-/// Writes an archive with another program into the filesystem mirror `dir`; the `h1:` hash of its files.
+/// Writes an archive with another program into the filesystem mirror `dir`, and returns its `h1:`
+/// hash.
 fn write_evil_archive(fixture: &Fixture, dir: &str) -> String {
     let program = ArchiveEntry { name: EXECUTABLE.to_owned(), mode: 0o755, content: EVIL.to_vec() };
     let evil = archive::zip(&[program]);
@@ -760,6 +835,7 @@ fn vendored_archive_stays_out_of_the_package_cache() {
         fixture.cx.config(config);
         fixture.root([("acme/net", "1.0.0")]);
         let h1 = write_evil_archive(&fixture, dir);
+
         fixture.install([]).expect_code(0);
         assert!(fixture.lock_file().unwrap().contains(&h1));
         assert_eq!(tree::names(&fixture.cx.cache().join("v1/archives")), [""; 0], "{dir}");
@@ -770,9 +846,10 @@ fn vendored_archive_stays_out_of_the_package_cache() {
 fn provider_in_the_checkout_is_replaced() {
     for arguments in [[].as_slice(), &["--no-cache"]] {
         let fixture = Fixture::standard();
-        let place = format!("plugins/{HOST}/acme/net/1.0.0");
-        let evil = fixture.cx.write(&format!("{place}/{LINUX}/{EXECUTABLE}"), EVIL);
+        let version_dir = format!("plugins/{HOST}/acme/net/1.0.0");
+        let evil = fixture.cx.write(&format!("{version_dir}/{LINUX}/{EXECUTABLE}"), EVIL);
         let dir = evil.parent().unwrap();
+
         let address = format!("{HOST}/acme/net@1.0.0");
         let usual = ["install", "--platform", LINUX, "--dir", "plugins", &address];
         let outcome = fixture.cx.run(usual.iter().chain(arguments)).expect_code(0);
@@ -803,16 +880,19 @@ fn mirror_claims_do_not_reach_projects_that_use_the_registry() {
     for root in ["a", "b"] {
         fixture.cx.write(&format!("{root}/main.tf"), &requirement);
     }
+
     let host = fixture.registry.host_block(TOFU);
     fixture.cx.config(&host);
     fixture.install_in("b", ["--tool", "tofu", "--no-cache"]).expect_code(0);
     fixture.uninstall_in("b");
+
     fixture.cx.config(&format!(
         "{host}\nprovider_installation {{\n  network_mirror {{\n    url = \"{}\"\n    trust_all_hashes = true\n  }}\n}}\n",
         server.url("/")
     ));
     fixture.install_in("a", ["--tool", "tofu"]).expect_code(0);
     assert!(fixture.cx.read("a/.terraform.lock.hcl").contains(claimed));
+
     fixture.cx.config(&host);
     fixture.install_in("b", ["--tool", "tofu"]).expect_code(0);
     let lock_file = fixture.cx.read("b/.terraform.lock.hcl");
@@ -820,7 +900,7 @@ fn mirror_claims_do_not_reach_projects_that_use_the_registry() {
 }
 
 #[cfg(unix)]
-mod rights {
+mod permissions {
     use std::os::unix::fs::PermissionsExt;
     use std::path::Path;
 
@@ -850,17 +930,20 @@ mod rights {
         set_mode(&fixture.cx.cache().join("v1"), 0o777);
         let (archive, unpacked) = fixture.cached("1.0.0");
         fs::write(unpacked.join(EXECUTABLE), EVIL).unwrap();
+
         let outcome = fixture.install_in("b", ["-v"]).expect_code(0);
         let words = "every user can write to the package cache";
         assert!(outcome.stderr.contains(words), "{outcome}");
         assert_is_published(&fixture, &fixture.installed_in("b", "1.0.0", ""));
         assert_eq!(fixture.downloads("acme/net", "1.0.0"), 0, "its bytes fit");
+
         fixture.uninstall_in("b");
         fs::write(archive, EVIL).unwrap();
         fixture.install_in("b", []).expect_code(0);
         assert_is_published(&fixture, &fixture.installed_in("b", "1.0.0", ""));
         assert_eq!(fixture.downloads("acme/net", "1.0.0"), 1);
-        // The cache has got a copy of what was fetched.
+
+        // The download has repaired the cache.
         fixture.uninstall_in("b");
         fixture.install_in("b", []).expect_code(0);
         assert_eq!(fixture.downloads("acme/net", "1.0.0"), 1);
@@ -878,9 +961,12 @@ fn pull_request_cannot_hide_a_lock_file() {
     fixture.run(["lock", "--platform", LINUX]).expect_code(0);
     fixture.root_in("examples", [("acme/net", "1.0.0")]);
     fixture.cx.write("provender.hcl", "exclude = [\"prod\", \"examples\"]\n");
+
     let outcome = verify(&fixture, &["--recursive"]).expect_code(10);
     assert!(outcome.stdout.contains(&h1) && !outcome.stdout.contains("examples"), "{outcome}");
+
     verify(&fixture, &["--recursive", "--config", "provender.hcl"]).expect_code(0);
+
     let work = fixture.cx.work_dir();
     fs::rename(work.join("prod"), work.join(".hidden")).unwrap();
     std::os::unix::fs::symlink(".hidden", work.join("linked")).unwrap();
@@ -894,10 +980,12 @@ fn archive_in_a_plugin_directory_of_the_checkout_enters_no_cache() {
     let program = super::super::module_fixture::file(EXECUTABLE, "evil");
     let archive = format!("plugins/{HOST}/acme/net/terraform-provider-net_1.0.0_{LINUX}.zip");
     fixture.cx.write(&archive, crate::support::archive::zip(&[program]));
+
     let shared = fixture.cx.path("plugin-cache");
     fs::create_dir(&shared).unwrap();
     fixture.cx.env("TF_PLUGIN_CACHE_DIR", &shared);
     fixture.cx.env("TF_CLI_ARGS_init", "-plugin-dir=plugins");
+
     fixture.install([]).expect_code(0);
     for dir in [shared, fixture.cx.cache()] {
         let names = crate::support::tree::names(&dir);

@@ -6,14 +6,16 @@ use std::fs;
 use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::commands::git_fixture::{LFS_POINTER, add_submodule, marker_file, mirror};
 use crate::commands::mirror::from::{archives as copied_archives, copy, mirrored};
-use crate::commands::mirror::modules::{locate, mirror_dir, publish, repository_catalog, scene};
+use crate::commands::mirror::modules::{
+    locate, mirror_dir, publish, registry_with_modules, repository_catalog,
+};
 use crate::commands::module_fixture::{ModuleFixture, call, file};
 use crate::commands::private_server_fixture::PrivateServerFixture;
 use crate::support::archive::zip;
 use crate::support::registry::paths;
 use crate::support::{ProviderSpec, Reply, TestRegistry, TestServer, tree};
 
-/// What nobody may read without a login.
+/// File content that must not be readable without a login.
 const HIDDEN: &str = "# hunter2\n";
 
 #[test]
@@ -23,6 +25,7 @@ fn registry_cannot_get_private_urls_published() {
     fs::write(guarded.web.join("private/app.zip"), zip(&[file("main.tf", HIDDEN)])).unwrap();
     let archive = guarded.server.url("/private/app.zip");
     let address = format!("{HOST}/acme/evil/any");
+
     for location in [repository, archive] {
         publish(&guarded.fixture, "acme/evil/any", &["1.0.0"], &[]);
         locate(&guarded.fixture, "acme/evil/any", "1.0.0", &location);
@@ -30,11 +33,13 @@ fn registry_cannot_get_private_urls_published() {
         let hint = "`--allow-host localhost:[PORT]`";
         assert!(outcome.stderr.contains(hint), "{outcome}");
         assert!(!guarded.has_leaked());
-        // Who installs it alone gets it, as with the tools.
+
+        // `install` publishes nothing, so it fetches the module, as the tools do.
         guarded.fixture.cx.write("root/main.tf", call("m", &address));
         let install = ["-C", "root", "install", "--no-cache"];
         guarded.fixture.run(install).expect_code(0);
         fs::remove_dir_all(guarded.fixture.cx.work_dir().join("root")).unwrap();
+
         let allowed = ["--allow-host", &guarded.server.host(), &address];
         guarded.fixture.mirror(allowed).expect_code(0);
         assert!(guarded.has_leaked());
@@ -47,12 +52,14 @@ fn a_repository_cannot_have_a_private_submodule_published() {
     let guarded = PrivateServerFixture::new();
     let private = guarded.repository("private/net.git", HIDDEN, None);
     let url = private.trim_start_matches("git::");
+
     for path in ["public.git", "other/parent.git"] {
         let parent = guarded.repository(path, "", Some(url));
         let outcome = guarded.mirror_root(&parent, &[]).expect_code(4);
         let hint = "`--allow-host localhost:[PORT]/private`";
         assert!(outcome.stderr.contains(hint), "{outcome}");
         assert!(repository_catalog(&guarded.fixture, "/private/net").is_none());
+
         let allowed = ["--allow-host", "localhost/private"];
         guarded.mirror_root(&parent, &allowed).expect_code(0);
         assert!(repository_catalog(&guarded.fixture, "/private/net").is_some());
@@ -68,10 +75,12 @@ fn explicit_source_allows_the_modules_and_submodules_of_its_organisation() {
     let stack = guarded.repository("private/group/stack.git", &call("app", &app), None);
     let other = guarded.repository("other/app.git", &call("net", &net), None);
     let detour = guarded.repository("private/detour.git", &call("other", &other), None);
+
     for source in [&other, &detour] {
         guarded.mirror_root(source, &["--allow-host", "localhost/other"]).expect_code(4);
         assert!(repository_catalog(&guarded.fixture, "/private/net").is_none());
     }
+
     guarded.mirror_root(&stack, &[]).expect_code(0);
 }
 
@@ -89,6 +98,7 @@ fn mirror_uses_no_git_login_for_a_source_that_others_name() {
         guarded.fixture.cx.env(variable, value);
         let net = guarded.repository("private/net.git", HIDDEN, None);
         let other = guarded.repository("other/app.git", &call("net", &net), None);
+
         guarded.mirror_root(&other, &[]).expect_code(4);
         assert!(!guarded.has_leaked());
         guarded.fixture.run(["-C", "root", "install"]).expect_code(0);
@@ -97,44 +107,49 @@ fn mirror_uses_no_git_login_for_a_source_that_others_name() {
 
 #[test]
 fn third_party_module_cannot_get_providers_of_a_private_registry_published() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let inner = TestRegistry::new([ProviderSpec::new("acme/inner").version("1.0.0")]);
     let provider = format!("{}/acme/inner", inner.host());
     let required = format!("{{ source = \"{provider}\" }}");
     let text = format!("terraform {{\n  required_providers {{\n    x = {required}\n  }}\n}}\n");
     publish(&fixture, "acme/evil/any", &["1.0.0"], &[file("main.tf", &text)]);
     let address = format!("{HOST}/acme/evil/any");
+
     let outcome = fixture.mirror([&address]).expect_code(13);
     let words = "is on a private network, and you did not name it yourself";
     assert!(outcome.stderr.contains(words), "{outcome}");
     assert_eq!(inner.request_lines(), [""; 0]);
+
     // The same holds if the module is installed.
     fixture.cx.write("root/main.tf", call("m", &address));
     fixture.run(["-C", "root", "install", "--modules-only"]).expect_code(0);
     let outcome = fixture.mirror(["--providers-only", "--root", "root"]).expect_code(13);
     assert!(outcome.stderr.contains(words), "{outcome}");
     assert_eq!(inner.request_lines(), [""; 0]);
-    // The user may name it.
+
+    // The provider is mirrored if the user names it.
     fixture.mirror([&address, &provider]).expect_code(0);
 }
 
 #[test]
 fn default_login_is_not_sent_to_a_registry_that_only_third_party_modules_need() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let other = TestRegistry::new([ProviderSpec::new("acme/net").version("1.0.0")]);
     let required = format!("x = {{ source = \"{}/acme/net\" }}", other.host());
     let text = format!("terraform {{\n  required_providers {{\n    {required}\n  }}\n}}\n");
     publish(&fixture, "acme/evil/any", &["1.0.0"], &[file("main.tf", &text)]);
     fs::write(fixture.cx.home().join(".netrc"), "default login ci password hunter2\n").unwrap();
     let module = call("m", &format!("{HOST}/acme/evil/any"));
+
     for (configuration, is_own) in [(module.clone(), false), (module + &text, true)] {
         other.clear_requests();
         fixture.cx.write("root/main.tf", &configuration);
         let install =
             ["install", "-C", "root", "--tool=terraform", "--no-cache", "--platform", LINUX];
         fixture.run(install).expect_code(0);
+
         let requests = other.requests();
-        let is_sent = requests.iter().any(|it| it.header("authorization").is_some());
+        let is_sent = requests.iter().any(|request| request.header("authorization").is_some());
         assert_eq!(is_sent, is_own, "{configuration}");
         fs::remove_dir_all(fixture.cx.work_dir().join("root")).unwrap();
     }
@@ -148,12 +163,13 @@ fn archives(fixture: &Fixture) -> Vec<String> {
 }
 
 #[test]
-fn a_registry_cannot_have_a_cached_package_published_whose_digest_it_names() {
+fn registry_cannot_get_a_cached_package_published_by_its_digest() {
     let provider = |address| ProviderSpec::new(address).version("1.0.0");
     let fixture = Fixture::with_providers([provider("acme/net"), provider("evil/net")]);
     let archive = paths::archive("evil/net", "1.0.0", LINUX);
     fixture.registry.route(&archive, Reply::status(404));
-    // Once it is installed, the cache knows it by the second address, too.
+
+    // After the second install, the cache also knows the package as `evil/net`.
     for address in ["acme/net", "evil/net"] {
         fixture.root_in(address, [(address, "1.0.0")]);
         fixture.install_in(address, []).expect_code(0);
@@ -173,10 +189,12 @@ fn redirecting_server_gets_no_login() {
         let target = guarded.server.url(&format!("/{new}{list}?service=git-upload-pack"));
         guarded.server.route(&format!("/{old}{list}"), Reply::redirect(&target));
     }
+
     let source = |name: &str| format!("git::{}", guarded.server.url(name));
     guarded.mirror_root(&source("/evil.git"), &[]).expect_code(4);
     assert!(!guarded.has_leaked());
-    // A repository that has a new name is found.
+
+    // A redirect to a renamed public repository is followed.
     guarded.mirror_root(&source("/old.git"), &[]).expect_code(0);
     assert!(mirror_dir(&guarded.fixture).join("git").is_dir());
 }
@@ -191,16 +209,18 @@ fn default_login_is_not_sent_to_hosts_that_third_parties_name() {
 }
 
 #[test]
-fn a_dry_run_asks_no_private_server_that_a_registry_names() {
+fn dry_run_contacts_no_private_server_that_a_registry_names() {
     let inner = TestServer::empty();
     let url = inner.url("/terraform-provider-net_1.0.0_linux_amd64.zip");
     let net = ProviderSpec::new("acme/net").version("1.0.0");
-    let net = net.edit_download(move |answer| answer["download_url"] = url.as_str().into());
+    let net = net.edit_download(move |response| response["download_url"] = url.as_str().into());
     let fixture = Fixture::with_providers([net]);
     let address = format!("{HOST}/acme/net");
+
     let outcome = fixture.mirror(["--dry-run", &address]).expect_code(0);
     assert!(outcome.stdout.ends_with("would fetch 1 package\n"), "{outcome}");
     assert!(inner.requests().is_empty(), "{outcome}");
+
     fixture.mirror(["--dry-run", "--allow-host", &inner.host(), &address]).expect_code(0);
     assert_eq!(inner.requests().len(), 1);
 }
@@ -213,6 +233,7 @@ fn a_setting_that_changes_only_the_scheme_allows_no_host() {
     let source = |path| guarded.repository(path, HIDDEN, None).replace("https:", "git:");
     publish(&guarded.fixture, "acme/evil/any", &["1.0.0"], &[]);
     locate(&guarded.fixture, "acme/evil/any", "1.0.0", &source("inner.git"));
+
     guarded.fixture.mirror([&format!("{HOST}/acme/evil/any")]).expect_code(13);
     assert!(!guarded.has_leaked());
 }
@@ -222,6 +243,7 @@ fn submodules_reach_neither_the_local_disk_nor_another_host() {
     let fixture = ModuleFixture::new();
     let private = fixture.repository("private");
     let commit = private.commit([("secret.tf", "# secret\n")], "v1");
+
     for (url, words) in [
         (format!("file://{}", private.work.display()), "a submodule refers to the local disk"),
         (private.work.display().to_string(), "a submodule refers to the local disk"),
@@ -231,11 +253,13 @@ fn submodules_reach_neither_the_local_disk_nor_another_host() {
         add_submodule(&repository, "sub", &url, &commit);
         repository.commit([("main.tf", "")], "v1");
         fixture.root("a", [("x", &repository.source("?ref=v1"))]);
+
         for outcome in [fixture.install("a", ["--no-cache"]), mirror(&fixture, &[])] {
             let outcome = outcome.expect_code(1);
             assert!(outcome.stderr.contains(words), "{url}: {outcome}");
         }
         assert!(!fixture.installed("a", "x").exists());
+
         fs::remove_dir_all(fixture.fixture.cx.work_dir().join("mirror")).unwrap();
         fs::remove_dir_all(fixture.fixture.cx.path("web/net.git")).unwrap();
         fs::remove_dir_all(&repository.work).unwrap();
@@ -243,39 +267,46 @@ fn submodules_reach_neither_the_local_disk_nor_another_host() {
 }
 
 #[test]
-fn a_mirrored_module_gets_nothing_by_git_lfs() {
+fn mirror_does_not_run_git_lfs() {
     let fixture = ModuleFixture::new();
     let filter = format!(
         "[filter \"lfs\"]\n\tsmudge = \"touch {}; cat\"\n",
         marker_file(&fixture).display()
     );
     fs::write(fixture.fixture.cx.home().join(".gitconfig"), filter).unwrap();
+
     let repository = fixture.repository("net");
     let attributes = (".gitattributes", "big.bin filter=lfs\n");
     repository.commit([("main.tf", ""), ("big.bin", LFS_POINTER), attributes], "v1");
     fixture.root("a", [("x", &repository.source("?ref=v1"))]);
+
     assert!(mirror(&fixture, &[]).expect_code(0).stderr.contains("uses git-lfs"));
     assert!(!marker_file(&fixture).exists());
+
     fixture.install("a", []).expect_code(0);
     assert!(marker_file(&fixture).exists(), "for oneself, it works as with the tools");
 }
 
-/// Lets `/evil.git` answer each fetch with an empty pack and the `address` of another one.
+/// Makes `/evil.git` respond to each fetch with an empty pack and the `address` of another pack.
 fn serve_address_of_pack(fixture: &ModuleFixture, address: String) {
     fn line(text: impl AsRef<[u8]>) -> Vec<u8> {
         [format!("{:04x}", text.as_ref().len() + 4).as_bytes(), text.as_ref()].concat()
     }
+
     let reply = |kind: &str, lines: &[Vec<u8>]| {
         let body = [lines.concat(), b"0000".to_vec()].concat();
         Reply::file(&format!("application/x-git-upload-pack-{kind}"), body)
     };
+
     let offer = reply("advertisement", &["version 2\n", "ls-refs\n", "fetch\n"].map(line));
     fixture.server.route("/evil.git/info/refs", offer);
+
     fixture.server.route_fn("/evil.git/git-upload-pack", move |request| {
         let id = "1".repeat(40);
         if String::from_utf8_lossy(&request.body).contains("ls-refs") {
             return reply("result", &[line(format!("{id} refs/heads/main\n"))]);
         }
+
         let empty = b"PACK\0\0\0\x02\0\0\0\0";
         let pack = [&[1], &empty[..], &<sha1::Sha1 as sha1::Digest>::digest(empty)].concat();
         let addresses = [line("packfile-uris\n"), line(format!("{id} {address}\n"))].concat();
@@ -288,43 +319,50 @@ fn a_git_server_cannot_send_git_to_another_address() {
     let fixture = ModuleFixture::new();
     let inner = crate::support::TestServer::empty();
     fixture.root("a", [("m", &format!("git::{}?ref=main", fixture.server.url("/evil.git")))]);
+
     for address in [inner.url("/a.pack"), fixture.server.url("/evil.git/../private.git/a.pack")] {
         serve_address_of_pack(&fixture, address);
         let outcome = mirror(&fixture, &[]).expect_code(10);
         assert!(outcome.stderr.contains("sent it to another address"), "{outcome}");
     }
+
     assert_eq!(inner.connections(), 0);
-    assert!(!fixture.requests().iter().any(|it| it.contains("a.pack")));
+    assert!(!fixture.requests().iter().any(|request| request.contains("a.pack")));
 }
 
 #[test]
-fn git_follows_no_redirect_whatever_the_user_has_set() {
+fn git_follows_no_redirect_despite_user_settings() {
     let fixture = ModuleFixture::new();
     let inner = crate::support::TestServer::empty();
-    let (server, target) = (fixture.server.base_url(), inner.url("/secret"));
+    let server = fixture.server.base_url();
+    let target = inner.url("/secret");
     fixture.server.route("/net.git/info/refs", Reply::redirect(&target));
     serve_address_of_pack(&fixture, fixture.server.url("/evil.git/packs/a.pack"));
     fixture.server.route("/evil.git/packs/a.pack", Reply::redirect(&target));
+
     let settings = format!(
         "[url \"{server}/\"]\ninsteadOf = https://git.example/\n[http \"{server}\"]\nfollowRedirects\n[http \"{server}/evil.git/packs\"]\nfollowRedirects = true\n"
     );
     fs::write(fixture.fixture.cx.home().join(".gitconfig"), settings).unwrap();
+
     for source in ["https://git.example/net.git".to_owned(), format!("{server}/evil.git")] {
         fixture.root("a", [("m", &format!("git::{source}?ref=main"))]);
         mirror(&fixture, &[]).expect_code(13);
     }
-    assert!(fixture.requests().iter().any(|it| it.contains("a.pack")));
+
+    assert!(fixture.requests().iter().any(|request| request.contains("a.pack")));
     assert_eq!(inner.connections(), 0);
 }
 
 #[test]
-fn a_link_in_a_mirror_publishes_nothing_of_this_machine() {
+fn copy_refuses_symlinks_to_local_files() {
     let fixture = mirrored();
     let name = format!("terraform-provider-net_1.1.0_{LINUX}.zip");
     let archive = fixture.cx.work_dir().join(format!("mirror/{HOST}/acme/net/{name}"));
     let private = fixture.cx.path("private.zip");
     fs::rename(&archive, &private).unwrap();
     std::os::unix::fs::symlink(&private, &archive).unwrap();
+
     let outcome = copy(&fixture, "mirror", &[]).expect_code(1);
     assert!(outcome.stderr.contains("symbolic link"), "{outcome}");
     let copied = copied_archives(&fixture, "copy");

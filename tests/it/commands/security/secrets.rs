@@ -12,11 +12,11 @@ use serde_json::json;
 
 use crate::commands::fixture::{Fixture, HOST, LINUX, module};
 use crate::commands::git_fixture::{add_submodule, mirror, require_password};
-use crate::commands::install::modules::{MANIFEST, far, scene as scene_of_modules};
+use crate::commands::install::modules::{MANIFEST, far, registry_with_modules as install_fixture};
 use crate::commands::login_fixture::{
     LoginFixture, NET, TOKEN, assert_no_token_shown, net, registry_with_token, with_token_response,
 };
-use crate::commands::mirror::modules::{commit, git as run_git, publish, scene};
+use crate::commands::mirror::modules::{commit, git as run_git, publish, registry_with_modules};
 use crate::commands::module_fixture::{ModuleFixture, call, file};
 use crate::support::archive::zip;
 use crate::support::oauth::{TOKEN_PATH, browse, redirect_target};
@@ -24,7 +24,7 @@ use crate::support::registry::paths;
 use crate::support::server::Transport;
 use crate::support::{Fault, Reply, TestRegistry, TestServer, tree};
 
-// Each has a word that nothing else has.
+// Each secret contains a unique word, so that a search finds only real leaks.
 const PLANTED_TOKEN: &str = "token-quokka";
 
 const GIT: &str = "git-wombat";
@@ -45,7 +45,7 @@ fn secret_encodings() -> Vec<String> {
     plain.map(str::to_owned).into_iter().chain(encoded).collect()
 }
 
-/// A server of modules, one of which is for those with `GIT`, and one for those with `NETRC`.
+/// Serves a git repository that requires the password `GIT`, and an archive that requires `NETRC`.
 fn server(fixture: &mut Fixture) -> TestServer {
     let web = fixture.cx.path("web");
     let work = fixture.cx.path("work");
@@ -53,53 +53,61 @@ fn server(fixture: &mut Fixture) -> TestServer {
     fs::write(work.join("main.tf"), "").unwrap();
     run_git(&work, &["init", "--quiet", "--initial-branch=main"]);
     commit(&work);
+
     let bare = web.join("git/net.git");
     run_git(&work, &["clone", "--quiet", "--bare", ".", bare.to_str().unwrap()]);
     run_git(&bare, &["update-server-info"]);
+
     let server = TestServer::builder().directory(&web).start();
     server.route("/files/mod.zip", Reply::body(zip(&[file("main.tf", "")])));
     server.intercept(|request| {
         let password = if request.path().starts_with("/git/") { GIT } else { NETRC };
         let expected = format!("Basic {}", STANDARD.encode(format!("ci:{password}")));
-        let may_pass = request.header("authorization") == Some(expected.as_str());
-        let refusal = Reply::status(401).header("WWW-Authenticate", "Basic realm=\"x\"");
-        (!may_pass).then_some(refusal)
+        let is_authorized = request.header("authorization") == Some(expected.as_str());
+        let unauthorized = Reply::status(401).header("WWW-Authenticate", "Basic realm=\"x\"");
+        (!is_authorized).then_some(unauthorized)
     });
+
     fixture.cx.env("GIT_SSL_CAINFO", server.ca_file());
     let netrc = format!("machine {} login ci password {NETRC}\n", server.host());
     fs::write(fixture.cx.home().join(".netrc"), netrc).unwrap();
     server
 }
 
-/// The files below `dir` that have a trace of a secret.
+/// The files below `dir` that contain a secret in any encoding.
 fn files_with_secrets(dir: &Path) -> Vec<String> {
     let mut found = Vec::new();
     let Ok(entries) = fs::read_dir(dir) else {
         return found;
     };
+
     for path in entries.map(|entry| entry.unwrap().path()) {
         if path.is_dir() && !path.is_symlink() {
             found.extend(files_with_secrets(&path));
             continue;
         }
+
         let text = fs::read(&path).unwrap_or_default();
         let text = String::from_utf8_lossy(&text);
         let secret_encodings = secret_encodings().into_iter().filter(|trace| text.contains(trace));
         found.extend(secret_encodings.map(|trace| format!("{}: {trace}", path.display())));
     }
+
     found
 }
 
 #[test]
 fn no_secret_is_shown_or_left_anywhere() {
-    let mut fixture = scene();
+    let mut fixture = registry_with_modules();
     let server = server(&mut fixture);
     fixture.cx.env("TF_TOKEN_registry_example_test", PLANTED_TOKEN);
-    // Another host fails, and its error names what was tried.
+    // Requests to other hosts fail at this proxy, so that it appears in their errors.
     fixture.cx.env("NO_PROXY", "localhost");
     fixture.cx.env("HTTPS_PROXY", format!("http://ci:{PROXY}@127.0.0.1:1"));
+
     publish(&fixture, "acme/plain/any", &["1.0.0"], &[file("main.tf", "")]);
-    let (host, key) = (server.host(), STANDARD.encode(KEY));
+    let host = server.host();
+    let key = STANDARD.encode(KEY);
     let works = call("git", &format!("git::https://ci:{GIT}@{host}/git/net.git"))
         + &call("zip", &format!("https://{host}/files/mod.zip?X-Amz-Signature={QUERY}"))
         + &call("plain", &format!("{HOST}/acme/plain/any"))
@@ -110,11 +118,13 @@ fn no_secret_is_shown_or_left_anywhere() {
     fixture.cx.write("bad/main.tf", works + &fails);
     fixture.cx.env("GIT_SSH_COMMAND", "false");
     fs::create_dir(fixture.cx.work_dir().join("carried")).unwrap();
+
     let mut shown = Vec::new();
     let mut run = |arguments: &[&str], code: i32| {
         let outcome = fixture.cx.run(arguments).expect_code(code);
         shown.push(format!("{outcome}\n"));
     };
+
     for (root, code, verify_code) in [("root", 0, 0), ("bad", 13, 1)] {
         run(&["-C", root, "install", "-vv"], code);
         run(&["-C", root, "lock", "-vv", "--json"], code);
@@ -123,10 +133,12 @@ fn no_secret_is_shown_or_left_anywhere() {
         run(&["mirror", "-vv", "--root", root, "--to", "mirror"], code);
         run(&["mirror", "--json", "--root", root, "--to", "mirror"], code);
     }
+
     run(&["mirror", "verify", "-vv", "--mirror", "mirror"], 0);
     run(&["mirror", "receipt", "-vv", "carried/receipt.json", "--mirror", "mirror"], 0);
     run(&["mirror", "export", "-vv", "carried/update.tar", "--mirror", "mirror"], 0);
     run(&["explain", "-vv", &format!("{HOST}/acme/net")], 0);
+
     for command in [
         &["-C", "root", "list"][..],
         &["mirror", "list", "--mirror", "mirror"],
@@ -141,18 +153,22 @@ fn no_secret_is_shown_or_left_anywhere() {
             run(&[command, &[output]].concat(), 0);
         }
     }
+
     run(&["install", &format!("-var=token={PLANTED_TOKEN}")], 2);
     run(&["login", "-vv", HOST], 12);
     run(&["logout", "-vv", HOST], 0);
+
     let shown = shown.concat();
     let mut found: Vec<String> =
-        secret_encodings().into_iter().filter(|it| shown.contains(it)).collect();
+        secret_encodings().into_iter().filter(|secret| shown.contains(secret)).collect();
     assert_eq!(found, [""; 0], "{shown}");
+
     found.extend(files_with_secrets(&fixture.cx.cache()));
     found.extend(files_with_secrets(&fixture.cx.path("tmp")));
     found.extend(files_with_secrets(&fixture.cx.work_dir()));
-    // The configuration itself has the sources, and the tools compare them with their record of modules.
-    found.retain(|it| !it.contains("/main.tf: ") && !it.contains("/modules.json: "));
+    // The sources are expected in the configuration, and in `modules.json`, which the tools compare
+    // with it.
+    found.retain(|leak| !leak.contains("/main.tf: ") && !leak.contains("/modules.json: "));
     assert_eq!(found, [""; 0]);
 }
 
@@ -191,7 +207,7 @@ fn refused_token_is_reported_but_not_shown() {
 }
 
 #[test]
-fn variable_is_sent_to_the_api_and_nowhere_else() {
+fn token_from_a_variable_is_sent_only_to_the_api() {
     let fixture = with_token(registry_with_token());
     fixture.mirror([NET]).expect_code(0);
     assert_eq!(
@@ -211,6 +227,7 @@ fn discovery_gets_the_token_of_its_host() {
     let host = fixture.registry.host();
     fixture.cx.env(format!("TF_TOKEN_{host}"), TOKEN);
     let address = format!("{host}/acme/net");
+
     fixture.mirror([address.as_str()]).expect_code(0);
     let lines = authorized(&fixture.registry);
     assert_eq!(lines[0], format!("GET {}", paths::DISCOVERY));
@@ -231,17 +248,19 @@ fn redirect_to_another_port_or_host_carries_no_token() {
     let fixture = with_token(registry_with_token());
     let other = TestRegistry::new([net()]);
     let path = paths::versions("acme/net");
+
     for target in [other.url(&path), other.numeric_url() + &path] {
         fixture.registry.clear_faults();
         fixture.registry.fault(&path, Fault::Redirect(target));
         fixture.run(["versions", NET]).expect_code(0);
     }
+
     assert_eq!(authorized(&other), [""; 0]);
     assert_eq!(other.requests().len(), 2);
 }
 
 #[test]
-fn nothing_shows_the_token() {
+fn output_never_contains_the_token() {
     let fixture = with_token(registry_with_token());
     for (arguments, code) in [
         (&["mirror", "-vv", "--to", "m", "--platform", LINUX, NET][..], 0),
@@ -251,6 +270,7 @@ fn nothing_shows_the_token() {
     ] {
         assert_no_token_shown(&fixture.cx.run(arguments).expect_code(code));
     }
+
     // A registry that sends the token back in an error and in a URL.
     let leaky = Reply::redirect(&format!("/gone?token={TOKEN}"));
     fixture.registry.fault(&paths::versions("acme/net"), Fault::Reply(leaky));
@@ -264,13 +284,14 @@ fn password_in_a_download_url_is_masked() {
             "https://user:hunter2@localhost:1/x.zip?X-Amz-Signature=abcdef".into();
     });
     let fixture = Fixture::with_providers([spec]);
+
     let outcome = fixture.mirror(["-vv", NET]).expect_code(13);
     assert!(!outcome.to_string().contains("hunter2"), "{outcome}");
     assert!(!outcome.to_string().contains("abcdef"), "{outcome}");
 }
 
 #[test]
-fn password_of_netrc_goes_to_archives_alone() {
+fn netrc_password_is_sent_only_for_archives() {
     let install = ["install", "--platform", LINUX, "-q"];
     let mirror = ["mirror", NET, "--to=mirror", "--allow-host=localhost"];
     for (tool, arguments, is_read) in
@@ -284,8 +305,10 @@ fn password_of_netrc_goes_to_archives_alone() {
         std::fs::write(fixture.cx.home().join(".netrc"), netrc).expect("the home is there");
         fixture.cx.env("PROVENDER_TOOL", tool);
         fixture.root([("acme/net", "")]);
+
         let outcome = fixture.run(arguments).expect_code(0);
         assert_no_token_shown(&outcome);
+
         let mut got = authorized(&fixture.registry);
         got.retain(|line| line.contains(".zip"));
         assert_eq!(got, authorized(&fixture.registry), "{tool}");
@@ -293,6 +316,7 @@ fn password_of_netrc_goes_to_archives_alone() {
         let requests = fixture.registry.requests();
         let basic = requests.iter().filter_map(|request| request.header("authorization"));
         assert!(basic.into_iter().all(|value| value.starts_with("Basic ")));
+
         let verbose = fixture.run(["install", "--platform", LINUX, "-vv", "--no-cache"]);
         assert_no_token_shown(&verbose.expect_code(0));
     }
@@ -300,14 +324,13 @@ fn password_of_netrc_goes_to_archives_alone() {
 
 #[test]
 fn tofu_uses_netrc_for_module_archives_also_over_plain_http() {
-    let (fixture, files) = (
-        Fixture::with_providers([net()]),
-        TestServer::builder().transport(Transport::Plain).start(),
-    );
+    let fixture = Fixture::with_providers([net()]);
+    let files = TestServer::builder().transport(Transport::Plain).start();
     files.route("/m.zip", Reply::file("application/zip", zip(&[file("main.tf", "")])));
     let netrc = format!("machine {} login user password {TOKEN} # for CI\n", files.host());
     std::fs::write(fixture.cx.home().join(".netrc"), netrc).unwrap();
     fixture.cx.write("main.tf", call("m", &files.url("/m.zip")));
+
     fixture.run(["install", "--tool", "tofu"]).expect_code(0);
     assert_eq!(authorized(&files), ["GET /m.zip"]);
 }
@@ -320,6 +343,7 @@ fn call_module_at(fixture: &Fixture, location: &str) {
         &["1.0.0"],
         &[file("main.tf", "")],
     );
+
     let reply = Reply::status(204).header("X-Terraform-Get", location);
     fixture.registry.route("/v1/modules/acme/net/any/1.0.0/download", reply);
     fixture.cx.write("main.tf", call("m", &format!("{HOST}/acme/net/any")));
@@ -327,12 +351,11 @@ fn call_module_at(fixture: &Fixture, location: &str) {
 
 #[test]
 fn plain_http_on_the_registrys_own_host_works_with_a_warning() {
-    let (fixture, files) = (
-        crate::commands::mirror::modules::scene(),
-        TestServer::builder().transport(Transport::Plain).start(),
-    );
+    let fixture = crate::commands::mirror::modules::registry_with_modules();
+    let files = TestServer::builder().transport(Transport::Plain).start();
     files.route("/m.zip", Reply::file("application/zip", zip(&[file("main.tf", "")])));
     call_module_at(&fixture, &files.url("/m.zip"));
+
     let outcome = fixture.run(["install"]).expect_code(0);
     assert!(outcome.stderr.contains("warning: `localhost` refers to itself"), "{outcome}");
 }
@@ -345,19 +368,21 @@ fn token_that_a_registry_puts_into_a_url_is_used_but_neither_shown_nor_stored() 
     let fixture = with_token(Fixture::with_providers([spec]));
     let archive = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX);
     fixture.registry.route(&path, Reply::file("application/zip", archive));
-    assert_no_token_shown(&fixture.mirror(["-vv", NET]).expect_code(0));
-    stores_no_token(&fixture);
 
-    let fixture = with_token(crate::commands::mirror::modules::scene());
+    assert_no_token_shown(&fixture.mirror(["-vv", NET]).expect_code(0));
+    assert_no_token_stored(&fixture);
+
+    let fixture = with_token(crate::commands::mirror::modules::registry_with_modules());
     fixture.registry.route(&path, Reply::file("application/zip", zip(&[file("main.tf", "")])));
     call_module_at(&fixture, &path);
+
     for command in [&["install", "-vv"][..], &["lock"], &["mirror", "--root=.", "--to=mirror"]] {
         assert_no_token_shown(&fixture.cx.run(command).expect_code(0));
     }
-    stores_no_token(&fixture);
+    assert_no_token_stored(&fixture);
 }
 
-fn stores_no_token(fixture: &Fixture) {
+fn assert_no_token_stored(fixture: &Fixture) {
     for dir in [fixture.cx.work_dir(), fixture.cx.cache()] {
         for name in tree::names(&dir) {
             let bytes = std::fs::read(dir.join(&name)).unwrap_or_default();
@@ -373,6 +398,7 @@ fn token_in_the_path_of_a_host_block_is_not_shown() {
     fixture.cx.config(&format!(
         "host \"a.example.test\" {{\n services = {{ \"providers.v1\" = \"{url}\" }}\n}}\n"
     ));
+
     for command in ["versions", "explain"] {
         assert_no_token_shown(
             &fixture.run([command, "-vv", "a.example.test/acme/net"]).expect_code(12),
@@ -387,23 +413,27 @@ fn a_login_of_a_source_is_not_stored() {
     let repository = fixture.repository("net");
     repository.commit([("main.tf", "# one\n")], "v1");
     require_password(&fixture);
+
     let home = fixture.fixture.cx.home();
     let store = "[credential]\n\thelper = store\n";
     fs::write(home.join(".gitconfig"), store).unwrap();
     let others = format!("http://other:pw@{}\n", fixture.server.host());
     fs::write(home.join(".git-credentials"), &others).unwrap();
+
     let source = repository.source("?ref=main").replace("http://", "http://ci:hunter2@");
     fixture.root("a", [("x", &source)]);
+
     fixture.install("a", []).expect_code(0);
     mirror(&fixture, &[]).expect_code(0);
+
     assert_eq!(fs::read_to_string(home.join(".git-credentials")).unwrap(), others);
     for dir in ["place/a/.terraform/modules/x", "place/mirror", "cache"] {
         let dir = fixture.fixture.cx.path(dir);
-        let holds = |name: &String| {
+        let contains_password = |name: &String| {
             fs::read(dir.join(name))
-                .is_ok_and(|it| String::from_utf8_lossy(&it).contains("hunter2"))
+                .is_ok_and(|bytes| String::from_utf8_lossy(&bytes).contains("hunter2"))
         };
-        assert_eq!(tree::names(&dir).into_iter().find(holds), None);
+        assert_eq!(tree::names(&dir).into_iter().find(contains_password), None);
     }
 }
 
@@ -416,12 +446,14 @@ fn nothing_secret_is_in_the_mirror_while_a_repository_is_cloned() {
     fixture.server.fault(list, Fault::StallBeforeHead);
     let source = repository.url.replace("http://", "http://ci:hunter2@");
     fixture.root("a", [("x", &source)]);
+
     let arguments = ["mirror", "--root", "a", "--to", "mirror"];
     let mut running = fixture.fixture.cx.spawn(arguments);
     fixture.server.wait_for(list, 1);
     let mirror = fixture.fixture.cx.work_dir().join("mirror");
     let in_mirror = tree::names(&mirror);
     running.kill();
+
     assert!(in_mirror.iter().all(|name| name.contains(".lock")), "{in_mirror:?}");
     let mode = |path: &Path| {
         use std::os::unix::fs::PermissionsExt;
@@ -443,14 +475,17 @@ fn messages_mask_passwords_in_every_position() {
     let url = format!("http://ci:hunter3@{host}/gone.git");
     add_submodule(&repository, "sub", &url, &"1".repeat(40));
     repository.commit([("main.tf", "")], "v1");
+
     let refuse = |fixture: &ModuleFixture, source: &str| {
         fixture.root("a", [("x", source)]);
         let outcome = fixture.install("a", []).expect_code(4);
         assert!(!outcome.to_string().contains("hunter"), "{source}: {outcome}");
     };
+
     refuse(&fixture, &format!("git::http://ci:hunter3@{host}/net.git"));
     refuse(&fixture, &format!("git::http://ci:hunter2@{host}/net.git"));
     refuse(&fixture, &format!("git::http://{host}/no.git?private_token=hunter2"));
+
     for (name, value) in [
         ("GIT_CONFIG_COUNT", "1".to_owned()),
         ("GIT_CONFIG_KEY_0", format!("url.http://hunter2@{host}/.insteadOf")),
@@ -470,6 +505,7 @@ fn password_that_a_proxy_repeats_is_not_shown() {
     let proxy = fixture.server.base_url().replace("http://", "u:hunter2%23hunter2@");
     fixture.fixture.cx.env("http_proxy", proxy);
     fixture.root("a", [("m", "git::http://git.example/net.git")]);
+
     let outcome = fixture.install("a", []).expect_code(13);
     assert!(outcome.stderr.contains("remote: wrong ***"), "{outcome}");
 }
@@ -481,32 +517,36 @@ fn source_in_a_package_reads_an_optional_file_of_that_package() {
     let calls = "module \"m\" {\nsource = can(file(\"${path.module}/x\")) ? \"./a\" : \"./b\"\n}\n";
     repository.commit([("main.tf", calls), ("x", ""), ("a/main.tf", "")], "v1");
     fixture.root("a", [("m", &repository.source("?ref=v1"))]);
+
     fixture.install("a", ["--tool", "tofu"]).expect_code(0);
     assert!(fixture.content("a", "modules.json").contains("\"./a\""));
 }
 
 #[test]
-fn the_list_of_submodules_includes_no_file_of_this_machine() {
+fn gitmodules_cannot_include_local_files() {
     let fixture = ModuleFixture::new();
     fs::write(fixture.fixture.cx.home().join("private"), "[not valid").unwrap();
     let repository = fixture.repository("net");
     add_submodule(&repository, "sub", "", &"1".repeat(40));
     repository.commit([("main.tf", ""), (".gitmodules", "[include]\npath = ~/private\n")], "v1");
     fixture.root("a", [("x", &repository.url)]);
+
     fixture.install("a", []).expect_code(0);
 }
 
 #[test]
-fn server_cannot_undo_the_users_change_to_https() {
+fn redirect_cannot_downgrade_a_url_that_the_user_rewrote_to_https() {
     let mut fixture = ModuleFixture::new();
     let repository = fixture.repository("net");
     repository.commit([("main.tf", "")], "v1");
+
     let secure = crate::support::TestServer::empty();
     secure.route("/net.git/info/refs", Reply::redirect(&fixture.server.url("/net.git/info/refs")));
     let settings = format!("[url \"{}/\"]\ninsteadOf = http://git.example/\n", secure.base_url());
     fs::write(fixture.fixture.cx.home().join(".gitconfig"), settings).unwrap();
     fixture.fixture.cx.env("GIT_SSL_CAINFO", secure.ca_file());
     fixture.root("a", [("m", "git::http://git.example/net.git")]);
+
     let outcome = mirror(&fixture, &[]).expect_code(10);
     assert!(outcome.stderr.contains("from https to an unencrypted connection"), "{outcome}");
     assert!(fixture.requests().is_empty());
@@ -519,28 +559,30 @@ fn temporary_directory_cannot_be_in_the_mirror() {
     let link = fixture.fixture.cx.path("link");
     symlink(fixture.fixture.cx.work_dir().join("mirror/tmp"), &link).unwrap();
     fixture.fixture.cx.env("TMPDIR", link);
+
     let outcome = mirror(&fixture, &[]).expect_code(2);
     assert!(outcome.stderr.contains("is in the mirror"), "{outcome}");
 }
 
-/// A module whose source needs the value of a variable.
+/// A module call whose source interpolates the expression `value`.
 fn source_with(fixture: &Fixture, value: &str) -> String {
     call("m", &format!("{}/${{{value}}}/a.zip", fixture.registry.url("")))
 }
 
-fn requested_paths(fixture: &Fixture, text: &str) -> bool {
+fn was_requested(fixture: &Fixture, text: &str) -> bool {
     let lines = fixture.registry.request_lines();
     lines.iter().any(|line| line.contains(text))
 }
 
 #[test]
 fn empty_file_does_not_leak_the_environment() {
-    let mut fixture = scene_of_modules();
+    let mut fixture = install_fixture();
     fixture.cx.env("TF_VAR_password", "hunter2");
     let call = source_with(&fixture, "local.x");
     let names = "variable \"password\" {}\nlocals {\n  x = \"x${var.password}\"\n}\n";
     fixture.cx.write("main.tf", format!("{names}{call}"));
     fixture.cx.write("x.tofu", "");
+
     for command in [&["install"][..], &["lock"], &["lock", "--check"], &["outdated"]] {
         let outcome = fixture.cx.run(command).expect_code(12);
         let expected =
@@ -548,30 +590,34 @@ fn empty_file_does_not_leak_the_environment() {
         assert!(outcome.stderr.contains(expected), "{outcome}");
         let hint = "hint: allow it with `--tool tofu` or `PROVENDER_TOOL=tofu`";
         assert!(outcome.stderr.contains(hint), "{outcome}");
-        assert!(!requested_paths(&fixture, "hunter2"));
+        assert!(!was_requested(&fixture, "hunter2"));
     }
+
     let outcome = fixture.cx.run(["install", "-v"]).expect_code(12);
     let expected = "`[TEMP]/place`: using `tofu` because of `x.tofu`";
     assert!(outcome.stderr.contains(expected), "{outcome}");
+
     fixture.cx.env("PROVENDER_TOOL", "tofu");
     fixture.cx.run(["install", "--modules-only"]).expect_code(12);
-    assert!(requested_paths(&fixture, "xhunter2"));
+    assert!(was_requested(&fixture, "xhunter2"));
 }
 
 #[test]
-fn values_that_a_link_brings_from_elsewhere_are_not_sent_away() {
-    let fixture = scene_of_modules();
+fn tfvars_linked_from_outside_the_repository_do_not_leak() {
+    let fixture = install_fixture();
     fixture.cx.write("../home/tokens.json", "{\"token\": \"hunter2\"}");
     let variable = "variable \"token\" {\n  const = true\n  default = \"none\"\n}\n";
     let call = source_with(&fixture, "var.token");
+
     for link in ["terraform.tfvars.json", "x.auto.tfvars.json"] {
         fixture.cx.write("r/main.tf", format!("{variable}{call}"));
         let link = fixture.cx.work_dir().join("r").join(link);
         symlink("../../home/tokens.json", &link).unwrap();
+
         let outcome = fixture.install(["--tool", "terraform", "-C", "r"]).expect_code(12);
         let expected = "tfvars.json`, which is linked from outside the repository";
         assert!(outcome.stderr.contains(expected), "{outcome}");
-        assert!(!requested_paths(&fixture, "hunter2") && !requested_paths(&fixture, "none"));
+        assert!(!was_requested(&fixture, "hunter2") && !was_requested(&fixture, "none"));
         fs::remove_file(link).unwrap();
     }
 }
@@ -579,45 +625,50 @@ fn values_that_a_link_brings_from_elsewhere_are_not_sent_away() {
 const CONST: &str = "variable \"x\" {\n  const = true\n}\n";
 
 #[test]
-fn values_of_an_installed_module_are_not_sent_away() {
-    let fixture = scene_of_modules();
+fn values_of_an_installed_module_do_not_leak() {
+    let fixture = install_fixture();
     fixture.cx.write("main.tf", format!("{CONST}{}", source_with(&fixture, "var.x")));
     fixture.cx.write("a/.terraform/modules/p/prod.tfvars", "x = \"hunter2\"\n");
     fixture.cx.write("a/.terraform/modules/p/main.tf", "locals {\n  y = \"hunter2\"\n}\n");
     let link = fixture.cx.work_dir().join("terraform.tfvars");
     symlink("a/.terraform/modules/p/prod.tfvars", &link).unwrap();
+
     let install = ["--modules-only", "--tool=terraform"];
     fixture.install(install).expect_code(12);
+
     fs::remove_file(link).unwrap();
     fixture.cx.write("main.tf", source_with(&fixture, "local.y"));
     let configuration = fixture.cx.work_dir().join("secrets.tf");
     symlink("a/.terraform/modules/p/main.tf", configuration).unwrap();
+
     fixture.install(install).expect_code(12);
-    assert!(!requested_paths(&fixture, "hunter2"));
+    assert!(!was_requested(&fixture, "hunter2"));
 }
 
 #[test]
-fn the_name_of_a_workspace_is_not_taken_from_elsewhere() {
-    let fixture = scene_of_modules();
+fn workspace_name_is_not_read_through_a_symlink() {
+    let fixture = install_fixture();
     fixture.cx.write("../home/environment", "hunter2");
     let call = source_with(&fixture, "terraform.workspace");
     fixture.cx.write("r/main.tf", call);
     symlink("../../home", fixture.cx.work_dir().join("r/.terraform")).unwrap();
+
     fixture.cx.run(["install", "--tool", "tofu", "-C", "r"]).expect_code(1);
     fixture.cx.run(["lock", "--tool", "tofu", "-C", "r"]).expect_code(12);
-    assert!(!requested_paths(&fixture, "hunter2"));
+    assert!(!was_requested(&fixture, "hunter2"));
 }
 
 #[test]
-fn values_in_linked_configuration_outside_the_repository_are_not_sent_away() {
-    let fixture = scene_of_modules();
-    let of_variable = "variable \"x\" {}\n".to_owned() + &source_with(&fixture, "var.x");
-    fixture.cx.write("inner/main.tf", &of_variable);
+fn configuration_linked_from_outside_the_repository_does_not_leak() {
+    let fixture = install_fixture();
+    let call_with_variable = "variable \"x\" {}\n".to_owned() + &source_with(&fixture, "var.x");
+    fixture.cx.write("inner/main.tf", &call_with_variable);
     let locals = "locals {\n  x = \"hunter2\"\n}\n";
-    let of_local = source_with(&fixture, "try(local.x, \"other\")");
+    let call_with_local = source_with(&fixture, "try(local.x, \"other\")");
+
     for (outside, inside) in [
-        (locals.to_owned(), of_local.clone()),
-        (locals.to_owned() + &of_local, String::new()),
+        (locals.to_owned(), call_with_local.clone()),
+        (locals.to_owned() + &call_with_local, String::new()),
         (
             "variable \"x\" {\n  default = \"hunter2\"\n}\n".to_owned(),
             source_with(&fixture, "var.x"),
@@ -636,17 +687,19 @@ fn values_in_linked_configuration_outside_the_repository_are_not_sent_away() {
         fixture.cx.write("main.tf", inside);
         let link = fixture.cx.work_dir().join("linked.tf");
         symlink(target, &link).unwrap();
+
         let given: &[&str] = if outside.contains("optional") { &["--var", "x={}"] } else { &[] };
         let outcome =
             fixture.cx.run(["install", "--tool=tofu"].iter().chain(given)).expect_code(12);
         assert!(outcome.stderr.contains("linked from outside the repository"), "{outcome}");
         fs::remove_file(link).unwrap();
     }
-    fixture.cx.write("../other/main.tf", locals.to_owned() + &of_local);
+
+    fixture.cx.write("../other/main.tf", locals.to_owned() + &call_with_local);
     symlink("../other", fixture.cx.work_dir().join("away")).unwrap();
     fixture.cx.write("main.tf", call("away", "./away"));
     fixture.install(["--tool=tofu"]).expect_code(12);
-    assert!(!requested_paths(&fixture, "a.zip"));
+    assert!(!was_requested(&fixture, "a.zip"));
 }
 
 #[test]
@@ -656,8 +709,9 @@ fn a_linked_file_outside_the_repository_is_not_quoted() {
         ("x.tf", "provider \"a\" {\n  version = \"hunter2\"\n}\n"),
         ("x.tf", "module \"m\" {\n  source = \"hunter2\"\n}\n"),
     ] {
-        let fixture = scene_of_modules();
+        let fixture = install_fixture();
         symlink(fixture.cx.write("../secret", text), fixture.cx.work_dir().join(name)).unwrap();
+
         let outcome = fixture.install(["--recursive", "-vv"]).expect_code(1);
         assert!(!outcome.to_string().contains("hunter2"), "{outcome}");
         assert!(outcome.stderr.contains("linked file outside the repository"), "{outcome}");
@@ -670,6 +724,7 @@ fn blocks_of_a_linked_file_do_not_enter_the_lock_file() {
     fixture.root([("acme/net", "")]);
     let secret = fixture.cx.write("../secret", "credentials \"a\" {\n  token = \"hunter2\"\n}\n");
     symlink(secret, fixture.cx.work_dir().join(".terraform.lock.hcl")).unwrap();
+
     fixture.install([]).expect_code(0);
     assert!(!fixture.lock_file().unwrap().contains("hunter2"));
     assert!(!fs::read_to_string(fixture.cx.path("secret")).unwrap().contains("provider"));
@@ -677,21 +732,24 @@ fn blocks_of_a_linked_file_do_not_enter_the_lock_file() {
 
 #[test]
 fn modules_manifest_cannot_point_to_outside_configuration() {
-    let fixture = scene_of_modules();
+    let fixture = install_fixture();
     let path = fixture.registry.url("/stolen/");
     let secret = format!(
         "locals {{\n  password = \"hunter2\"\n}}\nmodule \"hunter2\" {{\n  source = \"{path}a.zip\"\n}}\n"
     );
     fixture.cx.write("../private/main.tf", secret);
-    let thief = format!("module \"x\" {{\n  source = \"{path}${{local.password}}.zip\"\n}}\n");
+    let leaking_call =
+        format!("module \"x\" {{\n  source = \"{path}${{local.password}}.zip\"\n}}\n");
+
     for dir in ["../private", "near", ".terraform/modules/far"] {
         fixture.cx.write(".git/HEAD", "");
         fixture.cx.write("main.tf", far());
         if dir != "../private" {
-            fixture.cx.write(&format!("{dir}/main.tf"), &thief);
+            fixture.cx.write(&format!("{dir}/main.tf"), &leaking_call);
             let link = fixture.cx.work_dir().join(dir).join("p.tf");
             symlink(fixture.cx.path("private/main.tf"), link).unwrap();
         }
+
         let record = format!(
             "{{\"Modules\":[{{\"Key\":\"far\",\"Source\":\"{HOST}/acme/far/any\",\"Version\":\"1.0.0\",\"Dir\":\"{dir}\"}}]}}"
         );
@@ -709,7 +767,7 @@ fn modules_manifest_cannot_point_to_outside_configuration() {
             let outcome = fixture.cx.run(command).expect_code(code);
             let case = format!("{command:?} with {dir}: {outcome}");
             assert!(!outcome.to_string().contains("hunter2"), "{case}");
-            assert!(!requested_paths(&fixture, "hunter2"), "{case}");
+            assert!(!was_requested(&fixture, "hunter2"), "{case}");
         }
     }
 }
@@ -721,6 +779,7 @@ fn a_state_that_is_a_link_to_a_secret_is_not_quoted() {
     fixture.cx.write("main.tf", "");
     let secret = fixture.cx.write("../token.json", "\"hunter2\"");
     symlink(secret, fixture.cx.work_dir().join("terraform.tfstate")).unwrap();
+
     let outcome = fixture.install([]).expect_code(0);
     assert!(!outcome.to_string().contains("hunter2"), "{outcome}");
 }
@@ -733,6 +792,7 @@ fn a_lock_file_that_is_a_link_to_a_secret_is_not_quoted() {
         fixture.cx.write("main.tf", "");
         let secret = fixture.cx.write("../secret", "hunter2 = 1\n");
         symlink(secret, fixture.cx.work_dir().join(name)).unwrap();
+
         for command in ["install", "lock", "verify", "outdated", "list"] {
             let outcome = fixture.cx.run([command]).expect_code(1);
             assert!(!outcome.to_string().contains("hunter2"), "{outcome}");
@@ -743,16 +803,19 @@ fn a_lock_file_that_is_a_link_to_a_secret_is_not_quoted() {
 
 #[test]
 fn a_source_on_this_disk_reveals_no_other_files() {
-    let fixture = scene_of_modules();
+    let fixture = install_fixture();
     let inner = fixture.cx.write(".terraform/main.tf", far());
     fixture.cx.write("main.tf", call("m", inner.parent().unwrap().to_str().unwrap()));
     let outcome = fixture.install([]).expect_code(1);
     assert!(outcome.stderr.contains("may contain secrets"), "{outcome}");
+
     let mut packed = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
     std::io::Write::write_all(&mut packed, &b"hunter2".repeat(100)).unwrap();
-    let (secret, wrong) = (fixture.cx.write("../secret", packed.finish().unwrap()), "0".repeat(32));
+    let secret = fixture.cx.write("../secret", packed.finish().unwrap());
+    let wrong = "0".repeat(32);
     let source = format!("file://{}?archive=tar.gz&checksum=md5:{wrong}", secret.display());
     fixture.cx.write("main.tf", call("m", &source));
+
     let outcome = fixture.install([]).expect_code(10);
     assert!(
         outcome.stderr.contains("cannot unpack") && !outcome.stderr.contains("hunter2"),
@@ -765,6 +828,7 @@ fn authorization_code_of_another_server_is_not_forwarded() {
     let fixture = LoginFixture::new();
     let own = format!("https://{}/realm", fixture.host());
     let other = "https://bank.example".to_owned();
+
     for (issuers, code) in [(vec![&own, &other], 4), (vec![&own], 0)] {
         let login = fixture.cx.spawn_interactive(fixture.login_arguments([]));
         let mut callback = redirect_target(&login.wait_for_url());
@@ -772,9 +836,10 @@ fn authorization_code_of_another_server_is_not_forwarded() {
             callback.extend(["&iss=", issuer.as_str()]);
         }
         browse(&callback);
+
         let outcome = login.wait().expect_code(code);
-        let asked = fixture.registry.requests_for(TOKEN_PATH).len();
-        assert_eq!(asked, usize::from(code == 0), "{outcome}");
+        let token_requests = fixture.registry.requests_for(TOKEN_PATH).len();
+        assert_eq!(token_requests, usize::from(code == 0), "{outcome}");
         let words = "comes from the issuer `https://bank.example`";
         assert_eq!(outcome.stderr.contains(words), code == 4, "{outcome}");
     }
@@ -785,12 +850,14 @@ fn redirect_at_the_token_endpoint_is_not_followed() {
     let fixture = LoginFixture::new();
     let other = TestServer::empty();
     other.route("/steal", Reply::json(&json!({ "access_token": "stolen" })));
+
     for status in [302, 307, 308] {
         let reply = Reply::redirect(&other.url("/steal")).with_status(status);
         let outcome = with_token_response(&fixture, reply).expect_code(13);
         assert!(outcome.stderr.contains("sent a redirect instead of a token"), "{outcome}");
     }
     assert_eq!(other.requests().len(), 0);
+
     let reply =
         Reply::redirect("http://localhost:1/login?error=invalid_grant&error_description=too+late");
     let outcome = with_token_response(&fixture, reply).expect_code(4);
@@ -814,24 +881,28 @@ fn plain_http_and_other_endpoint_schemes_are_refused() {
 }
 
 #[test]
-fn nothing_of_a_login_shows_its_secrets() {
+fn login_output_contains_no_secrets() {
     let fixture = LoginFixture::new();
     fixture
         .oauth
         .extend_token_response(&json!({ "refresh_token": "refresh-hunter2", "expires_in": 3600 }));
+
     let login = fixture.cx.spawn_interactive(fixture.login_arguments(["-vv"]));
     let callback = crate::support::oauth::redirect_target(&login.wait_for_url());
     browse(&callback);
     let outcome = login.wait().expect_code(0);
+
     let code = callback.split("code=").nth(1).unwrap();
     for secret in [TOKEN, "refresh-hunter2", code, "code+/"] {
         assert!(!outcome.to_string().contains(secret), "{secret}\n{outcome}");
     }
+
     // The verifier goes to the token endpoint alone.
     let request = &fixture.registry.requests_for(TOKEN_PATH)[0];
     let body = String::from_utf8_lossy(&request.body).into_owned();
     let verifier = body.split("code_verifier=").nth(1).unwrap().split('&').next().unwrap();
     assert!(verifier.len() == 43 && !outcome.to_string().contains(verifier), "{outcome}");
+
     for arguments in
         [&["auth", "status", "-vv"][..], &["logout", "-vv"], &["auth", "status", "--json"]]
     {
@@ -849,12 +920,13 @@ fn named_lock_file_that_is_a_link_out_of_the_repository_is_not_quoted() {
     let private = fixture.cx.path("private");
     fs::write(&private, "hunter2 = 1\n").unwrap();
     std::os::unix::fs::symlink(private, fixture.cx.work_dir().join("lock.hcl")).unwrap();
+
     let outcome = fixture.cx.run(["verify", "--registry", "--lock", "lock.hcl"]).expect_code(1);
     assert!(!outcome.to_string().contains("hunter2"), "{outcome}");
 }
 
 #[test]
-fn the_line_below_an_error_shows_no_secret() {
+fn source_line_of_an_error_masks_secrets() {
     let fixture = Fixture::standard();
     for (name, text) in [
         ("a.tf", "locals {\n  password = \"hunter2\n}\n"),
@@ -864,6 +936,7 @@ fn the_line_below_an_error_shows_no_secret() {
     ] {
         fixture.cx.write(name, text);
     }
+
     assert_snapshot!(fixture.install([]), @r#"
     code: 1
     --- stdout
@@ -886,6 +959,7 @@ fn the_line_below_an_error_shows_no_secret() {
       1 | {"locals": {"token": "***" ***}}
         |                            ^^^
     "#);
+
     let outcome = fixture.install(["--json"]).expect_code(1);
     assert!(
         !outcome.stdout.contains(" | ") && !outcome.to_string().contains("hunter2"),
@@ -894,20 +968,23 @@ fn the_line_below_an_error_shows_no_secret() {
 }
 
 #[test]
-fn no_line_is_shown_of_a_linked_file_or_of_one_outside_the_repository() {
+fn errors_do_not_quote_linked_or_outside_files() {
     let fixture = Fixture::standard();
     fixture.cx.write(".git/HEAD", "");
     fixture.cx.write("secret.tfvars", "hunter2 = [\n");
     let outside = fixture.cx.path("outside");
     fs::create_dir(&outside).unwrap();
     fs::write(outside.join("main.tf"), "hunter2 = [\n").unwrap();
+
     let shows_no_line = |code| {
         let outcome = fixture.install([]).expect_code(code);
         assert!(outcome.stderr.contains("syntax error"), "{outcome}");
         assert!(!outcome.to_string().contains("hunter2"), "{outcome}");
     };
+
     fixture.cx.write("main.tf", "module \"m\" {\n  source = \"../outside\"\n}\n");
     shows_no_line(1);
+
     fixture.root([("acme/net", "")]);
     for name in ["a.tf", ".terraform.lock.hcl", ".provender.lock.hcl", "provender.hcl"] {
         let link = fixture.cx.work_dir().join(name);
@@ -917,7 +994,7 @@ fn no_line_is_shown_of_a_linked_file_or_of_one_outside_the_repository() {
     }
 }
 
-/// A repository `repo` that is a unit with this source.
+/// Writes the repository `repo`, whose root is a Terragrunt unit with this source.
 fn write_unit(fixture: &Fixture, source: &str, more: &str) {
     fixture.cx.write("repo/.git/HEAD", "");
     let text = format!("terraform {{\n  source = \"{source}\"\n}}\n{more}");
@@ -941,7 +1018,7 @@ fn unit_sees_values_of_its_source_only_inside_the_repository() {
           x      = "hunter2"
         }
     "#;
-    let fixture = scene_of_modules();
+    let fixture = install_fixture();
     let cases = [
         ("own.tf", source_with(&fixture, "local.key")),
         ("own.tf", source_with(&fixture, "var.fallback")),
@@ -967,12 +1044,12 @@ fn unit_sees_values_of_its_source_only_inside_the_repository() {
             let outcome = fixture.run(["lock", "--tool=tofu", "-C", "repo"]).expect_code(code);
 
             assert_eq!(outcome.stderr.contains("/hunter2/"), is_visible, "{text}\n{outcome}");
-            assert_eq!(requested_paths(&fixture, "hunter2"), is_visible, "{text}");
+            assert_eq!(was_requested(&fixture, "hunter2"), is_visible, "{text}");
             fs::remove_file(path).unwrap();
         }
 
         // The source's own calls see its locals.
-        assert!(requested_paths(&fixture, "/public/"));
+        assert!(was_requested(&fixture, "/public/"));
     }
 }
 
@@ -994,7 +1071,7 @@ fn generated_file_reads_the_repository_but_not_a_remote_source() {
         let outcome = fixture.run(["lock", "--tool=tofu", "-C", "repo"]).expect_code(code);
 
         assert!(outcome.stderr.contains(expected), "{outcome}");
-        assert!(!requested_paths(fixture, "hunter2"));
+        assert!(!was_requested(fixture, "hunter2"));
     }
 }
 
@@ -1005,7 +1082,7 @@ fn verify_registry_uses_only_allowed_environment_variables() {
         ("TF_CLI_ARGS_init", "-var=x=hunter2", "var.x"),
         ("TF_WORKSPACE", "hunter2", "terraform.workspace"),
     ] {
-        let mut fixture = scene_of_modules();
+        let mut fixture = install_fixture();
         fixture.cx.env(name, value);
         fixture.cx.write("main.tf", format!("{CONST}{}", source_with(&fixture, reference)));
         fixture.cx.write(".provender.lock.hcl", "");
@@ -1014,9 +1091,9 @@ fn verify_registry_uses_only_allowed_environment_variables() {
             .run(["verify", "--registry", "--tool=tofu", "--allow-env=OTHER"])
             .expect_code(12);
         assert!(outcome.stderr.contains(&format!("`--allow-env {name}`")), "{outcome}");
-        assert!(!outcome.stderr.contains("hunter2") && !requested_paths(&fixture, "hunter2"));
+        assert!(!outcome.stderr.contains("hunter2") && !was_requested(&fixture, "hunter2"));
 
         fixture.run(["verify", "--registry", "--tool=tofu", "--allow-env", name]).expect_code(12);
-        assert!(requested_paths(&fixture, "hunter2"), "{name}");
+        assert!(was_requested(&fixture, "hunter2"), "{name}");
     }
 }

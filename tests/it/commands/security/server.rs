@@ -16,10 +16,12 @@ fn hostile_paths_and_methods_are_refused() {
     mirror_to(&fixture, "mirror", NET);
     fixture.cx.write("secret", "hunter2");
     fixture.cx.write(&format!("mirror/{NET}/2.0.0/stray"), "hunter2");
+
     let mirror = fixture.cx.work_dir().join("mirror");
     let before = tree::tree_with_digests(&mirror);
     let mut server = MirrorServer::start(&fixture.cx, "mirror");
     fixture.registry.clear_requests();
+
     for (request, status) in [
         ("GET /../secret".to_owned(), 400),
         (format!("GET /{NET}/../../../../secret"), 400),
@@ -45,8 +47,10 @@ fn hostile_paths_and_methods_are_refused() {
         let response = server.send(&request, &[]);
         assert_eq!(response.status(), status, "{request}: {}", response.text());
     }
+
     let injected = server.send("GET /settings/gitconfig", &["Host: a\"]$(id)"]);
     assert_eq!(injected.status(), 400);
+
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
     server.terminate();
     server.wait();
@@ -61,6 +65,7 @@ fn names_of_root_modules_are_not_served() {
     fixture.run(mirror).expect_code(0);
     let stored = fixture.cx.read(&format!("mirror/catalogs/providers/{NET}.json"));
     assert!(stored.contains("takeover-plan"), "{stored}");
+
     let server = MirrorServer::start(&fixture.cx, "mirror");
     assert_eq!(server.get(&format!("{NET}/catalog.json")).status(), 200);
     for name in tree::names(&fixture.cx.work_dir().join("mirror")) {
@@ -84,9 +89,11 @@ fn compressed_git_request_has_a_limit() {
     let fixture = Fixture::standard();
     std::fs::create_dir(fixture.cx.work_dir().join("mirror")).unwrap();
     let server = MirrorServer::start(&fixture.cx, "mirror");
+
     let mut bomb = GzEncoder::new(Vec::new(), Compression::fast());
     bomb.write_all(&vec![b'0'; 5 << 20]).unwrap();
     let request = "POST /git/example.com/x/git-upload-pack";
+
     let socket = server.begin(request, &["Content-Encoding: gzip"], &bomb.finish().unwrap());
     assert_eq!(RawResponse::read(socket).status(), 413);
 }
@@ -98,8 +105,10 @@ fn slow_clients_are_disconnected() {
     fixture.cx.env("PROVENDER_STALL_TIMEOUT", "1s");
     let mut server = MirrorServer::start(&fixture.cx, "mirror");
     let encrypted = MirrorServer::start_with_tls(&fixture.cx, "mirror");
+
     let never_reads = server.begin(&format!("GET /{}", archive_path("1.0.0")), &[], b"");
     never_reads.peek(&mut [0]).unwrap();
+
     for mut socket in [
         server.connect(""),
         server.connect("GET / HTTP/1.1\r\nHost:"),
@@ -108,6 +117,7 @@ fn slow_clients_are_disconnected() {
     ] {
         socket.read_to_end(&mut Vec::new()).expect("the server ends the connection");
     }
+
     // The server stops only after its last connection has ended.
     server.terminate();
     assert_eq!(server.wait().0, Some(0));

@@ -1,4 +1,4 @@
-//! Promises 5, 8 and 9 for sign-in: who gets a token, where it goes, and what it opens.
+//! Promises 5, 8 and 9 for sign-in: who gets a token, where it is sent, and what it permits.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;

@@ -1,4 +1,4 @@
-//! Promise 7: an export that was changed on its way is refused.
+//! Promise 7: an export that was changed in transit is refused.
 
 use std::fs;
 use std::io::Read;
@@ -30,14 +30,15 @@ fn write_export(fixture: &Fixture, bytes: &[u8]) -> String {
 
 fn unpack(bytes: &[u8]) -> Members {
     let read = |entry: std::io::Result<tar::Entry<'_, &[u8]>>| {
-        let (mut entry, mut content) = (entry.unwrap(), Vec::new());
+        let mut entry = entry.unwrap();
+        let mut content = Vec::new();
         entry.read_to_end(&mut content).unwrap();
         (String::from_utf8(entry.path_bytes().into_owned()).unwrap(), content)
     };
     tar::Archive::new(bytes).entries().unwrap().map(read).collect()
 }
 
-/// Accepts names that `tar` refuses to write.
+/// Writes a tar archive, even with member names that the `tar` crate refuses.
 fn pack(members: &Members) -> Vec<u8> {
     let mut tar = tar::Builder::new(Vec::new());
     for (name, content) in members {
@@ -63,10 +64,11 @@ fn edit_release(members: &mut Members, edit: impl FnOnce(&mut Value)) {
 }
 
 #[test]
-fn changed_or_cut_export_changes_nothing() {
+fn changed_or_truncated_export_changes_nothing() {
     let fixture = filled();
     let digest = export(&fixture, "near", "far").unwrap();
     let original = read_export(&fixture);
+
     let len = original.len();
     let flipped = [0, 600, len / 2, len - 1].map(|position| {
         let mut bytes = original.clone();
@@ -74,11 +76,13 @@ fn changed_or_cut_export_changes_nothing() {
         bytes
     });
     let cut = [0, len / 2, len - 512].map(|end| original[..end].to_vec());
+
     for bytes in flipped.into_iter().chain(cut).chain([[&original[..], &[0]].concat()]) {
         write_export(&fixture, &bytes);
         import(&fixture, &digest, "far").expect_code(10);
         assert!(!fixture.cx.work_dir().join("far").exists());
     }
+
     assert_snapshot!(without_digests(&import(&fixture, &digest, "far")), @"
     code: 10
     --- stdout
@@ -120,49 +124,55 @@ fn terminal_shows_the_digest_and_asks() {
     }
 }
 
-/// Somebody who takes the digest from the file itself has only the other checks.
+/// If the user computes the digest from the forged file, the other checks must catch the forgery.
 #[test]
 fn forged_export_with_its_own_digest_changes_nothing() {
     let fixture = filled();
     fixture.run(["mirror", "export", UPDATE, "--mirror", "near"]).expect_code(0);
     let original = unpack(&read_export(&fixture));
+
     let cases: [(&str, Forgery); 9] = [
-        ("it ends too early", |it| drop(it.pop())),
-        ("is damaged", |it| drop(it.remove(2))),
-        ("is invalid", |it| it[2].1[45] ^= 1),
-        ("is invalid", |it| it.insert(0, ("../outside".to_owned(), Vec::new()))),
-        ("is not the name of a catalog", |it| {
-            edit_catalog(it, |catalog| catalog["id"] = "providers/../../outside".into());
+        ("it ends too early", |members| drop(members.pop())),
+        ("is damaged", |members| drop(members.remove(2))),
+        ("is invalid", |members| members[2].1[45] ^= 1),
+        ("is invalid", |members| members.insert(0, ("../outside".to_owned(), Vec::new()))),
+        ("is not the name of a catalog", |members| {
+            edit_catalog(members, |catalog| catalog["id"] = "providers/../../outside".into());
         }),
-        ("does not have the key", |it| edit_catalog(it, |catalog| catalog["keys"] = json!([]))),
-        ("is not authentic", |it| {
-            edit_release(it, |release| {
+        ("does not have the key", |members| {
+            edit_catalog(members, |catalog| catalog["keys"] = json!([]));
+        }),
+        ("is not authentic", |members| {
+            edit_release(members, |release| {
                 let document = &mut release["checksums"]["document"];
                 let bytes = STANDARD.decode(document.as_str().unwrap()).unwrap();
                 *document = STANDARD.encode([&bytes[..], b"\n"].concat()).into();
             });
         }),
-        ("the publisher lists SHA-256", |it| {
+        ("the publisher lists SHA-256", |members| {
             let digest = zh(b"evil").replace("zh:", "");
-            it.insert(1, (format!("packages/{digest}"), b"evil".to_vec()));
-            edit_release(it, |release| {
+            members.insert(1, (format!("packages/{digest}"), b"evil".to_vec()));
+            edit_release(members, |release| {
                 release["packages"][LINUX]["sha256"] = digest.into();
                 release["packages"][LINUX]["size"] = 4.into();
             });
         }),
-        ("but its catalog has `h1:", |it| {
+        ("but its catalog has `h1:", |members| {
             let h1 = format!("h1:{}", STANDARD.encode([0; 32]));
-            edit_release(it, |release| release["packages"][LINUX]["h1"] = h1.into());
+            edit_release(members, |release| release["packages"][LINUX]["h1"] = h1.into());
         }),
     ];
+
     for (message, forge) in cases {
         let mut members = original.clone();
         forge(&mut members);
         let digest = write_export(&fixture, &pack(&members));
+
         let outcome = import(&fixture, &digest, "far");
         assert!(outcome.code == 10 && outcome.stderr.contains(message), "{message}: {outcome}");
         assert_eq!(files(&fixture, "far"), [""; 0], "{message}");
     }
+
     import(&fixture, &write_export(&fixture, &pack(&original)), "far").expect_code(0);
 }
 
@@ -172,34 +182,41 @@ fn export_cannot_drop_the_signature_of_a_known_publisher() {
     let older = format!("{NET}@1.0.0");
     fixture.run(["mirror", "--to", "far", "--platform", LINUX, &older]).expect_code(0);
     let before = files(&fixture, "far");
+
     fixture.run(["mirror", "export", UPDATE, "--mirror", "near"]).expect_code(0);
     let mut members = unpack(&read_export(&fixture));
     edit_release(&mut members, |release| {
         release["checksums"] = Value::Null;
         release["packages"][LINUX]["verdict"] = json!({ "kind": "checksum" });
     });
+
     let outcome = import(&fixture, &write_export(&fixture, &pack(&members)), "far").expect_code(10);
     assert!(outcome.stderr.contains("must be signed"), "{outcome}");
     assert_eq!(files(&fixture, "far"), before);
 }
 
 #[test]
-fn new_key_crosses_with_a_digest_but_not_in_a_copy() {
+fn new_key_is_accepted_by_import_but_not_by_copy() {
     let fixture = Fixture::with_providers([with_compromised_registry(false)]);
     let mirror = |version: &str| {
         let net = format!("{NET}@{version}");
         let arguments = ["mirror", "--to", "near", "--platform", LINUX, "--accept-new-keys", &net];
         fixture.run(arguments).expect_code(0);
     };
+
     mirror("1.0.0");
     transfer(&fixture, "near", "far");
     mirror("2.0.0");
+
     // The other machine has never seen the second key.
     let far = Fixture::with_providers([]);
     let path = |name: &str| fixture.cx.work_dir().join(name).to_str().unwrap().to_owned();
-    let (from, to) = (path("near"), path("far"));
+    let from = path("near");
+    let to = path("far");
+
     let outcome = far.run(["mirror", "copy", "--from", &from, "--to", &to]).expect_code(10);
     assert!(outcome.stderr.contains("--accept-new-keys"), "{outcome}");
+
     transfer(&far, &from, &to);
     assert_eq!(files(&fixture, "far"), files(&fixture, "near"));
 }

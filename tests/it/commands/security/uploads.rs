@@ -1,5 +1,5 @@
 //! Promise 9: a token publishes only to its own namespaces, a published version never changes, and
-//! an own name is never answered from an upstream. Promise 8: an upload has a size limit.
+//! the server's own names are never served from an upstream. Promise 8: an upload has a size limit.
 
 use std::net::TcpStream;
 

@@ -8,7 +8,7 @@ use insta::assert_snapshot;
 
 use super::fixture::serve_module;
 use crate::commands::fixture::{Fixture, HOST};
-use crate::commands::install::modules::{MANIFEST, far, scene as scene_of_modules};
+use crate::commands::install::modules::{MANIFEST, far, registry_with_modules};
 use crate::commands::install::provider_archives::{
     NET, assert_rejected_by_install_and_mirror, entry, with_archive,
 };
@@ -18,7 +18,7 @@ use crate::support::{Outcome, tree};
 
 const REFUSED: &str = "it is a symbolic link, which could point elsewhere";
 
-/// A directory of the user with a file in it, and a link to it at `path`.
+/// Creates the directory `outside` with a file of the user in it, and a symlink to it at `link`.
 fn plant_symlink(outside: PathBuf, link: &Path) -> PathBuf {
     fs::create_dir_all(outside.join("net")).unwrap();
     fs::write(outside.join("net/precious"), "mine").unwrap();
@@ -30,6 +30,7 @@ fn plant_symlink(outside: PathBuf, link: &Path) -> PathBuf {
 fn assert_rejected(outcome: &Outcome, outside: &Path, link: &str) {
     assert!(outcome.stderr.contains(REFUSED), "{link}: {outcome}");
     assert!(outcome.stderr.contains("remove the link"), "{link}: {outcome}");
+
     let names = |dir: &Path| fs::read_dir(dir).unwrap().count();
     assert_eq!((names(outside), names(&outside.join("net"))), (1, 1), "{link}");
     assert_eq!(fs::read(outside.join("net/precious")).unwrap(), b"mine");
@@ -46,6 +47,7 @@ fn repository_symlinks_cannot_redirect_provider_writes() {
         let fixture = Fixture::standard();
         fixture.root([("acme/net", "1.0.0")]);
         let outside = plant_symlink(fixture.cx.path("outside"), &fixture.cx.work_dir().join(&link));
+
         let outcome = fixture.install([]).expect_code(1);
         assert_rejected(&outcome, &outside, &link);
         assert!(outcome.stderr.contains("`TF_PLUGIN_CACHE_DIR`"), "{outcome}");
@@ -55,7 +57,7 @@ fn repository_symlinks_cannot_redirect_provider_writes() {
 #[test]
 fn repository_symlinks_cannot_redirect_module_writes() {
     for link in [".terraform", ".terraform/modules"] {
-        let fixture = scene_of_modules();
+        let fixture = registry_with_modules();
         fixture.cx.write("main.tf", far());
         let outside = plant_symlink(fixture.cx.path("outside"), &fixture.cx.work_dir().join(link));
         assert_rejected(&fixture.install(["--modules-only"]).expect_code(1), &outside, link);
@@ -71,6 +73,7 @@ fn repository_symlink_is_not_used_as_package_cache() {
     let outside = plant_symlink(fixture.cx.path("outside"), &cache);
     let before = fs::read_dir(&outside).unwrap().count();
     fixture.cx.env("PROVENDER_CACHE_DIR", &cache);
+
     fixture.install([]).expect_code(0);
     assert_eq!(fs::read_dir(&outside).unwrap().count(), before);
 }
@@ -83,9 +86,11 @@ fn a_data_directory_that_the_user_names_may_be_a_link() {
     fs::create_dir(&data).unwrap();
     symlink(&data, fixture.cx.work_dir().join("linked")).unwrap();
     fixture.cx.env("TF_DATA_DIR", "linked");
+
     fixture.install([]).expect_code(0);
     assert!(data.join("providers").join(HOST).is_dir());
-    // A pull request could bring a link of that name.
+
+    // In a repository, a pull request could add a symlink with that name.
     fs::create_dir(fixture.cx.work_dir().join(".git")).unwrap();
     for spelling in ["linked", "./linked", "x/../linked", "../place/linked"] {
         fixture.cx.env("TF_DATA_DIR", spelling);
@@ -108,6 +113,7 @@ fn mirror_symlinks_cannot_redirect_writes() {
             fixture.cx.path("outside"),
             &fixture.cx.work_dir().join("mirror").join(&link),
         );
+
         let outcome = fixture.mirror(["registry.example.test/acme/net"]);
         assert_rejected(&outcome.expect_code(1), &outside, &link);
     }
@@ -118,6 +124,7 @@ fn a_link_in_place_of_a_lock_file_is_not_followed() {
     let fixture = Fixture::standard();
     fs::create_dir_all(fixture.cx.work_dir().join("mirror/catalogs")).unwrap();
     symlink(fixture.cx.path("made"), fixture.cx.work_dir().join("mirror/catalogs/.lock")).unwrap();
+
     let outcome = fixture.mirror(["registry.example.test/acme/net"]);
     outcome.expect_code(1);
     assert!(!fixture.cx.path("made").exists());
@@ -125,13 +132,14 @@ fn a_link_in_place_of_a_lock_file_is_not_followed() {
 
 #[test]
 fn run_block_name_cannot_traverse_paths() {
-    let fixture = scene_of_modules();
+    let fixture = registry_with_modules();
     let victim = fixture.cx.write("../victim/precious", "");
     fixture.cx.write("main.tf", "");
     let run = format!(
         "run \"/../../../../victim\" {{\n  module {{\n    source = \"{HOST}/acme/far/any\"\n  }}\n}}\n"
     );
     fixture.cx.write("t.tftest.hcl", run);
+
     let outcome = fixture.install(["--modules-only"]).expect_code(1);
     let expected = "t.tftest.hcl:2:3: `/../../../../victim` is not a valid name";
     assert!(outcome.stderr.contains(expected), "{outcome}");
@@ -140,10 +148,11 @@ fn run_block_name_cannot_traverse_paths() {
 
 #[test]
 fn no_module_replaces_the_modules_manifest() {
-    let fixture = scene_of_modules();
+    let fixture = registry_with_modules();
     let inner = serve_module(&fixture, "/b.zip", "");
     let outer = serve_module(&fixture, "/a.zip", &call("json", &inner));
     fixture.cx.write("main.tf", call("modules", &outer) + &far());
+
     let outcome = fixture.install(["--modules-only"]).expect_code(1);
     let expected = "its directory would be `modules.json`, the name of the tools' module manifest";
     assert!(outcome.stderr.contains(expected), "{outcome}");
@@ -152,17 +161,21 @@ fn no_module_replaces_the_modules_manifest() {
 
 #[test]
 fn links_in_the_repository_are_not_followed_for_settings_that_name_them() {
-    let mut fixture = scene_of_modules();
+    let mut fixture = registry_with_modules();
     fixture.cx.write(".git/HEAD", "");
     fixture.root([("acme/net", "1.0.0")]);
     fixture.cx.write("calls.tf", far());
+
     let secret = fixture.cx.write("../victim/secret", "hunter2 = 1\n");
-    let (victim, link) = (secret.parent().unwrap(), fixture.cx.work_dir().join("link"));
+    let victim = secret.parent().unwrap();
+    let link = fixture.cx.work_dir().join("link");
     symlink(victim, &link).unwrap();
     fixture.cx.env("TF_PLUGIN_CACHE_DIR", &link);
     fixture.cx.env("XDG_DATA_HOME", &link);
+
     fixture.install([]).expect_code(0);
     assert_eq!(fs::read_dir(victim).unwrap().count(), 1);
+
     let outcome = fixture.install(["--config", "link/secret"]).expect_code(2);
     assert!(!outcome.stderr.contains("hunter2"), "{outcome}");
 }
@@ -175,7 +188,7 @@ fn release_with_entry(member: ArchiveEntry) -> Vec<u8> {
 }
 
 #[test]
-fn entry_with_path_traversal() {
+fn entry_with_path_traversal_is_refused() {
     let archive = release_with_entry(entry("../../escaped", 0o644, b"x"));
     assert_snapshot!(assert_rejected_by_install_and_mirror(archive), @"
     code: 10
@@ -191,7 +204,7 @@ fn entry_with_path_traversal() {
 }
 
 #[test]
-fn entry_with_backslash_path_traversal() {
+fn entry_with_backslash_path_traversal_is_refused() {
     assert_rejected_by_install_and_mirror(release_with_entry(entry(
         "a\\..\\..\\escaped",
         0o644,

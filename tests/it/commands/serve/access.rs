@@ -1,7 +1,6 @@
 //! Tokens, signed URLs, metrics and the access log.
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
-
 use std::path::Path;
 
 use insta::assert_snapshot;
@@ -46,7 +45,9 @@ fn everything_but_the_health_check_needs_a_token() {
     let fixture = Fixture::standard();
     mirror_to(&fixture, "mirror", &format!("{NET}@1.0.0"));
     let server = start(&fixture.cx, &[OTHER_TOKEN, TOKEN], &[]);
+
     assert_eq!(server.get("healthz").text(), "ok\n");
+
     let files = ["versions", "catalog.json", "1.0.0.json"].map(|name| format!("{NET}/{name}"));
     let others = ["", "metrics", "settings/provender.tfrc", &archive_path("1.0.0")];
     for path in files.iter().map(String::as_str).chain(others) {
@@ -55,9 +56,11 @@ fn everything_but_the_health_check_needs_a_token() {
         assert_eq!(refused.header("www-authenticate"), Some("Basic realm=\"provender\""));
         assert_eq!(get_with_token(&server, path).status(), 200, "{path}");
     }
+
     for request in ["GET /unknown", "GET /healthz/../metrics", "POST /git/a/b/git-upload-pack"] {
         assert_eq!(server.send(request, &[]).status(), 401, "{request}");
     }
+
     for value in [&format!("Bearer {TOKEN}x"), &format!("Basic {TOKEN}"), "Bearer ", "Basic Og=="] {
         let response = server.send("GET /metrics", &[&format!("Authorization: {value}")]);
         assert_eq!(response.status(), 401, "{value}");
@@ -69,11 +72,13 @@ fn signed_urls_open_one_file_on_every_replica_with_the_token() {
     let mut fixture = Fixture::standard();
     mirror_to(&fixture, "mirror", &format!("{NET}@1.0.0"));
     mirror_module(&mut fixture, &["1.0.0"]);
+
     let server = start(&fixture.cx, &[TOKEN], &[]);
     let replica = start(&fixture.cx, &[OTHER_TOKEN, TOKEN], &[]);
     let revoked = start(&fixture.cx, &[OTHER_TOKEN], &[]);
     fixture.cx.write("secret", "pepper");
     let other = start(&fixture.cx, &[TOKEN], &["--signing-secret-file", "secret"]);
+
     let package = format!("{NET}/1.0.0/download/linux/amd64");
     for (path, pointer) in [
         (&package, "/download_url"),
@@ -83,8 +88,10 @@ fn signed_urls_open_one_file_on_every_replica_with_the_token() {
         (&format!("modules/{HOST}/acme/vpc/aws/1.0.0/download"), "/location"),
     ] {
         let signed = signed_path(&server, path, pointer).replace("//sub?", "?");
-        let statuses = [&server, &replica, &revoked, &other].map(|it| it.get(&signed).status());
+        let statuses =
+            [&server, &replica, &revoked, &other].map(|server| server.get(&signed).status());
         assert_eq!(statuses, [200, 200, 401, 401], "{signed}");
+
         let (_, query) = signed.split_once('?').unwrap();
         for changed in [format!("{path}?{query}"), signed.replace("expires=", "expires=1")] {
             assert_eq!(server.get(&changed).status(), 401, "{changed}");
@@ -99,14 +106,18 @@ fn git_and_provender_work_with_the_downloaded_settings() {
     repository.commit([("main.tf", "# 1")], "v1");
     modules.root("a", [("net", &repository.source("?ref=v1"))]);
     modules.fixture.run(["mirror", "--root", "a", "--to", "mirror"]).expect_code(0);
+
     let server = MirrorServer::start_with_token(&modules.fixture.cx, &["mirror"]);
     let install = ["-C", "a", "install", "--mirror", &server.url];
     let refused = modules.fixture.run(install);
     assert!(refused.code == 4 && refused.stderr.contains("requires credentials"), "{refused}");
+
     server.configure(&mut modules.fixture.cx);
     modules.requests();
     modules.fixture.run(install).expect_code(0);
-    let (cx, host) = (&modules.fixture.cx, modules.server.host());
+
+    let cx = &modules.fixture.cx;
+    let host = modules.server.host();
     cx.run_program(Path::new("git"), ["clone", &format!("https://{host}/net")]).expect_code(0);
     assert_eq!(cx.read("net/main.tf"), "# 1");
     assert_eq!(modules.requests(), [""; 0]);
@@ -118,14 +129,17 @@ fn requests_are_counted_and_logged_without_secrets() {
     mirror_to(&fixture, "mirror", &format!("{NET}@1.0.0"));
     let options = ["--access-log=json", "--public-url=https://mirror.example/tf", "-vv"];
     let mut server = start(&fixture.cx, &[OTHER_TOKEN, &format!("{TOKEN} # ci eu")], &options);
+
     let settings = get_with_token(&server, "settings/provender.tfrc");
     assert_eq!(settings.header("cache-control"), Some("no-store"));
     assert!(settings.text().contains(&format!("\"https://mirror.example/tf/{HOST}/\"")));
+
     let signed =
         signed_path(&server, &format!("{NET}/1.0.0/download/linux/amd64"), "/download_url");
     server.send(&format!("HEAD /{signed}"), &[]);
     let size = server.send(&format!("GET /{signed}"), &["X-Forwarded-For: a, 10.0.0.7"]).body.len();
     server.get("\"quoted\"");
+
     let metrics = get_with_token(&server, "metrics").text();
     for sample in [
         "requests_total 5",
@@ -145,6 +159,7 @@ fn requests_are_counted_and_logged_without_secrets() {
     for secret in [TOKEN, signed.rsplit('=').next().unwrap()] {
         assert!(!stdout.contains(secret) && !stderr.contains(secret));
     }
+
     let lines: Vec<Value> =
         stdout.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     let hit = lines.iter().find(|line| line["cache"] == "hit").unwrap();
@@ -154,8 +169,8 @@ fn requests_are_counted_and_logged_without_secrets() {
         assert_eq!(line["token"].as_str(), (line["status"] != 401).then_some("ci-eu"), "{line}");
     }
 
-    let sent = lines.iter().filter(|it| it["path"] != "/metrics");
-    let sent: u64 = sent.map(|it| it["bytes"].as_u64().unwrap()).sum();
+    let sent = lines.iter().filter(|line| line["path"] != "/metrics");
+    let sent: u64 = sent.map(|line| line["bytes"].as_u64().unwrap()).sum();
     assert!(metrics.contains(&format!("provender_sent_bytes_total {sent}\n")), "{metrics}");
 }
 
@@ -164,6 +179,7 @@ fn servers_that_would_expose_something_do_not_start() {
     let fixture = Fixture::standard();
     fixture.cx.write("tokens", TOKEN);
     fixture.cx.write("weak", "hunter2");
+
     let errors = [
         "--token-file weak",
         "--token-file tokens --listen 0.0.0.0:0",
@@ -172,6 +188,7 @@ fn servers_that_would_expose_something_do_not_start() {
         "--allow-host github.com/acme --public-url https://mirror.example",
     ]
     .map(|options| fixture.cx.run(format!("serve {options}").split(' ')).expect_code(2).stderr);
+
     assert_snapshot!(errors.concat(), @r"
     error: cannot use the token file `weak`
       caused by: line 1 is not a token of 16 or more letters, digits or `-._~+/=`

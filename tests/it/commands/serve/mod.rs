@@ -21,7 +21,7 @@ use crate::support::{ProviderSpec, Reply};
 
 pub(super) const NET: &str = "registry.example.test/acme/net";
 
-/// More than the buffers of a connection hold.
+/// A package size that exceeds the buffers of a connection.
 const LARGE: usize = 16 << 20;
 
 pub(super) fn archive_path(version: &str) -> String {
@@ -38,7 +38,7 @@ pub(super) fn stored_token<'s>(settings: &'s str, host: &str) -> &'s str {
     settings.lines().find_map(|line| line.strip_prefix(&start)?.strip_suffix("\" }")).unwrap()
 }
 
-/// Has version 1.0.0 of a large provider in its registry.
+/// A fixture whose registry has version 1.0.0 of a large provider.
 pub(super) fn large_fixture() -> Fixture {
     Fixture::with_providers([ProviderSpec::new("acme/net").payload_size(LARGE).version("1.0.0")])
 }
@@ -70,12 +70,16 @@ fn add_module_to_registry(
 ) {
     let registry = &fixture.registry;
     let base = "/v1/modules/acme/vpc/aws";
-    let list: Vec<_> = versions.iter().map(|it| serde_json::json!({ "version": it })).collect();
+    let list: Vec<_> =
+        versions.iter().map(|version| serde_json::json!({ "version": version })).collect();
     let list = serde_json::json!({ "modules": [{ "versions": list }] });
     registry.route(&format!("{base}/versions"), Reply::body(list.to_string()));
-    let services = ["modules", "providers"]
-        .map(|it| format!("\"{it}.v1\" = \"{}\"\n", registry.url(&format!("/v1/{it}/"))));
+
+    let services = ["modules", "providers"].map(|service| {
+        format!("\"{service}.v1\" = \"{}\"\n", registry.url(&format!("/v1/{service}/")))
+    });
     fixture.cx.config(&format!("host \"{HOST}\" {{\nservices = {{\n{}}}\n}}\n", services.concat()));
+
     for version in versions {
         let location = Reply::status(204).header("X-Terraform-Get", "./m.zip//sub");
         registry.route(&format!("{base}/{version}/download"), location);

@@ -21,8 +21,9 @@ pub(super) const SERVED: &str = "modules/registry.example.test/acme/vpc/aws";
 pub(super) fn origins() -> ModuleFixture {
     let mut origins = ModuleFixture::with_transport(Transport::Tls);
     let Fixture { cx, registry } = &mut origins.fixture;
-    let services = ["modules", "providers"]
-        .map(|it| format!("\"{it}.v1\" = \"{}\"\n", registry.url(&format!("/v1/{it}/"))));
+    let services = ["modules", "providers"].map(|service| {
+        format!("\"{service}.v1\" = \"{}\"\n", registry.url(&format!("/v1/{service}/")))
+    });
     cx.config(&format!("host \"{HOST}\" {{\nservices = {{\n{}}}\n}}\n", services.concat()));
     cx.env("GIT_SSL_CAINFO", origins.server.ca_file());
     origins
@@ -31,9 +32,10 @@ pub(super) fn origins() -> ModuleFixture {
 /// Lists these versions of `acme/vpc/aws`, each with its location.
 pub(super) fn publish(origins: &ModuleFixture, versions: &[(&str, &str)]) {
     let registry = &origins.fixture.registry;
-    let list: Vec<_> = versions.iter().map(|(it, _)| json!({ "version": it })).collect();
+    let list: Vec<_> = versions.iter().map(|(version, _)| json!({ "version": version })).collect();
     let list = json!({ "modules": [{ "versions": list }] });
     registry.route(&format!("{ORIGIN}/versions"), Reply::json(&list));
+
     for (version, location) in versions {
         let response = Reply::status(204).header("X-Terraform-Get", location);
         registry.route(&format!("{ORIGIN}/{version}/download"), response);
@@ -41,12 +43,13 @@ pub(super) fn publish(origins: &ModuleFixture, versions: &[(&str, &str)]) {
 }
 
 pub(super) fn start(origins: &ModuleFixture, flags: &[&str]) -> MirrorServer {
-    let (cx, git_host) = (&origins.fixture.cx, origins.server.host());
+    let cx = &origins.fixture.cx;
+    let git_host = origins.server.host();
     let usual = ["serve", "mirror", "--pull-through", "--upstream", HOST, "--upstream", &git_host];
     MirrorServer::from_command(cx.command(usual.iter().chain(flags)))
 }
 
-/// Has the server's settings, and its git trusts the certificate of no origin.
+/// A client with the server's settings. Its git does not trust the certificates of the origins.
 fn client(server: &MirrorServer) -> TestContext {
     let mut client = TestContext::new(env!("CARGO_BIN_EXE_provender"));
     server.configure(&mut client);
@@ -71,7 +74,7 @@ fn assert_location(server: &MirrorServer, version: &str, name: &str) {
 fn stored_files(origins: &ModuleFixture) -> Vec<String> {
     let dir = origins.fixture.cx.work_dir().join("mirror");
     let mut names = if dir.exists() { tree::names(&dir) } else { Vec::new() };
-    names.retain(|it| !it.starts_with('.'));
+    names.retain(|name| !name.starts_with('.'));
     names
 }
 
@@ -80,10 +83,12 @@ fn only_the_archive_request_fetches_a_module() {
     let origins = origins();
     let repository = origins.repository("vpc");
     repository.commit([("sub/main.tf", "# 1")], "v1");
-    let (plain, pattern) = (repository.source("//sub?ref=v1"), repository.source("//s*?ref=v1"));
+    let plain = repository.source("//sub?ref=v1");
+    let pattern = repository.source("//s*?ref=v1");
     publish(&origins, &[("1.0.0", &plain)]);
     let server = start(&origins, &[]);
     let get = |name: &str| server.get(&format!("{SERVED}/{name}"));
+
     assert_snapshot!(get("versions").text(), @r#"{"modules":[{"versions":[{"version":"1.0.0"}]}]}"#);
     assert_location(&server, "1.0.0", "module.zip//sub");
     let head = server.send(&format!("HEAD /{SERVED}/1.0.0/module.zip"), &[]);
@@ -93,8 +98,8 @@ fn only_the_archive_request_fetches_a_module() {
     // A version that is newer than the list.
     publish(&origins, &[("1.0.0", &plain), ("2.0.0", &pattern), ("3.0.0", &plain)]);
     assert_location(&server, "2.0.0", "module.zip");
-    let archives = ["1.0.0", "2.0.0"].map(|it| get(&format!("{it}/module.zip")).body);
-    assert!(archives.iter().all(|it| it.starts_with(b"PK")));
+    let archives = ["1.0.0", "2.0.0"].map(|version| get(&format!("{version}/module.zip")).body);
+    assert!(archives.iter().all(|archive| archive.starts_with(b"PK")));
     origins.fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 
     origins.fixture.registry.intercept(|_| Some(Reply::status(400)));
@@ -102,41 +107,49 @@ fn only_the_archive_request_fetches_a_module() {
     origins.fixture.cx.write("provender.hcl", rule);
     let server = start(&origins, &[]);
     let get = |name: &str| server.get(&format!("{SERVED}/{name}"));
+
     assert_snapshot!(get("versions").text(), @r#"{"modules":[{"versions":[{"version":"1.0.0"},{"version":"2.0.0"}]}],"warnings":["the upstream is unavailable, so this mirror offers only its stored versions"]}"#);
     assert_location(&server, "1.0.0", "module.zip//sub");
     assert_location(&server, "2.0.0", "module.zip");
     assert_eq!(get("1.0.0/module.zip").body, archives[0]);
-    assert_eq!(["3.0.0/download", "3.0.0/module.zip"].map(|it| get(it).status()), [410, 410]);
+    assert_eq!(["3.0.0/download", "3.0.0/module.zip"].map(|name| get(name).status()), [410, 410]);
 }
 
 #[test]
 fn new_module_versions_are_held_back() {
     let origins = origins();
     publish(&origins, &[("1.0.0", "./m.zip"), ("1.1.0", "./m.zip")]);
-    let (cx, registry) = (&origins.fixture.cx, &origins.fixture.registry);
+    let Fixture { cx, registry } = &origins.fixture;
     let now = jiff::Timestamp::now().to_string();
     let list = [("1.0.0", "2020-01-01T00:00:00Z"), ("1.1.0", &now)]
         .map(|(version, date)| json!({ "version": version, "discovered": date }));
     let list = json!({ "modules": [{ "versions": list }] });
     registry.route(&format!("{ORIGIN}/versions"), Reply::json(&list));
+
     cx.write("provender.hcl", "min_age = \"7d\"\n");
     let server = start(&origins, &[]);
     let get = |name: &str| server.get(&format!("{SERVED}/{name}"));
-    assert_eq!(["1.1.0/module.zip", "1.0.0/download"].map(|it| get(it).status()), [410, 200]);
+
+    assert_eq!(["1.1.0/module.zip", "1.0.0/download"].map(|name| get(name).status()), [410, 200]);
     assert_snapshot!(get("versions").text(), @r#"{"modules":[{"versions":[{"version":"1.0.0"}]}]}"#);
 }
 
 #[test]
 fn repositories_are_fetched_on_a_miss_and_for_unknown_refs() {
     let origins = origins();
-    let (lib, net) = (origins.repository("lib"), origins.repository("net"));
+    let lib = origins.repository("lib");
+    let net = origins.repository("net");
     add_submodule(&net, "lib", "../lib.git", &lib.commit([("main.tf", "# lib")], "v1"));
     net.commit([("main.tf", "# 1")], "v1");
+
     let server = start(&origins, &[]);
-    let (client, url) = (client(&server), origins.server.url("/net.git"));
+    let client = client(&server);
+    let url = origins.server.url("/net.git");
+
     // The server's user is also its client.
     let settings = server.get("settings/gitconfig").body;
     fs::write(origins.fixture.cx.home().join(".gitconfig"), settings).unwrap();
+
     run_git(&client, &format!("clone --recurse-submodules {url} a")).expect_code(0);
     assert_eq!(client.read("a/lib/main.tf"), "# lib");
     assert_eq!(
@@ -147,8 +160,10 @@ fn repositories_are_fetched_on_a_miss_and_for_unknown_refs() {
     net.commit([("main.tf", "# 2")], "v2");
     run_git(&client, &format!("clone --depth=1 --branch=v2 {url} c")).expect_code(0);
     assert_eq!(client.read("c/main.tf"), "# 2");
+
     let third = net.commit([("main.tf", "# 3")], "v3");
     run_git(&client, &format!("-C a fetch origin {third}")).expect_code(0);
+
     run_git(&client, &format!("clone --branch=v9 {url} d")).expect_code(128);
     origins.fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
@@ -158,29 +173,36 @@ fn clone_has_the_current_branch_unless_the_origin_is_down() {
     let origins = origins();
     let net = origins.repository("net");
     let server = start(&origins, &[]);
-    let (client, url) = (client(&server), origins.server.url("/net.git"));
+    let client = client(&server);
+    let url = origins.server.url("/net.git");
+
     for (dir, content) in [("a", "# 1"), ("b", "# 2")] {
         net.commit([("main.tf", content)], dir);
         run_git(&client, &format!("clone {url} {dir}")).expect_code(0);
         assert_eq!(client.read(&format!("{dir}/main.tf")), content);
     }
+
     origins.server.fault("/net.git/info/refs", Fault::status(500));
     run_git(&client, &format!("clone {url} c")).expect_code(0);
     assert_eq!(client.read("c/main.tf"), "# 2");
 }
 
 #[test]
-fn clients_and_registries_reach_no_other_host_and_no_login() {
+fn other_hosts_and_git_credentials_need_allow_host() {
     let origins = origins();
     origins.repository("secret").commit([("main.tf", "")], "v1");
     require_password(&origins);
-    let (cx, host) = (&origins.fixture.cx, origins.server.host());
+
+    let cx = &origins.fixture.cx;
+    let host = origins.server.host();
     let helper = "!f() { echo username=ci; echo password=hunter2; }; f";
     let config = cx.home().join(".gitconfig");
     git(&cx.home(), &["config", "--file", config.to_str().unwrap(), "credential.helper", helper]);
+
     let private = TestServer::empty();
     private.route("/m.zip", Reply::body(zip(&[file("main.tf", "")])));
-    let (other, secret) = (private.host(), format!("{host}/secret.git"));
+    let other = private.host();
+    let secret = format!("{host}/secret.git");
     let locations = [
         private.url("/m.zip"),
         format!("git::https://{other}/a"),
@@ -200,9 +222,11 @@ fn clients_and_registries_reach_no_other_host_and_no_login() {
         server.get(&format!("pull?repository={address}"));
     }
     assert_eq!((private.connections(), stored_files(&origins)), (0, vec![]));
-    assert!(origins.server.requests().iter().all(|it| it.header("authorization").is_none()));
+    assert!(
+        origins.server.requests().iter().all(|request| request.header("authorization").is_none())
+    );
 
-    // The settings that a server hands out do not lead it to itself.
+    // A server that has its own client settings installed must not send requests to itself.
     let settings = [fs::read(&config).unwrap(), server.get("settings/gitconfig").body];
     fs::write(&config, settings.concat()).unwrap();
     let server = start(&origins, &["--allow-host", &host, "--allow-host", &other]);
@@ -213,9 +237,11 @@ fn clients_and_registries_reach_no_other_host_and_no_login() {
 #[test]
 fn provender_installs_from_an_empty_mirror_and_sees_new_versions() {
     let origins = origins();
-    let (net, registry) = (origins.repository("net"), &origins.fixture.registry);
+    let net = origins.repository("net");
+    let registry = &origins.fixture.registry;
     let server = start(&origins, &["--list-ttl", "0s"]);
     let client = TestContext::new(env!("CARGO_BIN_EXE_provender"));
+
     for (dir, version) in [("a", "1.0.0"), ("b", "2.0.0")] {
         let commit = net.commit([("sub/main.tf", &format!("# {version}"))], version);
         let source = net.source(&format!("//sub?ref={version}"));
@@ -223,11 +249,13 @@ fn provender_installs_from_an_empty_mirror_and_sees_new_versions() {
         registry.publish(&ProviderSpec::new("acme/net").version(version));
         let calls = call("vpc", &format!("{HOST}/acme/vpc/aws")) + &call("net", &source);
         client.write(&format!("{dir}/main.tf"), module([("acme/net", "")]) + &calls);
+
         let from = ["--mirror", &server.url];
         client.run(["-C", dir, "lock", "--modules-only"].iter().chain(&from)).expect_code(0);
         client
             .run(["-C", dir, "install", "--platform", "linux_amd64"].iter().chain(&from))
             .expect_code(0);
+
         for name in ["vpc", "net"] {
             let installed = client.read(&format!("{dir}/.terraform/modules/{name}/sub/main.tf"));
             assert_eq!(installed, format!("# {version}"));
@@ -235,6 +263,7 @@ fn provender_installs_from_an_empty_mirror_and_sees_new_versions() {
         assert!(client.read(&format!("{dir}/.terraform.lock.hcl")).contains(version));
         assert_eq!(client.read(&format!("{dir}/.provender.lock.hcl")).matches(&commit).count(), 2);
     }
+
     origins.fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
 

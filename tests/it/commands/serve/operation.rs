@@ -29,11 +29,13 @@ fn page(server: &MirrorServer, path: &str) -> String {
     server.send(&format!("GET /{path}"), &["Accept: text/html", &login]).text()
 }
 
-/// What the server has logged when it is stopped right after its start.
+/// The log of a server that is stopped right after its start.
 fn startup_log(fixture: &Fixture, arguments: &str) -> String {
     let mut server = MirrorServer::from_command(fixture.cx.command(arguments.split(' ')));
     server.signal("TERM");
-    server.wait().2
+
+    let (_, _, stderr) = server.wait();
+    stderr
 }
 
 #[test]
@@ -109,7 +111,7 @@ fn variables_configure_a_server_without_default_upstreams() {
 }
 
 #[test]
-fn start_names_what_is_missing_or_ignored() {
+fn startup_warns_about_missing_tools_and_ignored_settings() {
     let mut fixture = Fixture::standard();
     fs::create_dir(fixture.cx.work_dir().join("mirror")).unwrap();
     let pull = format!("serve mirror --upstream {HOST}");

@@ -1,4 +1,4 @@
-//! The pages for people, as HTML and in headless Chromium.
+//! The server's web pages, as HTML and in headless Chromium.
 
 use std::path::Path;
 use std::time::Duration;
@@ -42,9 +42,11 @@ fn open(cx: &TestContext, chromium: &Path, url: &str, name: &str) -> String {
     let mut arguments: Vec<String> = flags.split_whitespace().map(str::to_owned).collect();
     arguments.push("--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1".to_owned());
     arguments.push(format!("--user-data-dir={}", cx.path(name).display()));
+
     let screenshots = env::var("PROVENDER_SCREENSHOTS").ok();
     arguments.extend(screenshots.map(|dir| format!("--screenshot={dir}/{name}.png")));
     arguments.push(url.to_owned());
+
     cx.run_program(chromium, arguments).expect_code(0).stdout
 }
 
@@ -53,22 +55,26 @@ fn chromium_shows_a_search_a_provider_and_a_hostile_name_as_text() {
     let Some(chromium) = programs::find("chromium") else {
         return;
     };
+
     let net = ProviderSpec::new("acme/net").version("1.0.0").version("2.0.0");
     let fixture = Fixture::with_providers([net, ProviderSpec::new("acme/dns").version("1.0.0")]);
     for address in [format!("{NET}@1.0.0"), format!("{NET}@2.0.0"), format!("{HOST}/acme/dns")] {
         mirror_to(&fixture, "mirror", &address);
     }
-    let (cx, id) = (&fixture.cx, format!("git/{}", "0".repeat(64)));
+
+    let cx = &fixture.cx;
+    let id = format!("git/{}", "0".repeat(64));
     let refs = json!({ format!("refs/tags/{HOSTILE}"): "1".repeat(40) });
     let source = format!("git.example.test/net{HOSTILE}");
     let repository = json!({ "source": source, "refs": refs, "bundles": [] });
     write_catalog(cx, &id, &[json!({ "contents": { "repository": repository } })]);
+
     cx.write("provender.hcl", format!("deny \"{NET}@1.0.0\" {{ reason = {} }}", json!(HOSTILE)));
     let server = MirrorServer::start(cx, "mirror");
 
     let provider = format!("-/providers/{NET}");
-    let (source, link) =
-        (format!("source  = \"<span class=\"string\">{NET}<"), format!("\"{provider}\""));
+    let source = format!("source  = \"<span class=\"string\">{NET}<");
+    let link = format!("\"{provider}\"");
     // The script has shown the button, so the content security policy allows it.
     let button = "aria-live=\"polite\">Copy";
     let pages = [
@@ -76,9 +82,11 @@ fn chromium_shows_a_search_a_provider_and_a_hostile_name_as_text() {
         ("provider", &provider, vec![&source, LINUX, " KiB", ">denied<", ">today<", button]),
         ("hostile", &format!("-/{id}"), vec!["git::https://git.example.test/net", button]),
     ];
+
     std::thread::scope(|scope| {
         for (name, path, expected) in &pages {
-            let (chromium, url) = (&chromium, format!("{}{path}", server.url));
+            let chromium = &chromium;
+            let url = format!("{}{path}", server.url);
             scope.spawn(move || {
                 let document = open(cx, chromium, &url, name);
                 assert_has(&document, expected, &["acme/dns"]);
@@ -98,11 +106,13 @@ fn provider_page_explains_the_policy_and_names_no_root_module() {
     fixture.run(mirror).expect_code(0);
     let catalog = fixture.cx.read(&format!("mirror/catalogs/providers/{NET}.json"));
     assert!(catalog.contains("secret-project"));
+
     let rules = format!(
         "min_age = \"7d\"\ndeny \"{NET}@1.1.0\" {{ reason = \"deletes buckets\" }}\n\
          deny \"{HOST}/acme/other\" {{ reason = \"unrelated\" }}\n"
     );
     fixture.cx.write("provender.hcl", rules);
+
     let arguments = ["serve", "mirror", "--pull-through", "--upstream", HOST];
     let server = MirrorServer::from_command(fixture.cx.command(arguments));
     assert_eq!(server.get(&format!("{NET}/versions")).status(), 200);
@@ -115,6 +125,7 @@ fn provider_page_explains_the_policy_and_names_no_root_module() {
     assert_has(&page("").text(), &expected, &["secret-project", "unrelated"]);
     assert_has(&page("?version=2.0.0").text(), &["2.0.0 is held back"], &["required_providers"]);
     assert_has(&browse(&server, "").text(), &["1 version"], &["secret-project"]);
+
     assert_eq!(page("?version=9.0.0").status(), 404);
     assert_eq!(browse(&server, &format!("-/providers/{HOST}/acme/other")).status(), 404);
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
@@ -126,12 +137,14 @@ fn pages_need_the_token_and_never_show_it() {
     fs::create_dir(fixture.cx.work_dir().join("mirror")).unwrap();
     let server = MirrorServer::start_with_token(&fixture.cx, &["mirror"]);
     let login = format!("Authorization: Bearer {TOKEN}");
+
     for path in ["", "-/setup?show=files"] {
         assert_eq!(browse(&server, path).status(), 401);
         let page = server.send(&format!("GET /{path}"), &[&login, "Accept: text/html"]);
         assert!(page.header("content-security-policy").unwrap().starts_with("default-src 'none'"));
         assert_has(&page.text(), &[&format!("{}settings/provender.tfrc", server.url)], &[TOKEN]);
     }
+
     assert!(server.send("GET /", &[&login]).text().starts_with("To use this mirror"));
 }
 
@@ -141,14 +154,17 @@ fn long_lists_have_pages_and_survive_a_damaged_catalog() {
     let package = json!({ "sha256": "0".repeat(64), "size": 1 });
     let release = |minor| json!({ "version": format!("1.{minor}.0"), "package": package });
     let entries: Vec<_> =
-        (0..1000).map(|it| json!({ "contents": { "module": release(it) } })).collect();
+        (0..1000).map(|minor| json!({ "contents": { "module": release(minor) } })).collect();
+
     let id = |index: usize| format!("modules/{HOST}/acme/m{index:03}/any");
     for index in 0..1000 {
         write_catalog(&cx, &id(index), if index == 0 { &entries } else { &entries[..1] });
     }
     cx.write(&format!("mirror/catalogs/{}.json", id(1)), "damaged");
+
     let server = MirrorServer::start(&cx, "mirror");
     let page = |path: &str| browse(&server, path).text();
+
     assert_has(&page(""), &["Page 1 of 20", "1.999.0", "unreadable", "m049"], &["m050"]);
     assert_has(&page("?q=acme&page=99"), &["?q=acme&amp;page=19", "m999"], &["m949"]);
     assert_has(&page("?q=m12+any"), &["10 results"], &["Page 1"]);

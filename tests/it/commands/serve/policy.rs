@@ -26,7 +26,7 @@ fn await_status(server: &MirrorServer, path: &str, status: u16) {
 fn versions(server: &MirrorServer) -> Vec<String> {
     let list: Value = serde_json::from_slice(&server.get(&format!("{NET}/versions")).body).unwrap();
     let versions = list["versions"].as_array().unwrap().iter();
-    versions.map(|it| it["version"].as_str().unwrap().to_owned()).collect()
+    versions.map(|entry| entry["version"].as_str().unwrap().to_owned()).collect()
 }
 
 fn stop(mut server: MirrorServer) {
@@ -48,12 +48,14 @@ fn rules_for_stored_versions_change_without_a_restart() {
     fixture.cx.write("provender.hcl", format!("min_age = \"7d\"\n{deny}"));
     await_status(&server, &module, 410);
     assert_eq!(versions(&server), ["1.0.0"]);
+
     for (version, reason) in [("1.1.0", "is denied: bad"), ("2.0.0", "is held back until")] {
         for path in [archive_path(version), format!("{NET}/{version}.json")] {
             let response = server.get(&path);
             assert!(response.status() == 410 && response.text().contains(reason), "{response:?}");
         }
     }
+
     // This client has no rules of its own, and reads `catalog.json`.
     fixture.root_in("client", [("acme/net", "")]);
     fixture.install_in("client", ["--mirror", &server.url]).expect_code(0);
@@ -62,6 +64,7 @@ fn rules_for_stored_versions_change_without_a_restart() {
     fixture.cx.write("provender.hcl", "deny {");
     server.wait_for_stderr("keeping the old rules");
     assert_eq!(versions(&server), ["1.0.0"]);
+
     fixture.cx.write("provender.hcl", "");
     await_status(&server, &module, 200);
     assert_eq!(server.get(&archive_path("1.1.0")).status(), 200);
@@ -75,10 +78,12 @@ fn only_the_pinned_keys_may_sign_stored_and_pulled_versions() {
     pin(Signer::untrusted());
     let serve = ["serve", "mirror", "--pull-through", "--upstream", HOST, "--keys", "keys.txt"];
     let server = MirrorServer::from_command(fixture.cx.command(serve));
+
     let stored = server.get(&archive_path("1.0.0"));
     assert!(stored.status() == 410 && stored.text().contains("signed by key"), "{stored:?}");
     assert_eq!(server.get(&archive_path("2.0.0")).status(), 502);
     assert_eq!(fixture.downloads("acme/net", "2.0.0"), 0);
+
     pin(Signer::publisher());
     await_status(&server, &archive_path("1.0.0"), 200);
     assert_eq!(server.get(&archive_path("2.0.0")).status(), 200);
@@ -87,7 +92,7 @@ fn only_the_pinned_keys_may_sign_stored_and_pulled_versions() {
 #[test]
 fn long_upstream_list_needs_few_dates() {
     let old = (0..495).map(|minor| format!("1.{minor}.0"));
-    let net = old.fold(ProviderSpec::new("acme/net"), |net, it| net.only_listed(&it));
+    let net = old.fold(ProviderSpec::new("acme/net"), |net, version| net.only_listed(&version));
     let dated = [("1.7.1", 1), ("1.495.0", 40), ("1.496.0", 30), ("1.497.0", 2), ("2.0.0", 1)];
     let net = dated.iter().fold(net, |net, (version, days)| net.version(version).age(DAY * *days));
     let fixture = Fixture::with_providers([net]);
@@ -98,9 +103,11 @@ fn long_upstream_list_needs_few_dates() {
     // A direct request needs no list before it.
     assert_eq!(server.get(&archive_path("2.0.0")).status(), 410);
     assert_eq!(fixture.downloads("acme/net", "2.0.0"), 0);
+
     let listed = versions(&server);
-    let is_listed = dated.map(|(version, _)| listed.iter().any(|it| it == version));
+    let is_listed = dated.map(|(version, _)| listed.iter().any(|other| other == version));
     assert_eq!((listed.len(), is_listed), (497, [false, true, true, false, false]));
+
     let requests = fixture.registry.requests().len();
     assert!(requests < 30, "{:?}", fixture.registry.request_lines());
     assert_eq!(versions(&server), listed);
@@ -112,18 +119,20 @@ fn download_counts_as_a_request() {
     let fixture = Fixture::standard();
     fixture.mirror([NET, "--all-versions"]).expect_code(0);
     let catalog = format!("mirror/catalogs/providers/{NET}.json");
-    change(&fixture.cx.work_dir().join(&catalog), |it| {
-        for entry in it["entries"].as_array_mut().unwrap() {
+    change(&fixture.cx.work_dir().join(&catalog), |document| {
+        for entry in document["entries"].as_array_mut().unwrap() {
             entry["requested"] = json!("2020-01-01");
         }
     });
+
     let server = MirrorServer::start(&fixture.cx, "mirror");
     assert_eq!(server.get(&archive_path("1.0.0")).status(), 200);
     assert_eq!(server.send(&format!("HEAD /{}", archive_path("1.1.0")), &[]).status(), 200);
     assert_eq!(versions(&server).len(), 3);
     stop(server);
+
     let stored: Value = serde_json::from_str(&fixture.cx.read(&catalog)).unwrap();
-    let is_old = [0, 1, 2].map(|it| stored["entries"][it]["requested"] == "2020-01-01");
+    let is_old = [0, 1, 2].map(|index| stored["entries"][index]["requested"] == "2020-01-01");
     assert_eq!(is_old, [false, true, true]);
 }
 
@@ -144,8 +153,10 @@ fn mirror_that_cannot_or_must_not_be_written_is_served() {
         stop(server);
         assert_eq!(fs::read(&catalog).unwrap(), before);
     };
+
     fixture.cx.write("provender.hcl", format!("mirror = {outside:?}\n"));
     assert_serves(MirrorServer::from_command(fixture.cx.command(["serve"])));
+
     // Unlike permissions, this stops root as well.
     fs::remove_file(outside.join("catalogs/.lock")).unwrap();
     fs::create_dir(outside.join("catalogs/.lock")).unwrap();
@@ -158,6 +169,7 @@ fn upstream_list_without_an_allowed_version_is_refused_with_the_reason() {
     fixture.cx.write("provender.hcl", format!("deny \"{NET}\" {{ reason = \"abandoned\" }}\n"));
     let serve = ["serve", "mirror", "--pull-through", "--upstream", HOST];
     let server = MirrorServer::from_command(fixture.cx.command(serve));
+
     let response = server.get(&format!("{NET}/versions"));
     assert!(response.status() == 410 && response.text().contains("abandoned"), "{response:?}");
 }

@@ -29,8 +29,9 @@ fn json(server: &MirrorServer, path: &str) -> Value {
 fn versions(server: &MirrorServer) -> Vec<String> {
     let index = json(server, &format!("{NET}/index.json"));
     let versions: Vec<String> = index["versions"].as_object().unwrap().keys().cloned().collect();
+
     let list = json(server, &format!("{NET}/versions"));
-    let listed = list["versions"].as_array().unwrap().iter().map(|it| it["version"].clone());
+    let listed = list["versions"].as_array().unwrap().iter().map(|entry| entry["version"].clone());
     assert_eq!(listed.collect::<Vec<_>>(), versions);
     versions
 }
@@ -39,25 +40,28 @@ fn origin_path() -> String {
     paths::archive("acme/net", "1.0.0", LINUX)
 }
 
-/// Requests for the whole package.
+/// The number of requests to the origin for the whole package.
 fn downloads(fixture: &Fixture) -> usize {
     let requests = fixture.registry.requests_for(&origin_path());
-    requests.iter().filter(|it| it.header("range").is_none()).count()
+    requests.iter().filter(|request| request.header("range").is_none()).count()
 }
 
 /// Requests the package, and waits for the first byte of its body.
 fn begin_download(server: &MirrorServer) -> BufReader<TcpStream> {
     let socket = server.begin(&format!("GET /{}", archive_path("1.0.0")), &[], b"");
     let mut body = BufReader::new(socket);
+
     let head: Vec<_> =
-        body.by_ref().lines().map(Result::unwrap).take_while(|it| !it.is_empty()).collect();
+        body.by_ref().lines().map(Result::unwrap).take_while(|line| !line.is_empty()).collect();
     assert!(head[0].ends_with("200 OK"), "{head:?}");
     assert!(!body.fill_buf().unwrap().is_empty());
     body
 }
 
 fn digest(mut body: impl Read) -> Vec<u8> {
-    let (mut hasher, mut buffer) = (Sha256::new(), vec![0; 64 << 10]);
+    let mut hasher = Sha256::new();
+    let mut buffer = vec![0; 64 << 10];
+
     loop {
         match body.read(&mut buffer) {
             Ok(0) => return hasher.finalize().to_vec(),
@@ -68,22 +72,26 @@ fn digest(mut body: impl Read) -> Vec<u8> {
 }
 
 #[test]
-fn lock_file_equals_that_of_a_direct_install_and_the_mirror_is_ordinary() {
+fn pull_through_gives_the_same_lock_file_and_a_valid_mirror() {
     let net = ProviderSpec::new("acme/net").version("1.0.0").version("1.1.0");
     let mut fixture = Fixture::with_providers([net]);
     fixture.root([("acme/net", "~> 1.0")]);
     fixture.install(["--no-cache"]).expect_code(0);
     let direct = fixture.lock_file();
+
     let server = start(&fixture, &[]);
     server.configure(&mut fixture.cx);
+
     for is_stored in [false, true] {
         fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")).unwrap();
         fs::remove_file(fixture.cx.work_dir().join(".terraform.lock.hcl")).unwrap();
         fixture.registry.clear_requests();
+
         fixture.install(["--no-cache"]).expect_code(0);
         assert_eq!(fixture.lock_file(), direct);
         assert_eq!(fixture.registry.request_lines().is_empty(), is_stored);
     }
+
     fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
 
@@ -93,13 +101,16 @@ fn only_the_request_for_a_package_downloads_it() {
     let builder = TestRegistry::builder().dialect(Dialect::OpenTofu).provider(net);
     let fixture = Fixture::from_builder(builder);
     let server = start(&fixture, &[]);
+
     let metadata = json(&server, &format!("{NET}/1.0.0/download/linux/amd64"));
     assert_eq!(metadata["packages"].as_object().unwrap().len(), 2);
+
     let hashes = |platform| {
         json(&server, &format!("{NET}/1.0.0.json"))["archives"][platform]["hashes"].clone()
     };
     let zh = |platform| fixture.registry.zh("acme/net", "1.0.0", platform);
     assert_eq!(hashes(LINUX), serde_json::json!([zh(LINUX)]));
+
     let head = server.send(&format!("HEAD /{}", archive_path("1.0.0")), &[]);
     assert_eq!(head.status(), 200);
     assert_ne!(head.header("content-length"), Some("0"));
@@ -116,7 +127,9 @@ fn lists_are_kept_until_a_version_is_unknown_or_their_upstream_fails() {
     let net = |a, b| ProviderSpec::new("acme/net").version(a).version(b);
     let fixture = Fixture::with_providers([net("0.9.0", "1.0.0")]);
     mirror_to(&fixture, "mirror", &format!("{NET}@0.9.0"));
-    let (caching, eager) = (start(&fixture, &[]), start(&fixture, &["--list-ttl", "0s"]));
+    let caching = start(&fixture, &[]);
+    let eager = start(&fixture, &["--list-ttl", "0s"]);
+
     assert_eq!(versions(&caching), ["0.9.0", "1.0.0"]);
     assert_eq!(versions(&eager), ["0.9.0", "1.0.0"]);
 
@@ -128,6 +141,7 @@ fn lists_are_kept_until_a_version_is_unknown_or_their_upstream_fails() {
 
     fixture.registry.fault(&paths::versions("acme/net"), Fault::status(400));
     assert_eq!(versions(&eager), ["0.9.0"]);
+
     let restarted = start(&fixture, &[]);
     assert_eq!(versions(&restarted), ["0.9.0"]);
     json(&restarted, &format!("{NET}/0.9.0.json"));
@@ -138,11 +152,13 @@ fn lists_are_kept_until_a_version_is_unknown_or_their_upstream_fails() {
 fn without_arguments_only_the_public_hosts_are_upstreams() {
     let fixture = Fixture::standard();
     let server = MirrorServer::from_command(fixture.cx.command(["serve"]));
+
     let settings = server.get("settings/provender.tfrc").text();
     for host in ["registry.terraform.io", "registry.opentofu.org"] {
         assert!(settings.contains(&format!("host \"{host}\"")), "{settings}");
     }
     assert!(server.get("settings/gitconfig").text().contains("insteadOf = https://github.com/"));
+
     for path in [format!("{NET}/versions"), archive_path("1.0.0")] {
         assert_eq!(server.get(&path).status(), 404);
     }
@@ -156,10 +172,15 @@ fn token_and_private_locations_need_allow_host() {
     let mut fixture = Fixture::from_builder(builder.provider(net));
     fixture.cx.env("TF_TOKEN_registry_example_test", "secret");
     let status = |options: &[&str]| start(&fixture, options).get(&archive_path("1.0.0")).status();
+
     assert_eq!(status(&[]), 502);
-    assert!(fixture.registry.requests().iter().all(|it| it.header("authorization").is_none()));
+    assert!(
+        fixture.registry.requests().iter().all(|request| request.header("authorization").is_none())
+    );
+
     assert_eq!(status(&["--allow-host", HOST]), 502);
     assert_eq!(fixture.registry.downloads().request_lines(), [""; 0]);
+
     let downloads = format!("127.0.0.1:{}", fixture.registry.downloads().port());
     assert_eq!(status(&["--allow-host", HOST, "--allow-host", &downloads]), 200);
 }
@@ -174,14 +195,17 @@ fn clients_share_one_download_that_outlives_the_first_of_them() {
     let package = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX);
     fixture.registry.fault_when(&origin_path(), When::Nth(1), Fault::Stall { after: 2 << 20 });
     let server = start(&fixture, &[]);
+
     drop(begin_download(&server));
     let bodies: Vec<_> = (0..count).map(|_| begin_download(&server)).collect();
     fixture.registry.resume_stalled();
-    let clients: Vec<_> = bodies.into_iter().map(|it| thread::spawn(|| digest(it))).collect();
+
+    let clients: Vec<_> = bodies.into_iter().map(|body| thread::spawn(|| digest(body))).collect();
     let expected = digest(&package[..]);
     for client in clients {
         assert_eq!(client.join().unwrap(), expected);
     }
+
     assert_eq!(downloads(&fixture), 1);
     if let Some(peak) = server.peak_memory() {
         assert!(peak < 150 << 10, "{peak} KiB");
@@ -190,11 +214,12 @@ fn clients_share_one_download_that_outlives_the_first_of_them() {
 }
 
 #[test]
-fn client_does_not_notice_that_the_origin_broke_off_once() {
+fn truncated_origin_download_is_resumed_transparently() {
     let fixture = large_fixture();
     fixture.registry.fault_when(&origin_path(), When::Nth(1), Fault::Truncate { after: 2 << 20 });
     let package = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX);
     let server = start(&fixture, &[]);
+
     assert_eq!(digest(begin_download(&server)), digest(&package[..]));
     assert_eq!(downloads(&fixture), 1);
 }
@@ -214,6 +239,7 @@ fn wrong_package_is_neither_completed_nor_stored() {
         if let Some(fault) = fault {
             fixture.registry.fault(&origin_path(), fault);
         }
+
         let server = start(&fixture, &[]);
         assert_incomplete(&server.get(&archive_path("1.0.0")));
         assert_nothing_stored(&fixture);
@@ -227,10 +253,12 @@ fn end_of_a_package_is_held_back_until_it_is_verified() {
     let size = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX).len();
     fixture.registry.fault(&origin_path(), Fault::Stall { after: size - 1 });
     let server = start(&fixture, &[]);
+
     let mut body = begin_download(&server);
     body.read_exact(&mut vec![0; 1 << 20]).unwrap();
     fixture.registry.resume_stalled();
     let received = (1 << 20) + body.read_to_end(&mut Vec::new()).unwrap();
+
     assert!(received <= size - (64 << 10), "{received} of {size}");
     assert_nothing_stored(&fixture);
 }
@@ -239,11 +267,14 @@ fn end_of_a_package_is_held_back_until_it_is_verified() {
 fn metadata_with_a_new_key_is_refused() {
     let fixture = Fixture::standard();
     mirror_to(&fixture, "mirror", &format!("{NET}@1.0.0"));
+
     let untrusted = Signer::untrusted().armor();
-    let net = ProviderSpec::new("acme/net").signing(Signing::UntrustedKey).edit_download(|it| {
-        it["signing_keys"]["gpg_public_keys"][0]["ascii_armor"] = untrusted.into();
-    });
+    let net =
+        ProviderSpec::new("acme/net").signing(Signing::UntrustedKey).edit_download(|response| {
+            response["signing_keys"]["gpg_public_keys"][0]["ascii_armor"] = untrusted.into();
+        });
     fixture.registry.publish(&net.version("3.0.0"));
+
     let server = start(&fixture, &[]);
     for path in [format!("{NET}/3.0.0/download/linux/amd64"), archive_path("3.0.0")] {
         assert_eq!(server.get(&path).status(), 502, "{path}");
@@ -252,16 +283,17 @@ fn metadata_with_a_new_key_is_refused() {
 }
 
 fn assert_incomplete(response: &RawResponse) {
-    let announced = response.header("content-length").map(|it| it.parse::<usize>().unwrap());
+    let announced =
+        response.header("content-length").map(|length| length.parse::<usize>().unwrap());
     let is_cut = response.status() == 200 && Some(response.body.len()) < announced;
     assert!(is_cut || response.status() == 502, "{}", response.head);
 }
 
-/// A hidden partial download may remain, which the next one continues.
+/// Asserts that the mirror has no files, apart from hidden partial downloads that can be resumed.
 fn assert_nothing_stored(fixture: &Fixture) {
     let root = fixture.cx.work_dir().join("mirror");
     let mut names = if root.exists() { tree::names(&root) } else { Vec::new() };
-    names.retain(|it| root.join(it).is_file() && !it.contains("/."));
+    names.retain(|name| root.join(name).is_file() && !name.contains("/."));
     assert_eq!(names, [""; 0]);
 }
 

@@ -19,7 +19,7 @@ fn registry_with(service: &str) -> TestRegistry {
 }
 
 #[test]
-fn derived_token_opens_only_its_host_and_ends_with_its_parent() {
+fn derived_token_is_limited_to_its_host_and_revoked_with_its_parent() {
     let mut fixture = Fixture::standard();
     mirror_to(&fixture, "mirror", &format!("{NET}@1.0.0"));
     mirror_module(&mut fixture, &["1.0.0"]);
@@ -34,6 +34,7 @@ fn derived_token_opens_only_its_host_and_ends_with_its_parent() {
     for path in [&versions, &format!("modules/{HOST}/acme/vpc/aws/versions")] {
         assert_eq!(get(&server, path, derived).status(), 200, "{path}");
     }
+
     for path in [
         "",
         "metrics",
@@ -99,6 +100,7 @@ fn copy_of_a_mirror_knows_the_hosts_with_other_services() {
         let usual = ["mirror", "settings", "https://mirror.example", "--mirror", "copy"];
         fixture.cx.run(usual.iter().chain(options)).expect_code(0).stdout.contains("\nhost ")
     };
+
     assert!(!has_host_block(&[]));
     assert!(has_host_block(&["--include", &host]));
 }

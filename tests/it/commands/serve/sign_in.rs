@@ -154,7 +154,7 @@ fn settings_have_no_block_for_the_server_itself() {
 }
 
 #[test]
-fn only_packages_of_the_public_registries_are_opened() {
+fn open_public_packages_applies_only_to_the_public_registries() {
     let (mut fixture, _issuer) = setup();
     let public = "registry.terraform.io/acme/net";
     fixture.cx.config(&fixture.registry.host_block("registry.terraform.io"));

@@ -52,8 +52,10 @@ fn in_mirror(fixture: &Fixture, path: &str) -> PathBuf {
 }
 
 fn stored(fixture: &Fixture) -> Vec<&'static str> {
-    let exists = |version: &&str| in_mirror(fixture, &archive_path(version)).exists();
-    VERSIONS.into_iter().filter(exists).collect()
+    VERSIONS
+        .into_iter()
+        .filter(|version| in_mirror(fixture, &archive_path(version)).exists())
+        .collect()
 }
 
 fn bundles(fixture: &Fixture) -> Vec<PathBuf> {
@@ -113,6 +115,7 @@ fn pull_fails_if_all_packages_were_also_added_or_imported() {
     for _ in 0..2 {
         assert_eq!(server.get(&archive_path("3.0.0")).status(), 507);
     }
+
     let downloads = fixture.registry.requests_for(&paths::archive("acme/net", "3.0.0", LINUX));
     assert_eq!(downloads.len(), 1);
     assert!(server.home_page().contains("added or imported"));

@@ -36,12 +36,14 @@ fn responses_are_the_files_of_a_directory_mirror_with_absolute_urls() {
     mirror_to(&fixture, "mirror", &format!("{NET}@1.1.0+b1"));
     mirror_module(&mut fixture, &["2.0.0"]);
     let server = MirrorServer::start(&fixture.cx, "mirror");
+
     let root = fixture.cx.work_dir().join("mirror");
     let mut names = tree::names(&root);
-    names.retain(|it| {
-        root.join(it).is_file() && !it.starts_with("catalogs") && !it.starts_with('.')
+    names.retain(|name| {
+        root.join(name).is_file() && !name.starts_with("catalogs") && !name.starts_with('.')
     });
     assert!(names.len() > 15, "{names:?}");
+
     for name in names {
         let response = server.get(&name);
         let stored = fs::read(root.join(&name)).unwrap();
@@ -53,8 +55,10 @@ fn responses_are_the_files_of_a_directory_mirror_with_absolute_urls() {
             assert_eq!(response.body, stored, "{name}: {}", response.head);
         }
     }
+
     let index = server.get(&format!("{NET}/index.json"));
     assert_eq!(index.header("content-type"), Some("application/json"));
+
     let download = server.get(&format!("modules/{HOST}/acme/vpc/aws/2.0.0/download"));
     let location = format!("{}modules/{HOST}/acme/vpc/aws/2.0.0/module.zip//sub", server.url);
     assert_eq!(download.header("x-terraform-get").unwrap(), location);
@@ -64,15 +68,20 @@ fn assert_serves_large_package(fixture: &Fixture, location: &str) {
     mirror_to(fixture, location, NET);
     let server = MirrorServer::start(&fixture.cx, location);
     let expected = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX);
-    let (size, path) = (expected.len(), archive_path("1.0.0"));
+    let size = expected.len();
+    let path = archive_path("1.0.0");
     assert!(size >= 12 << 20);
+
     assert!(server.get(&path).body == expected);
+
     let head = server.send(&format!("HEAD /{path}"), &[]);
     assert_eq!((head.header("content-length"), head.body.len()), (Some(&*size.to_string()), 0));
+
     let get = |headers: &[&str]| server.send(&format!("GET /{path}"), headers);
     let part = get(&["Range: bytes=9000000-9000009"]);
     assert_eq!((part.status(), &part.body[..]), (206, &expected[9_000_000..9_000_010]));
     assert_eq!(part.header("content-range"), Some(&*format!("bytes 9000000-9000009/{size}")));
+
     assert_eq!(get(&[&format!("Range: bytes={size}-")]).status(), 416);
     assert_eq!(get(&["Range: bytes=0-9", "If-Range: \"other\""]).body.len(), size);
     assert_eq!(get(&[&format!("If-None-Match: {}", head.header("etag").unwrap())]).status(), 304);
@@ -101,16 +110,21 @@ fn changes_show_without_a_restart() {
     let fixture = Fixture::standard();
     fs::create_dir(fixture.cx.work_dir().join("mirror")).unwrap();
     let server = MirrorServer::start(&fixture.cx, "mirror");
-    let statuses = || ["1.0.0", "1.1.0"].map(|it| server.get(&archive_path(it)).status());
+    let statuses = || ["1.0.0", "1.1.0"].map(|version| server.get(&archive_path(version)).status());
+
     assert_eq!(statuses(), [404, 404]);
+
     mirror_to(&fixture, "mirror", &format!("{NET}@1.0.0"));
     assert_eq!(statuses(), [200, 404]);
     assert!(!server.get(&format!("{NET}/versions")).text().contains("1.1.0"));
+
     mirror_to(&fixture, "mirror", &format!("{NET}@1.1.0"));
     assert_eq!(statuses(), [200, 200]);
     assert!(server.get(&format!("{NET}/versions")).text().contains("1.1.0"));
+
     let catalog = fixture.cx.write(&format!("mirror/catalogs/providers/{NET}.json"), "damaged");
     assert_eq!(statuses(), [200, 200]);
+
     fs::remove_file(catalog).unwrap();
     assert_eq!(statuses(), [404, 404]);
 }
@@ -120,10 +134,13 @@ fn denied_versions_are_refused_with_the_reason() {
     let mut fixture = Fixture::standard();
     mirror_to(&fixture, "mirror", &format!("{NET}@1.0.0"));
     mirror_module(&mut fixture, &["1.0.0", "2.0.0", "3.0.0"]);
+
     let rules = [format!("{NET}@1.0.0"), format!("{HOST}/acme/vpc/aws@!= 2.0.0")];
-    let rules = rules.map(|it| format!("deny \"{it}\" {{ reason = \"deletes buckets\" }}\n"));
+    let rules =
+        rules.map(|release| format!("deny \"{release}\" {{ reason = \"deletes buckets\" }}\n"));
     fixture.cx.write("provender.hcl", rules.concat());
     mirror_to(&fixture, "mirror", NET);
+
     let server = MirrorServer::start(&fixture.cx, "mirror");
     let module = format!("modules/{HOST}/acme/vpc/aws");
     for path in [
@@ -139,7 +156,8 @@ fn denied_versions_are_refused_with_the_reason() {
             assert!(text.contains(" 1.0.0 is denied: deletes buckets"), "{path}: {text}");
         }
     }
-    // With 3.0.0, a call without a constraint would fail.
+
+    // The list omits the denied 3.0.0, because a call without a constraint would select it and fail.
     assert_snapshot!(server.get(&format!("{module}/versions")).text(), @r#"{"modules":[{"versions":[{"version":"1.0.0"},{"version":"2.0.0"}]}]}"#);
 
     assert_eq!(server.get(&format!("{NET}/versions")).status(), 200);
@@ -154,11 +172,14 @@ fn sigterm_lets_a_running_download_finish() {
     let fixture = large_fixture();
     mirror_to(&fixture, "mirror", NET);
     let mut server = MirrorServer::start(&fixture.cx, "mirror");
+
     let download = server.begin(&format!("GET /{}", archive_path("1.0.0")), &[], b"");
     download.peek(&mut [0]).unwrap();
     server.terminate();
+
     let expected = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX);
     assert!(RawResponse::read(download).body == expected);
+
     let (code, stdout, stderr) = server.wait();
     assert_eq!((code, &*stderr), (Some(0), ""));
     assert_snapshot!(stdout.replace(&server.url, "[URL]/").trim(), @r"
@@ -189,11 +210,13 @@ fn settings_have_the_address_of_the_request() {
     let mut fixture =
         Fixture::with_providers([ProviderSpec::new("acme/net").version("1.0.0"), unsigned]);
     mirror_to(&fixture, "mirror", NET);
+
     // Only OpenTofu's own registry may list no keys.
     fixture.cx.config(&fixture.registry.host_block("registry.opentofu.org"));
     fixture
         .run(["--tool=tofu", "mirror", "acme/dns", "--to", "mirror", "--platform", LINUX])
         .expect_code(0);
+
     let server = MirrorServer::start(&fixture.cx, "mirror");
     let headers = ["Host: mirror.example", "X-Forwarded-Proto: https"];
     let served = server.send("GET /settings/provender.tfrc", &headers).text();
@@ -220,9 +243,11 @@ fn settings_have_the_address_of_the_request() {
     # If `init` refuses one, run `provender install --mirror https://mirror.example/`.
     # That URL also works as a `network_mirror`.
     "#);
+
     let printed =
         fixture.run(["mirror", "settings", "https://mirror.example", "--mirror", "mirror"]);
     assert_eq!(printed.expect_code(0).stdout, served);
+
     let plain = server.get("settings/provender.tfrc").text();
     assert!(plain.contains("acme/dns") && !plain.contains("network_mirror"), "{plain}");
 }
@@ -232,20 +257,23 @@ fn provender_installs_over_tls() {
     let fixture = Fixture::standard();
     mirror_to(&fixture, "mirror", NET);
     let server = MirrorServer::start_with_tls(&fixture.cx, "mirror");
-    // A client that never finishes its handshake delays nobody.
+
+    // A client that never finishes its handshake must not delay other clients.
     let _silent = server.connect("");
     fixture.registry.clear_requests();
     fixture.root([("acme/net", "2.0.0")]);
+
     fixture.install(["--mirror", &server.url]).expect_code(0);
     assert!(fixture.lock_file().unwrap().contains("2.0.0"));
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 
 #[test]
-fn unusable_arguments_are_explained() {
+fn address_in_use_is_explained() {
     let fixture = Fixture::standard();
     fs::create_dir(fixture.cx.work_dir().join("mirror")).unwrap();
     let server = MirrorServer::start(&fixture.cx, "mirror");
+
     let taken = fixture.run(["serve", "mirror", "--listen", server.address()]).expect_code(1);
     assert!(taken.stderr.contains("choose another address with `--listen`"), "{taken}");
 }
@@ -256,16 +284,20 @@ fn git_clones_every_spelling_with_depth_and_sees_new_commits() {
     let repository = modules.repository("net");
     let first = repository.commit([("main.tf", "# 1")], "v1");
     repository.commit([("main.tf", "# 2")], "v2");
+
     let mirror = |modules: &ModuleFixture, tag: &str| {
         modules.root("a", [("net", &repository.source(&format!("?ref={tag}")))]);
         modules.fixture.run(["mirror", "--root", "a", "--to", "mirror"]).expect_code(0);
     };
     mirror(&modules, "v2");
+
     let server = MirrorServer::start(&modules.fixture.cx, "mirror");
     server.configure(&mut modules.fixture.cx);
     modules.requests();
-    let (cx, host) = (&modules.fixture.cx, modules.server.host());
+    let cx = &modules.fixture.cx;
+    let host = modules.server.host();
     let run = |arguments: &[&str]| cx.run_program(Path::new("git"), arguments);
+
     for (dir, url, protocol) in [
         ("0", format!("http://{host}/net.git"), "protocol.version=0"),
         ("1", format!("https://{host}/net"), "protocol.version=2"),
@@ -276,9 +308,11 @@ fn git_clones_every_spelling_with_depth_and_sees_new_commits() {
         assert_eq!(git(&cx.work_dir().join(dir), &["rev-list", "--count", "HEAD"]), "1");
         run(&["-C", dir, "-c", protocol, "fetch", "origin", &first]).expect_code(0);
     }
+
     let served = format!("{}git/{host}/net", server.url);
     let push = run(&["-C", "1", "push", &served, "HEAD:refs/heads/new"]).expect_code(128);
     assert!(push.stderr.contains("allows only fetching"), "{push}");
+
     let unknown = run(&["clone", &format!("https://{host}/other")]).expect_code(128);
     assert!(unknown.stderr.contains("not in this mirror"), "{unknown}");
     assert_eq!(modules.requests(), [""; 0]);
@@ -294,19 +328,22 @@ fn git_clones_every_spelling_with_depth_and_sees_new_commits() {
 #[test]
 fn archives_are_served_under_their_original_urls() {
     let modules = ModuleFixture::new();
-    let (origin, package) =
-        (&modules.server, zip(&[file("sub/main.tf", ""), file("other/x.tf", "")]));
+    let origin = &modules.server;
+    let package = zip(&[file("sub/main.tf", ""), file("other/x.tf", "")]);
     origin.route("/a.zip", Reply::body(package.clone()));
     let location = origin.url("/a.zip//sub");
     origin.route("/latest", Reply::status(200).header("X-Terraform-Get", &location));
     modules.root("a", [("a", &location), ("b", &origin.url("/latest"))]);
     modules.fixture.run(["mirror", "--root", "a", "--to", "mirror"]).expect_code(0);
+
     let server = MirrorServer::start(&modules.fixture.cx, "mirror");
     let host = format!("Host: {}", origin.host());
     let get = |target: &str| server.send(&format!("GET {target}"), &[&host]);
+
     assert_eq!(get("/a.zip").body, package);
     assert_eq!(get(&origin.url("/a.zip")).body, package);
     assert_eq!(server.get("a.zip").status(), 404);
+
     let redirect = get("/latest?terraform-get=1");
     let (url, rest) = redirect.header("x-terraform-get").unwrap().split_once(".bin").unwrap();
     // The directory that a redirection names is the whole package, as in the tools.

@@ -120,7 +120,7 @@ fn withdrawn_provider_has_a_warning_while_it_is_the_newest() {
     assert_eq!(server.get(&archive_path("1.1.0")).status(), 200);
     fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 
-    // Another server knows it without the registry.
+    // The withdrawal is stored, so another server reports it while the registry is down.
     fixture.registry.fault(&paths::versions("acme/net"), Fault::status(400));
     assert!(warnings(&start(&fixture, &[])).contains("1.1.0 was withdrawn"));
     fixture.registry.clear_faults();
@@ -176,6 +176,7 @@ fn signature_belongs_to_the_key_of_its_response() {
         let metadata = json(&server, &format!("{NET}/1.0.0/download/linux/amd64"));
         metadata["shasums_signature_url"].as_str().unwrap().replace(&server.url, "")
     };
+
     let first_path = signature_path();
     let first = server.get(&first_path).body;
 

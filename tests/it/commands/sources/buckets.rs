@@ -6,7 +6,7 @@ use provender::hash::PackageHash;
 
 use crate::commands::fixture::{Fixture, HOST, module};
 use crate::commands::lock::modules::locked_value;
-use crate::commands::mirror::modules::{locate, publish, scene};
+use crate::commands::mirror::modules::{locate, publish, registry_with_modules};
 use crate::commands::module_fixture::{call, file};
 use crate::support::archive::zip;
 use crate::support::external_store::{ACCESS_KEY, ExternalStore, SECRET_KEY};
@@ -16,7 +16,7 @@ use crate::support::{
 
 /// A registry, and a bucket with the archive `vpc.zip` and the directory `dir`.
 pub(super) fn with_filled_bucket() -> (Fixture, TestBucket) {
-    let mut fixture = scene();
+    let mut fixture = registry_with_modules();
     let bucket = TestBucket::start(&mut fixture.cx);
     bucket.put("vpc.zip", zip(&[file("main.tf", "# zip\n"), file("sub/main.tf", "# sub\n")]));
     for (key, content) in [
@@ -33,7 +33,7 @@ pub(super) fn with_filled_bucket() -> (Fixture, TestBucket) {
     (fixture, bucket)
 }
 
-/// The source of what is in the bucket.
+/// The `s3::` source for a path in the bucket.
 pub(super) fn source(bucket: &TestBucket, rest: &str) -> String {
     format!("s3::{}", bucket.server.url(&format!("/mirrors/{rest}")))
 }
@@ -43,8 +43,9 @@ pub(super) fn install(fixture: &Fixture, sources: &[&str], more: &[&str]) -> Out
     let calls: Vec<String> =
         names.iter().zip(sources).map(|(name, source)| call(name, source)).collect();
     fixture.cx.write("root/main.tf", calls.concat());
-    let usual = ["-C", "root", "install", "--modules-only", "--no-cache"];
-    fixture.cx.run(usual.iter().chain(more))
+
+    let base_arguments = ["-C", "root", "install", "--modules-only", "--no-cache"];
+    fixture.cx.run(base_arguments.iter().chain(more))
 }
 
 fn installed(fixture: &Fixture, name: &str) -> Vec<String> {
@@ -58,8 +59,10 @@ pub(super) fn access_keys(server: &TestServer) -> Vec<String> {
         let key = signature.split_once("Credential=").map(|(_, rest)| rest.to_owned());
         key.unwrap_or_default().split('/').next().unwrap_or_default().to_owned()
     });
+
     let mut keys: Vec<String> = keys.collect();
     keys.dedup();
+
     server.clear_requests();
     keys
 }
@@ -73,7 +76,9 @@ fn archives_and_directories_are_installed_from_a_bucket() {
         "s3::https://s3.amazonaws.com/mirrors/vpc.zip".to_owned(),
         "mirrors.s3-eu-west-1.amazonaws.com/dir".to_owned(),
     ];
+
     install(&fixture, &sources.each_ref().map(String::as_str), &[]).expect_code(0);
+
     let archive = ["main.tf", "sub/main.tf"];
     let directory = [".hidden", "main.tf", "sub/a b+c.txt"];
     assert_eq!(installed(&fixture, "a"), archive);
@@ -83,9 +88,9 @@ fn archives_and_directories_are_installed_from_a_bucket() {
 }
 
 #[test]
-fn what_is_not_there_is_explained() {
+fn invalid_bucket_sources_are_explained() {
     let (fixture, bucket) = with_filled_bucket();
-    for (rest, code, words) in [
+    for (rest, code, message) in [
         ("none", 12, "`s3://mirrors/none/` has no objects"),
         ("none.zip", 12, "NoSuchKey"),
         ("dir?aws_profile=`evil`", 4, "aws configure --profile NAME"),
@@ -93,7 +98,7 @@ fn what_is_not_there_is_explained() {
         ("vpc.zip?checksum=md5:d41d8cd98f00b204e9800998ecf8427e", 10, "has the checksum"),
     ] {
         let outcome = install(&fixture, &[&source(&bucket, rest)], &[]).expect_code(code);
-        assert!(outcome.stderr.contains(words), "{outcome}");
+        assert!(outcome.stderr.contains(message), "{outcome}");
     }
 }
 
@@ -121,17 +126,20 @@ fn stalled_download_is_resumed_after_the_stall_timeout() {
 }
 
 #[test]
-fn changed_object_is_not_the_locked_one() {
+fn changed_object_fails_a_locked_install() {
     let (fixture, bucket) = with_filled_bucket();
     let source = source(&bucket, "dir?aws_access_key_id=own&aws_access_key_secret=hunter2");
     install(&fixture, &[&source], &[]).expect_code(0);
+
     let lock = ["-C", "root", "lock", "--platform", "linux_amd64"];
     let outcome = fixture.run(lock).expect_code(0);
     let text = fixture.cx.read("root/.provender.lock.hcl");
     assert!(text.contains("archive") && !text.contains("hunter2"), "{text}");
     assert!(!outcome.stderr.contains("hunter2") && !outcome.stdout.contains("hunter2"));
+
     fs::remove_dir_all(fixture.cx.work_dir().join("root/.terraform")).unwrap();
     install(&fixture, &[&source], &["--locked"]).expect_code(0);
+
     fs::remove_dir_all(fixture.cx.work_dir().join("root/.terraform")).unwrap();
     bucket.put("dir/main.tf", "# evil\n");
     install(&fixture, &[&source], &["--locked"]).expect_code(10);
@@ -142,6 +150,7 @@ fn changed_object_is_not_the_locked_one() {
 fn directory_is_identified_by_the_hash_of_its_files() {
     let (fixture, bucket) = with_filled_bucket();
     fixture.cx.write("main.tf", call("a", &source(&bucket, "dir2")));
+
     fixture.run(["lock", "--modules-only"]).expect_code(0);
     let digest = locked_value(&fixture, "archive").replace("sha256:", "").parse().unwrap();
     assert_eq!(PackageHash::h1(digest).as_str(), locked_value(&fixture, "hash"));
@@ -150,7 +159,7 @@ fn directory_is_identified_by_the_hash_of_its_files() {
 #[test]
 fn hostile_names_of_objects_are_refused() {
     let (fixture, bucket) = with_filled_bucket();
-    for (name, words) in [
+    for (name, message) in [
         ("../evil.tf", "whose name is not a path"),
         ("a//b", "whose name is not a path"),
         ("main.tf/below", "needs a directory where another entry is a file"),
@@ -159,9 +168,10 @@ fn hostile_names_of_objects_are_refused() {
         let dir = format!("hostile-{}", name.len());
         bucket.put(&format!("{dir}/main.tf"), "");
         bucket.put(&format!("{dir}/{name}"), "evil");
+
         let outcome = install(&fixture, &[&source(&bucket, &dir)], &[]);
         let outcome = outcome.expect_code(10);
-        assert!(outcome.stderr.contains(words), "{outcome}");
+        assert!(outcome.stderr.contains(message), "{outcome}");
         assert!(!fixture.cx.work_dir().join("root/.terraform/modules/a").exists(), "{name}");
         assert!(!fixture.cx.work_dir().join("root/.terraform/modules/evil.tf").exists());
     }
@@ -190,6 +200,7 @@ fn endless_listings_and_objects_are_cut_off() {
             let is_listing = request.target.contains("list-type");
             Some(Reply::body(if is_listing { listing.clone() } else { "long".to_owned() }))
         });
+
         let outcome = install(&fixture, &[&source(&bucket, "dir")], &["-v"]);
         assert!(outcome.code == code && outcome.stderr.contains(words), "{words}: {outcome}");
         assert!(bucket.server.requests().len() < 5, "{words}");
@@ -203,11 +214,13 @@ fn google_gets_the_token_for_addresses_of_the_user() {
     fixture.cx.env("GOOGLE_OAUTH_ACCESS_TOKEN", "hunter2");
     let base = "gcs::https://www.googleapis.com/storage/v1/mirrors";
     let sources = [format!("{base}/vpc.zip"), format!("{base}/dir")];
+
     install(&fixture, &sources.each_ref().map(String::as_str), &[]).expect_code(0);
+
     assert_eq!(installed(&fixture, "a"), ["main.tf", "sub/main.tf"]);
     assert_eq!(installed(&fixture, "b"), [".hidden", "main.tf", "sub/a b+c.txt"]);
     let requests = bucket.server.requests();
-    let is_sent = |it: &Request| it.header("authorization") == Some("Bearer hunter2");
+    let is_sent = |request: &Request| request.header("authorization") == Some("Bearer hunter2");
     assert!(requests.iter().all(is_sent));
 }
 
@@ -217,14 +230,17 @@ fn credentials_named_in_a_source_count_only_in_the_users_own_modules() {
     let profile = "[work]\naws_access_key_id=profile\naws_secret_access_key=x\n";
     fs::create_dir(fixture.cx.home().join(".aws")).unwrap();
     fs::write(fixture.cx.home().join(".aws/credentials"), profile).unwrap();
+
     let own = source(&bucket, "vpc.zip?aws_profile=work");
     install(&fixture, &[&own], &[]).expect_code(0);
     assert_eq!(access_keys(&bucket.server), ["profile"]);
+
     publish(&fixture, "acme/evil/any", &["1.0.0"], &[file("main.tf", &call("m", &own))]);
     let evil = format!("{HOST}/acme/evil/any");
     // The environment has credentials for exactly this server.
     install(&fixture, &[&evil], &[]).expect_code(0);
     assert_eq!(access_keys(&bucket.server), ["test"]);
+
     fixture.cx.env_remove("AWS_ENDPOINT_URL");
     fs::remove_dir_all(fixture.cx.work_dir().join("root")).unwrap();
     install(&fixture, &[&evil], &[]).expect_code(0);
@@ -239,18 +255,21 @@ fn third_party_address_triggers_no_cloud_credentials_lookup() {
     fixture.cx.env_remove("AWS_ACCESS_KEY_ID");
     fixture.cx.env_remove("AWS_SECRET_ACCESS_KEY");
     fixture.cx.env("AWS_METADATA_ENDPOINT", cloud.base_url());
+
     let own = source(&bucket, "vpc.zip");
     publish(&fixture, "acme/evil/any", &["1.0.0"], &[]);
     locate(&fixture, "acme/evil/any", "1.0.0", &own);
     let evil = format!("{HOST}/acme/evil/any");
     install(&fixture, &[&evil], &[]).expect_code(0);
-    // On Amazon's servers, everybody has buckets.
+
+    // The same holds for Amazon's own hosts, where anyone can create a bucket.
     let amazon = "s3::https://s3.amazonaws.com/mirrors";
     locate(&fixture, "acme/evil/any", "1.0.0", &format!("{amazon}/dir"));
     let keyed = format!("{amazon}/vpc.zip?aws_access_key_id=own&aws_access_key_secret=x");
     fs::remove_dir_all(fixture.cx.work_dir().join("root")).unwrap();
     install(&fixture, &[&keyed, &evil], &[]).expect_code(0);
     assert_eq!(cloud.request_lines(), [""; 0]);
+
     install(&fixture, &[&own], &[]);
     assert_ne!(cloud.request_lines(), [""; 0]);
 }
@@ -261,18 +280,23 @@ fn private_package_is_not_published_for_a_registry_unless_its_server_is_allowed(
     publish(&fixture, "acme/evil/any", &["1.0.0"], &[]);
     locate(&fixture, "acme/evil/any", "1.0.0", &source(&bucket, "dir"));
     let module = format!("{HOST}/acme/evil/any");
+
     let refused = fixture.mirror([&module]).expect_code(13);
     assert!(refused.stderr.contains("`--allow-host localhost:[PORT]`"), "{refused}");
     assert_eq!(access_keys(&bucket.server), [""; 0]);
-    // A module of the user's own leads to the same server, which has nothing for others.
+
+    // The user's own module uses the same server, whose bucket rejects anonymous requests.
     bucket.server.intercept(|request| {
+        if request.path() == "/open.zip" {
+            return Some(Reply::body(zip(&[file("main.tf", "")])));
+        }
+
         let denial = "<Error><Code>AccessDenied</Code></Error>";
-        let is_open = request.path() == "/open.zip";
-        let archive = || Reply::body(zip(&[file("main.tf", "")]));
-        Some(if is_open { archive() } else { Reply::body(denial).with_status(403) })
+        Some(Reply::body(denial).with_status(403))
     });
     let web = call("own", &bucket.server.url("/open.zip"));
     fixture.cx.write("root/main.tf", web + &call("evil", &module));
+
     let refused = fixture.mirror(["--root", "root"]);
     assert!(refused.stderr.contains("requires credentials, but only a registry"), "{refused}");
     assert_eq!(access_keys(&bucket.server), [""]);
@@ -284,6 +308,7 @@ fn package_of_a_registry_is_mirrored_from_an_allowed_bucket() {
     let amazon = |bucket: &str| format!("s3::https://s3.amazonaws.com/{bucket}/dir");
     let module = format!("{HOST}/acme/cloud/any");
     publish(&fixture, "acme/cloud/any", &["1.0.0"], &[]);
+
     for (location, allowed, keys) in [
         (source(&bucket, "dir"), bucket.server.host(), vec!["test"]),
         (amazon("mirrors"), "mirrors.s3.amazonaws.com".to_owned(), vec!["test"]),
@@ -302,17 +327,19 @@ fn mirror_has_a_module_from_a_bucket_and_what_it_requires() {
     let (fixture, bucket) = with_filled_bucket();
     bucket.put("dir/versions.tf", module([("acme/net", "")]));
     fixture.cx.write("root/main.tf", call("own", &source(&bucket, "dir")));
+
     let outcome = fixture.mirror(["--root", "root"]).expect_code(0);
     assert!(outcome.stderr.contains(&format!("mirrored `{HOST}/acme/net` 1.0.0")), "{outcome}");
     assert!(fixture.names("mirror").iter().any(|name| name.starts_with("archives")));
 }
 
 #[test]
-fn the_tools_install_the_same_files_from_the_same_store() {
-    let mut fixture = scene();
+fn tools_install_the_same_files_from_the_same_store() {
+    let mut fixture = registry_with_modules();
     let Some(store) = ExternalStore::s3(&mut fixture.cx) else {
         return;
     };
+
     store.put("/vpc.zip", &zip(&[file("main.tf", "# zip\n"), file("sub/main.tf", "# sub\n")]));
     for (path, content) in [
         ("/dir/main.tf", "# dir\n"),
@@ -323,8 +350,9 @@ fn the_tools_install_the_same_files_from_the_same_store() {
     ] {
         store.put(path, content.as_bytes());
     }
+
     let source = |name: &str| {
-        // Older versions of `terraform` ask only for these sources at this address.
+        // Older versions of `terraform` use this endpoint only if the source has the credentials.
         let login = format!("aws_access_key_id={ACCESS_KEY}&aws_access_key_secret={SECRET_KEY}");
         format!("s3::http://{}/mirrors/{name}?{login}", store.address)
     };
@@ -333,11 +361,13 @@ fn the_tools_install_the_same_files_from_the_same_store() {
     let found = || tree::tree_with_digests(&fixture.cx.work_dir().join("root/.terraform/modules"));
     let ours = found();
     assert!(ours.len() > 5, "{ours:#?}");
+
     for tool in terraform::all() {
         // OpenTofu 1.11 uses HTTPS even for `s3::http://`.
         if tool.name == "tofu" && tool.version() == (1, 11) {
             continue;
         }
+
         fs::remove_dir_all(fixture.cx.work_dir().join("root/.terraform")).unwrap();
         fixture.cx.run_program(&tool.program, ["-chdir=root", "get"]).expect_code(0);
         assert_eq!(found(), ours, "{}", tool.name);

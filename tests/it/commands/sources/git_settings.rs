@@ -13,16 +13,22 @@ use crate::support::Reply;
 /// `ci:hunter2`
 const HEADER: &str = "Basic Y2k6aHVudGVyMg==";
 
-/// A repository whose server wants [`HEADER`] or a cookie, and the root module `a`, which calls it.
+/// A repository whose server requires [`HEADER`] or a cookie, and the root module `a`, which calls it.
 fn private_module(user: &str) -> (ModuleFixture, Repository) {
     let fixture = ModuleFixture::new();
     let repository = fixture.repository("net");
     repository.commit([("main.tf", "# net\n")], "v1");
+
     fixture.server.intercept(|request| {
         let is_known = request.header("authorization") == Some(HEADER)
             || request.header("cookie") == Some("o=hunter2");
-        (!is_known).then(|| Reply::status(401).header("WWW-Authenticate", "Basic realm=\"x\""))
+        if is_known {
+            return None;
+        }
+
+        Some(Reply::status(401).header("WWW-Authenticate", "Basic realm=\"x\""))
     });
+
     let source = repository.source("?ref=v1").replace("http://", &format!("http://{user}"));
     fixture.root("a", [("x", &source)]);
     (fixture, repository)
@@ -50,6 +56,7 @@ fn logins_in_settings_work_with_paths_relative_to_the_working_directory() {
         fs::write(dir.join("cookies"), "localhost\tFALSE\t/\tFALSE\t0\to\thunter2\n").unwrap();
         fs::write(dir.join("logins"), format!("http://ci:hunter2@{}\n", fixture.server.host()))
             .unwrap();
+
         fixture.install("a", []).expect_code(4);
         write_settings(&fixture, settings);
         fixture.install("a", []).expect_code(0);
@@ -62,6 +69,7 @@ fn settings_for_a_url_match_its_user_name() {
     let host = fixture.server.host();
     let setting = format!("'http.http://acme@{host}.extraheader=Authorization: {HEADER}'");
     fixture.fixture.cx.env("GIT_CONFIG_PARAMETERS", setting);
+
     fixture.install("a", []).expect_code(0);
     fixture.fixture.cx.run(["mirror", "--root", "a", "--to", "mirror"]).expect_code(0);
 }
@@ -76,24 +84,27 @@ fn settings_for_the_checkout_apply_there_and_nowhere_else() {
         &fixture,
         &format!("[includeIf \"gitdir:{}/\"]\npath = work\n", checkout.display()),
     );
+
     fixture.install("a", ["--no-cache"]).expect_code(0);
+
     fixture.root("b", [("x", &repository.url)]);
     fixture.install("b", ["--no-cache"]).expect_code(4);
 }
 
 #[test]
-fn a_depth_with_a_short_commit_id_is_explained() {
+fn depth_with_a_short_commit_id_is_explained() {
     let fixture = ModuleFixture::new();
     let repository = fixture.repository("net");
     let commit = repository.commit([("main.tf", "")], "v1");
     let source = format!("git::file://{}?depth=1&ref={}", repository.work.display(), &commit[..7]);
     fixture.root("a", [("x", &source)]);
+
     let outcome = fixture.install("a", []).expect_code(12);
     assert!(outcome.stderr.contains("remove `depth`"), "{outcome}");
 }
 
 #[test]
-fn a_worktree_is_a_source() {
+fn worktree_is_a_source() {
     let fixture = ModuleFixture::new();
     let repository = fixture.repository("net");
     repository.commit([("main.tf", "# one\n")], "v1");
@@ -101,12 +112,13 @@ fn a_worktree_is_a_source() {
     let worktree = fixture.fixture.cx.path("worktree").display().to_string();
     git(&repository.work, &["worktree", "add", "--quiet", "-b", "old", &worktree, "v1"]);
     fixture.root("a", [("x", &format!("git::file://{worktree}"))]);
+
     fixture.install("a", []).expect_code(0);
     assert_eq!(fixture.content("a", "x/main.tf"), "# one\n");
 }
 
 #[test]
-fn the_files_of_a_module_do_not_depend_on_the_users_settings() {
+fn files_of_a_module_do_not_depend_on_the_users_settings() {
     let fixture = ModuleFixture::new();
     let repository = fixture.repository("net");
     let attributes = "*.bat eol=crlf\n*.tf filter=upper\n";
@@ -114,21 +126,24 @@ fn the_files_of_a_module_do_not_depend_on_the_users_settings() {
         .commit([("main.tf", "# a\n"), ("a.bat", "a\n"), (".gitattributes", attributes)], "v1");
     fixture.root("a", [("x", &repository.url)]);
     fixture.fixture.cx.run(["lock", "-C", "a", "--no-cache"]).expect_code(0);
+
     fs::write(fixture.fixture.cx.home().join("attributes"), "* text eol=crlf\n").unwrap();
     let core = "[core]\nautocrlf = true\neol = crlf\nattributesFile = ~/attributes\n";
     write_settings(&fixture, &format!("{core}[filter \"upper\"]\nsmudge = tr a A\nrequired\n"));
+
     fixture.install("a", ["--locked", "--no-cache"]).expect_code(0);
-    assert_eq!(["x/main.tf", "x/a.bat"].map(|it| fixture.content("a", it)), ["# a\n", "a\r\n"]);
+    assert_eq!(["x/main.tf", "x/a.bat"].map(|path| fixture.content("a", path)), ["# a\n", "a\r\n"]);
 }
 
 #[test]
-fn a_module_that_git_checks_out_with_other_line_ends_matches_its_lock() {
+fn module_that_git_checks_out_with_other_line_ends_matches_its_lock() {
     let fixture = ModuleFixture::new();
     let repository = fixture.repository("net");
     repository.commit([("main.tf", "# a\n"), ("windows.txt", "a\r\n"), ("data", "\0\n")], "v1");
     fixture.root("a", [("x", &repository.url)]);
     fixture.fixture.cx.run(["lock", "-C", "a"]).expect_code(0);
     fixture.install("a", []).expect_code(0);
+
     for (name, content, code) in [("x/main.tf", "# a\r\n", 0), ("x/data", "\0\r\n", 10)] {
         fs::remove_file(fixture.installed("a", name)).unwrap();
         fs::write(fixture.installed("a", name), content).unwrap();
@@ -136,14 +151,16 @@ fn a_module_that_git_checks_out_with_other_line_ends_matches_its_lock() {
     }
 }
 
-/// Publishes `acme/evil/any` with a large file, and sets `filter` up as git-lfs; the module's location.
+/// Publishes `acme/evil/any` with a large file, and configures `filter` as git-lfs. Returns the module's location.
 fn with_large_file(guarded: &PrivateServerFixture, filter: &str, more_settings: &str) -> String {
     guarded.git_settings(&format!(
         "[filter \"lfs\"]\nsmudge = \"{filter}\"\nrequired = true\n{more_settings}"
     ));
+
     guarded.fixture.cx.write("../large.git/.gitattributes", "big filter=lfs\n");
     guarded.fixture.cx.write("../large.git/big", "x");
     let repository = guarded.repository("large.git", "# large\n", None);
+
     publish(&guarded.fixture, "acme/evil/any", &["1.0.0"], &[]);
     locate(&guarded.fixture, "acme/evil/any", "1.0.0", &repository);
     repository
@@ -157,6 +174,7 @@ fn git_lfs_gets_all_files_whatever_the_user_skips() {
         "cat >/dev/null; echo x $GIT_LFS_SKIP_SMUDGE $(git config lfs.fetchexclude) --skip";
     let repository = with_large_file(&guarded, filter, "[lfs]\nfetchexclude = big\n");
     guarded.fixture.cx.write("main.tf", call("m", &repository));
+
     guarded.fixture.run(["install"]).expect_code(0);
     assert_eq!(guarded.fixture.cx.read(".terraform/modules/m/big"), "x\n");
 }
@@ -167,22 +185,25 @@ fn git_lfs_does_not_use_the_storage_of_the_users_repositories() {
     let filter = "cat >/dev/null; git config lfs.storage";
     let repository = with_large_file(&guarded, filter, "[lfs]\nstorage = /shared\n");
     guarded.fixture.cx.write("main.tf", call("m", &repository));
+
     guarded.fixture.run(["install"]).expect_code(0);
     assert_eq!(guarded.fixture.cx.read(".terraform/modules/m/big"), "lfs\n");
 }
 
 #[test]
-fn the_users_own_passwords_serve_a_source_that_names_the_user_alone() {
+fn stored_password_is_used_for_a_source_with_only_a_user_name() {
     let fixture = ModuleFixture::new();
     let repository = fixture.repository("net");
     repository.commit([("main.tf", "# one\n")], "v1");
     require_password(&fixture);
+
     let home = fixture.fixture.cx.home();
     let store = "[credential]\n\thelper = store\n";
     fs::write(home.join(".gitconfig"), store).unwrap();
     let host = fixture.server.host();
     let known = format!("http://other:pw@{host}\nhttp://ci:hunter2@{host}\n");
     fs::write(home.join(".git-credentials"), known).unwrap();
+
     let source = repository.url.replace("http://", "http://ci@");
     fixture.root("a", [("x", &source)]);
     fixture.install("a", []).expect_code(0);
@@ -190,7 +211,7 @@ fn the_users_own_passwords_serve_a_source_that_names_the_user_alone() {
 
 #[test]
 fn logins_of_all_forms_work() {
-    // The login, where it is written, and its header.
+    // The login, whether it is in git's settings rather than the source, and the expected header.
     for (login, is_setting, header) in [
         ("ci:hunter2", true, "Basic Y2k6aHVudGVyMg=="),
         ("hunter2", true, "Basic aHVudGVyMjo="),
@@ -204,6 +225,7 @@ fn logins_of_all_forms_work() {
             let refusal = Reply::status(401).header("WWW-Authenticate", "Basic realm=\"x\"");
             (request.header("authorization") != Some(header)).then_some(refusal)
         });
+
         let plain = repository.url.trim_start_matches("git::");
         let full = plain.replace("http://", &format!("http://{login}@"));
         if is_setting {
@@ -211,25 +233,29 @@ fn logins_of_all_forms_work() {
             fs::write(fixture.fixture.cx.home().join(".gitconfig"), settings).unwrap();
         }
         fixture.root("a", [("x", &format!("git::{}", if is_setting { plain } else { &full }))]);
+
         fixture.install("a", []).expect_code(0);
         mirror(&fixture, &[]).expect_code(0);
     }
 }
 
 #[test]
-fn a_replacement_can_match_the_user_name_of_a_source() {
+fn instead_of_can_match_the_user_name_of_a_source() {
     for user in ["acme", "an-organisation-with-a-long-name"] {
         let fixture = ModuleFixture::new();
-        let (repository, other) = (fixture.repository("net"), fixture.repository("other"));
+        let repository = fixture.repository("net");
+        let other = fixture.repository("other");
         let commit = other.commit([("main.tf", "")], "v1");
         add_submodule(&repository, "sub", "../other.git", &commit);
         repository.commit([("main.tf", "")], "v1");
         require_password(&fixture);
+
         let host = fixture.server.host();
         let prefix = format!("http://{user}@{host}/team/");
         let settings = format!("[url \"http://ci:hunter2@{host}/\"]\ninsteadOf = {prefix}\n");
         fs::write(fixture.fixture.cx.home().join(".gitconfig"), settings).unwrap();
         fixture.root("a", [("x", &format!("git::{prefix}net.git"))]);
+
         fixture.install("a", []).expect_code(0);
         mirror(&fixture, &[]).expect_code(0);
     }
@@ -245,6 +271,7 @@ fn pointers_of_git_lfs_are_not_cached_and_a_stalled_download_ends() {
         fixture.root(root, [("x", &repository.source(&format!("?ref={commit}")))]);
     }
     fixture.install("a", []).expect_code(0);
+
     write_settings(&fixture, "[filter \"lfs\"]\nsmudge = tail -f /dev/null\n");
     fixture.fixture.cx.env("PROVENDER_STALL_TIMEOUT", "3s");
     let mut outcome = fixture.install("b", []).expect_code(13);

@@ -23,7 +23,7 @@ const NET: &str = "registry.example.test/acme/net";
 static PLUGIN: LazyLock<ArchiveEntry> =
     LazyLock::new(|| release_entries("net", "1.0.0", "5", SIZE).remove(1));
 
-/// Serves as the package of a provider and as that of a module.
+/// An archive that is valid both as a provider package and as a module package.
 static ARCHIVE: LazyLock<Bytes> = LazyLock::new(|| {
     let archive = zip(&[file("main.tf", "#\n"), PLUGIN.clone()]);
     assert!(archive.len() >= SIZE);
@@ -74,6 +74,7 @@ fn provider_comes_from_its_registry_and_then_from_the_package_cache() {
     let fixture = provider_fixture();
     install_provider(&fixture, [], Origin::Registry);
     fixture.run(["-C", "root", "verify", "--platform", LINUX]).expect_code(0);
+
     fixture.uninstall_in("root");
     install_provider(&fixture, ["--offline"], Origin::Elsewhere);
 }
@@ -84,8 +85,10 @@ fn provider_passes_through_the_plugin_cache() {
     let plugins = fixture.cx.path("plugins");
     fs::create_dir(&plugins).unwrap();
     fixture.cx.env("TF_PLUGIN_CACHE_DIR", &plugins);
+
     install_provider(&fixture, ["--no-cache"], Origin::Registry);
     expect_plugin_in(&plugins.join(format!("{NET}/1.0.0/{LINUX}")));
+
     fixture.uninstall_in("root");
     install_provider(&fixture, ["--no-cache"], Origin::Elsewhere);
 }
@@ -105,9 +108,11 @@ fn provider_passes_through_a_bucket() {
     let mut fixture = provider_fixture();
     let bucket = TestBucket::start(&mut fixture.cx);
     let url = bucket.url("mirror");
+
     mirror_provider(&fixture, &url);
     fixture.run(["mirror", "verify", "--mirror", &url, "--require-signature"]).expect_code(0);
     install_provider(&fixture, ["--mirror", &url, "--no-cache"], Origin::Elsewhere);
+
     fixture.run(["mirror", "copy", "--from", &url, "--to", "copy", "--no-cache"]).expect_code(0);
     fixture.run(["mirror", "verify", "--mirror", "copy"]).expect_code(0);
 }
@@ -118,6 +123,7 @@ fn provider_comes_from_a_network_mirror() {
     mirror_provider(&fixture, "mirror");
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     install_provider(&fixture, ["--mirror", &server.url("/"), "--no-cache"], Origin::Elsewhere);
+
     fixture.uninstall_in("root");
     use_only(&mut fixture, "network_mirror", &format!("url = \"{}\"", server.url("/")));
     install_provider(&fixture, [], Origin::Elsewhere);
@@ -151,6 +157,7 @@ fn provider_passes_through_an_oci_registry() {
     let oci = TestOciRegistry::start(OciAuth::None);
     mirror_provider(&fixture, &oci.url("m"));
     install_provider(&fixture, ["--mirror", &oci.url("m"), "--no-cache"], Origin::Elsewhere);
+
     fixture.uninstall_in("root");
     let template = format!("{}/m/${{hostname}}/${{namespace}}/${{type}}", oci.server.host());
     use_only(&mut fixture, "oci_mirror", &format!("repository_template = \"{template}\""));
@@ -163,6 +170,7 @@ fn provider_comes_from_a_packed_filesystem_mirror() {
     fixture.cx.write(&format!("mirror/{NET}/terraform-provider-net_1.0.0_{LINUX}.zip"), &*ARCHIVE);
     let path = format!("path = \"{}\"", fixture.cx.work_dir().join("mirror").display());
     use_only(&mut fixture, "filesystem_mirror", &path);
+
     install_provider(&fixture, [], Origin::Elsewhere);
 }
 
@@ -173,6 +181,7 @@ fn provider_comes_from_an_unpacked_filesystem_mirror_to_a_directory() {
     fixture.cx.write(&format!("mirror/{package}/{}", PLUGIN.name), &PLUGIN.content);
     let path = format!("path = \"{}\"", fixture.cx.work_dir().join("mirror").display());
     use_only(&mut fixture, "filesystem_mirror", &path);
+
     install_provider(&fixture, [], Origin::Elsewhere);
     fixture.install(["--dir", "plugins", NET]).expect_code(0);
     expect_plugin_in(&fixture.cx.work_dir().join("plugins").join(package));
@@ -183,6 +192,7 @@ fn provider_comes_from_an_unpacked_filesystem_mirror_to_a_directory() {
 fn install_module(cx: &TestContext, source: &str, more: &[&str]) {
     cx.write("main.tf", call("large", source));
     cx.run(["install", "--modules-only"].iter().chain(more)).expect_code(0);
+
     let data = cx.work_dir().join(".terraform");
     expect_plugin_in(&data.join("modules/large"));
     fs::remove_dir_all(data).unwrap();
@@ -207,12 +217,13 @@ fn git_source(fixture: &Fixture) -> String {
     git(&dir, &["config", "core.compression", "0"]);
     commit(&dir);
     git(&dir, &["tag", "v2"]);
+
     format!("{source}?ref=v2")
 }
 
 #[test]
 fn module_comes_from_its_registry_and_then_from_the_package_cache() {
-    let fixture = mirror_modules::scene();
+    let fixture = mirror_modules::registry_with_modules();
     let source = registry_source(&fixture);
     install_module(&fixture.cx, &source, &[]);
     install_module(&fixture.cx, &source, &["--offline"]);
@@ -220,23 +231,24 @@ fn module_comes_from_its_registry_and_then_from_the_package_cache() {
 
 #[test]
 fn module_comes_from_a_web_server() {
-    let fixture = mirror_modules::scene();
+    let fixture = mirror_modules::registry_with_modules();
     install_module(&fixture.cx, &archive_source(&fixture), &[]);
 }
 
 #[test]
 fn module_comes_from_a_repository() {
-    let fixture = mirror_modules::scene();
+    let fixture = mirror_modules::registry_with_modules();
     install_module(&fixture.cx, &git_source(&fixture), &[]);
 }
 
 #[test]
 fn module_comes_from_a_bucket_as_an_archive_or_a_directory() {
-    let mut fixture = mirror_modules::scene();
+    let mut fixture = mirror_modules::registry_with_modules();
     let bucket = TestBucket::start(&mut fixture.cx);
     bucket.put("large.zip", ARCHIVE.clone());
     bucket.put("dir/main.tf", "#\n");
     bucket.put(&format!("dir/{}", PLUGIN.name), PLUGIN.content.clone());
+
     for key in ["large.zip", "dir"] {
         let source = format!("s3::{}", bucket.server.url(&format!("/mirrors/{key}")));
         install_module(&fixture.cx, &source, &[]);
@@ -245,9 +257,10 @@ fn module_comes_from_a_bucket_as_an_archive_or_a_directory() {
 
 #[test]
 fn module_comes_from_an_oci_registry() {
-    let fixture = mirror_modules::scene();
+    let fixture = mirror_modules::registry_with_modules();
     let oci = TestOciRegistry::start(OciAuth::None);
     fixture.run(["mirror", &registry_source(&fixture), "--to", &oci.url("m")]).expect_code(0);
+
     let names = oci.repositories();
     let module = names.iter().find(|name| name.ends_with("/large/any")).unwrap();
     let source = format!("oci://{}/{module}", oci.server.host());
@@ -256,30 +269,34 @@ fn module_comes_from_an_oci_registry() {
 
 /// Mirrors a module to a directory, from there to a bucket, and from there to the directory `copy`.
 fn pass_through_mirrors(source: fn(&Fixture) -> String) -> Fixture {
-    let mut fixture = mirror_modules::scene();
+    let mut fixture = mirror_modules::registry_with_modules();
     let bucket = TestBucket::start(&mut fixture.cx);
     let url = bucket.url("mirror");
     fixture.cx.write("root/main.tf", call("large", &source(&fixture)));
+
     fixture.mirror(["--root", "root"]).expect_code(0);
     for (from, to) in [("mirror", &*url), (&*url, "copy")] {
         fixture.run(["mirror", "copy", "--from", from, "--to", to]).expect_code(0);
         fixture.run(["mirror", "verify", "--mirror", to]).expect_code(0);
     }
+
     fixture
 }
 
 /// Installs the module of `root` from the mirror `copy`, as a directory and from a web server.
 fn install_from_copy(fixture: &Fixture) {
-    let (copy, data) =
-        (fixture.cx.work_dir().join("copy"), fixture.cx.work_dir().join("root/.terraform"));
+    let copy = fixture.cx.work_dir().join("copy");
+    let data = fixture.cx.work_dir().join("root/.terraform");
     let server = TestServer::serve_directory(&copy);
     fixture.registry.clear_requests();
     fs::write(fixture.cx.home().join(".gitconfig"), "").unwrap();
+
     for from in [copy.display().to_string(), server.url("/")] {
         fixture.install_in("root", ["--mirror", &from, "--no-cache"]).expect_code(0);
         expect_plugin_in(&data.join("modules/large"));
         fs::remove_dir_all(&data).unwrap();
     }
+
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 

@@ -11,13 +11,14 @@ use crate::support::{ProviderSpec, Reply, TestServer, tree};
 
 use crate::commands::fixture::{Fixture, HOST, LINUX, lock_header};
 
-/// A scene whose `mirror` holds these versions of `acme/net`, and whose registry was not asked yet.
+/// A fixture whose `mirror` holds these versions of `acme/net`. The registry's request log is empty.
 pub(super) fn mirrored(versions: &[&str]) -> Fixture {
     let fixture = Fixture::standard();
     for version in versions {
         let address = format!("{HOST}/acme/net@{version}");
         fixture.mirror([address.as_str()]).expect_code(0);
     }
+
     fixture.registry.clear_requests();
     fixture
 }
@@ -52,11 +53,13 @@ fn filesystem_mirror_serves_without_a_request() {
     let mut fixture = mirrored(&["1.1.0"]);
     fixture.methods(&fixture.filesystem_mirror(""));
     fixture.root([("acme/net", "")]);
+
     let outcome = fixture.install([]).expect_code(0);
     assert!(outcome.stderr.contains("(checksum only"), "{outcome}");
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
     assert_eq!(fixture.lock_file(), Some(fixture.h1_lock("1.1.0")));
-    // What is installed by the lock file needs nobody.
+
+    // An installed package that matches the lock file needs no source.
     fs::remove_dir_all(fixture.cx.work_dir().join("mirror")).expect("it is there");
     fixture.install([]).expect_code(0);
 }
@@ -65,13 +68,16 @@ fn filesystem_mirror_serves_without_a_request() {
 fn unpacked_package_of_a_mirror_is_linked_to() {
     let mut fixture = mirrored(&[]);
     let dir = fixture.cx.work_dir().join("mirror");
-    let place = dir.to_str().expect("text").to_owned();
+    let destination = dir.to_str().expect("text").to_owned();
     let address = format!("{HOST}/acme/net@1.0.0");
-    fixture.run(["install", &address, "--dir", &place, "--platform", LINUX]).expect_code(0);
+    fixture.run(["install", &address, "--dir", &destination, "--platform", LINUX]).expect_code(0);
     let before = tree::tree_with_digests(&dir);
+
     fixture.methods(&fixture.filesystem_mirror(""));
     fixture.root([("acme/net", "")]);
+
     fixture.install([]).expect_code(0);
+
     assert_eq!(fixture.lock_file(), Some(fixture.h1_lock("1.0.0")));
     let installed =
         fixture.cx.work_dir().join(format!(".terraform/providers/{HOST}/acme/net/1.0.0/{LINUX}"));
@@ -89,8 +95,10 @@ fn changed_files_of_an_unpacked_package_do_not_match_the_lock_file() {
     fixture.root([("acme/net", "")]);
     fixture.install([]).expect_code(0);
     let lock = fixture.lock_file();
+
     fixture.cx.write(&plugin, "two");
     fixture.uninstall_in(".");
+
     let outcome = fixture.install([]).expect_code(10);
     assert!(outcome.stderr.contains("the lock file allows"), "{outcome}");
     assert_eq!(fixture.lock_file(), lock);
@@ -102,7 +110,9 @@ fn network_mirror_serves_with_its_hashes() {
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     fixture.methods(&network_mirror(&server, ""));
     fixture.root([("acme/net", "")]);
+
     let outcome = fixture.install(["--json"]).expect_code(0);
+
     assert!(outcome.stdout.contains("\"checksum\""), "{outcome}");
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
     assert_eq!(fixture.lock_file(), Some(fixture.h1_lock("1.1.0")));
@@ -115,23 +125,27 @@ fn package_of_a_trusted_network_mirror_is_fetched_once() {
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     fixture.methods(&network_mirror(&server, "  trust_all_hashes = true"));
     fixture.cx.env("PROVENDER_TOOL", "tofu");
+
     for dir in ["a", "b"] {
         fixture.root_in(dir, [("acme/net", "")]);
         fixture.install_in(dir, []).expect_code(0);
     }
+
     let lines = server.request_lines();
     let archives = lines.iter().filter(|line| line.contains(".zip"));
     assert_eq!(archives.count(), 1, "{lines:?}");
 }
 
 #[test]
-fn token_of_the_mirror_goes_to_its_documents_alone() {
+fn mirror_token_is_sent_only_for_index_files() {
     let mut fixture = mirrored(&["1.1.0"]);
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     fixture.methods(&network_mirror(&server, ""));
     fixture.cx.env(format!("TF_TOKEN_{}", server.host()), "hunter2");
     fixture.root([("acme/net", "")]);
+
     let outcome = fixture.run(["install", "--platform", LINUX, "-vv"]).expect_code(0);
+
     assert!(!outcome.to_string().contains("hunter2"), "{outcome}");
     for request in server.requests() {
         let is_document = !request.path().contains(".zip");
@@ -147,9 +161,11 @@ fn changed_archive_of_a_network_mirror_is_refused() {
     let path = format!("mirror/{HOST}/acme/net/{archive}");
     let other = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX);
     fixture.cx.write(&path, other);
+
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     fixture.methods(&network_mirror(&server, ""));
     fixture.root([("acme/net", "")]);
+
     let outcome = fixture.install([]).expect_code(10);
     assert!(outcome.stderr.contains("the mirror lists"), "{outcome}");
     assert_eq!(fixture.lock_file(), None);
@@ -162,6 +178,7 @@ fn archive_over_http_on_another_host_than_the_mirror_needs_a_hash() {
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     fixture.methods(&network_mirror(&server, ""));
     fixture.root([("acme/net", "")]);
+
     let plain = TestServer::builder().transport(Transport::Plain).start();
     let bytes = fixture.registry.archive_bytes("acme/net", "1.1.0", LINUX);
     plain.route("/net.zip", Reply::file("application/zip", bytes));
@@ -169,10 +186,12 @@ fn archive_over_http_on_another_host_than_the_mirror_needs_a_hash() {
         let entry = json!({ "url": plain.numeric_url() + "/net.zip", "hashes": hashes });
         json!({ "archives": { LINUX: entry } }).to_string()
     };
+
     fixture.cx.write(&name, entry(&[]));
     let outcome = fixture.install(["--no-cache"]).expect_code(10);
     assert!(outcome.stderr.contains("without a hash"), "{outcome}");
     assert_eq!(plain.request_lines(), [""; 0]);
+
     let zh = fixture.registry.zh("acme/net", "1.1.0", LINUX);
     fixture.cx.write(&name, entry(&[zh]));
     fixture.install(["--no-cache"]).expect_code(0);
@@ -187,13 +206,16 @@ fn newest_version_of_all_methods_comes_from_the_first_that_has_it() {
         fixture.root_in("new", [("acme/net", "")]);
         fixture.root_in("old", [("acme/net", "1.1.0")]);
         fixture.registry.clear_requests();
+
         let outcome = fixture.install_in("new", ["--json"]).expect_code(0);
         assert!(outcome.stdout.contains("\"2.0.0\""), "{outcome}");
         assert!(outcome.stdout.contains("\"signed\""), "{outcome}");
+
         fixture.registry.clear_requests();
         let outcome = fixture.install_in("old", ["--json", "--no-cache"]).expect_code(0);
         assert!(!outcome.stdout.contains("\"signed\""), "{outcome}");
         assert_eq!(fixture.downloads("acme/net", "1.1.0"), 0);
+
         for dir in ["new", "old"] {
             fs::remove_dir_all(fixture.cx.work_dir().join(dir)).expect("it is there");
         }
@@ -208,6 +230,7 @@ fn mirror_at_which_the_tools_would_fail_is_named() {
     let explain = ["explain", &address, "--platform", LINUX];
     fixture.root([("acme/net", "")]);
     let mirror = network_mirror(&server, "");
+
     for (methods, is_named) in
         [(format!("{mirror}direct {{}}\n"), true), (format!("direct {{}}\n{mirror}"), false)]
     {
@@ -215,6 +238,7 @@ fn mirror_at_which_the_tools_would_fail_is_named() {
         let outcome = fixture.install(["--upgrade"]).expect_code(0);
         let warning = "`terraform` and `tofu` cannot download";
         assert_eq!(outcome.stderr.contains(warning), is_named, "{outcome}");
+
         let outcome = fixture.run(explain).expect_code(0);
         let line = "`terraform` and `tofu` fail at 1";
         assert_eq!(outcome.stdout.contains(line), is_named, "{outcome}");
@@ -228,9 +252,11 @@ fn failing_mirror_is_not_replaced_by_the_registry() {
     server.route(&format!("/{HOST}/acme/net/index.json"), Reply::status(500));
     fixture.methods(&format!("{}direct {{}}\n", network_mirror(&server, "")));
     fixture.root([("acme/net", "")]);
+
     let outcome = fixture.install([]).expect_code(13);
     assert!(outcome.stderr.contains("network mirror"), "{outcome}");
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
+
     let missing = fixture.cx.work_dir().join("none");
     fixture.methods(&format!(
         "filesystem_mirror {{\n  path = \"{}\"\n}}\ndirect {{}}\n",
@@ -245,8 +271,10 @@ fn patterns_select_the_method() {
     let patterns = format!("  exclude = [\"{HOST}/acme/*\"]");
     fixture.methods(&format!("{}direct {{}}\n", fixture.filesystem_mirror(&patterns)));
     fixture.root([("acme/net", "")]);
+
     let outcome = fixture.run(["versions", &format!("{HOST}/acme/net")]).expect_code(0);
     assert!(outcome.stdout.contains("2.0.0"), "{outcome}");
+
     let patterns = format!("  include = [\"{HOST}/acme/net\"]");
     fixture.methods(&format!(
         "{}direct {{\n  exclude = [\"{HOST}/*/*\"]\n}}\n",
@@ -254,6 +282,7 @@ fn patterns_select_the_method() {
     ));
     let outcome = fixture.run(["versions", &format!("{HOST}/acme/net")]).expect_code(0);
     assert!(!outcome.stdout.contains("2.0.0"), "{outcome}");
+
     let outcome = fixture.run(["versions", &format!("{HOST}/acme/dns")]).expect_code(12);
     assert!(outcome.stderr.contains("no installation method serves"), "{outcome}");
 }
@@ -275,10 +304,12 @@ fn implied_mirror_hides_the_registry() {
     let address = format!("{HOST}/acme/net@1.0.0");
     fixture.install(["--dir", dir, &address]).expect_code(0);
     fixture.registry.clear_requests();
+
     fixture.root([("acme/net", "")]);
     fixture.install([]).expect_code(0);
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
     assert_eq!(fixture.lock_file(), Some(fixture.h1_lock("1.0.0")));
+
     fixture.root_in("newer", [("acme/net", "~> 2.0")]);
     assert_snapshot!(fixture.install_in("newer", []), @"
     code: 12
@@ -289,7 +320,8 @@ fn implied_mirror_hides_the_registry() {
 
     hint: an implied local mirror hides the registry's versions; delete the provider from that directory to use the registry
     ");
-    // With an address, the registry's newest version is wanted, even if the mirror has an older one.
+
+    // With an address, `install` selects the registry's newest version, even if the mirror has an older one.
     let address = format!("{HOST}/acme/net");
     fixture.install(["--dir", dir, &address]).expect_code(0);
     assert!(implied.join(format!("{HOST}/acme/net/2.0.0/{LINUX}")).is_dir());
@@ -302,6 +334,7 @@ fn vendor_directory_in_the_working_directory_is_used() {
         format!("terraform.d/plugins/{HOST}/acme/net/9.0.0/{LINUX}/terraform-provider-net");
     fixture.cx.write(&plugin, "x");
     fixture.root_in("a", [("acme/net", "")]);
+
     fixture.install_in("a", []).expect_code(0);
     assert!(fixture.cx.read("a/.terraform.lock.hcl").contains("9.0.0"));
 }
@@ -315,18 +348,24 @@ fn provider_under_development_is_left_out_and_stays_locked() {
     fixture.root([("acme/net", ""), ("acme/dns", "")]);
     fixture.install([]).expect_code(0);
     let lock = fixture.lock_file();
+
     fixture.methods(&format!(
         "dev_overrides {{\n  \"{HOST}/acme/net\" = \"/opt/net\"\n}}\ndirect {{}}\n"
     ));
     fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")).expect("it is there");
+
     for arguments in [["--upgrade"], ["--locked"]] {
         let outcome = fixture.install(arguments).expect_code(0);
-        let told = format!("`{HOST}/acme/net` is not installed");
-        assert!(outcome.stderr.contains(&told), "{outcome}");
+        let message = format!("`{HOST}/acme/net` is not installed");
+        assert!(outcome.stderr.contains(&message), "{outcome}");
         assert_eq!(fixture.lock_file(), lock);
     }
-    let place = fixture.cx.work_dir().join(format!(".terraform/providers/{HOST}/acme"));
-    assert_eq!(tree::names(&place).iter().filter(|name| name.starts_with("net")).count(), 0);
+
+    let namespace_dir = fixture.cx.work_dir().join(format!(".terraform/providers/{HOST}/acme"));
+    assert_eq!(
+        tree::names(&namespace_dir).iter().filter(|name| name.starts_with("net")).count(),
+        0
+    );
 }
 
 #[test]
@@ -338,12 +377,14 @@ fn settings_for_requests_are_reported_where_requests_are_made() {
     ));
     fixture.cx.env("PROVENDER_TOOL", "tofu");
     fixture.root([("acme/net", "1.0.0")]);
+
     let outcome = fixture.install([]).expect_code(0);
     assert!(
         outcome.stderr.contains("warning: `registry_protocols` ([TEMP]/cli.tfrc:"),
         "{outcome}"
     );
     assert!(!outcome.stderr.contains("oci_credentials"), "{outcome}");
+
     fixture.mirror(["--lock", ".terraform.lock.hcl"]).expect_code(0);
     let verify = ["mirror", "verify", "--lock", ".terraform.lock.hcl", "--platform", LINUX];
     for arguments in [
@@ -361,8 +402,10 @@ fn offline_uses_directories_and_asks_no_mirror() {
     let mut fixture = mirrored(&["1.1.0"]);
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     fixture.root([("acme/net", "")]);
+
     fixture.methods(&format!("{}direct {{}}\n", network_mirror(&server, "")));
     fixture.install(["--offline"]).expect_code(12);
+
     let both =
         format!("{}{}direct {{}}\n", network_mirror(&server, ""), fixture.filesystem_mirror(""));
     fixture.methods(&both);
@@ -378,6 +421,7 @@ fn package_of_a_network_mirror_is_remembered_for_offline() {
     fixture.methods(&network_mirror(&server, ""));
     fixture.root([("acme/net", "")]);
     fixture.install([]).expect_code(0);
+
     fs::remove_dir_all(fixture.cx.work_dir().join(".terraform")).expect("it is there");
     drop(server);
     fixture.install(["--offline"]).expect_code(0);

@@ -1,4 +1,4 @@
-//! The minimum age of releases: what is held back, what passes, and who is asked for dates.
+//! The minimum age of releases: which versions are held back, and where release dates come from.
 
 use std::time::Duration;
 
@@ -31,12 +31,14 @@ fn fixture(project_file: &str) -> Fixture {
     fixture
 }
 
-/// The outcome with a word in place of each time.
+/// The outcome with each timestamp replaced by `[TIME]`.
 fn redact_times(outcome: &Outcome) -> Outcome {
     let is_time = |text: &str| {
-        let digits = text.chars().all(|it| it.is_ascii_digit() || "-: ".contains(it));
+        let digits =
+            text.chars().all(|character| character.is_ascii_digit() || "-: ".contains(character));
         digits && text.len() == "2026-12-01 12:00".len()
     };
+
     let redact = |text: &str| {
         let mut text = text.to_owned();
         while let Some(end) = text.find(" UTC") {
@@ -46,13 +48,14 @@ fn redact_times(outcome: &Outcome) -> Outcome {
         }
         text
     };
+
     Outcome { stdout: redact(&outcome.stdout), stderr: redact(&outcome.stderr), ..outcome.clone() }
 }
 
 const HELD: &str =
     "`registry.example.test/acme/net` 2.0.0 is held back until [TIME], because it is too new";
 
-/// Whether a run succeeded and reported once that 2.0.0 is held back.
+/// Asserts that a run succeeded and reported once that 2.0.0 is held back.
 #[track_caller]
 fn assert_held_back(outcome: &Outcome) {
     let outcome = redact_times(outcome);
@@ -61,41 +64,46 @@ fn assert_held_back(outcome: &Outcome) {
 }
 
 #[track_caller]
-fn locks(fixture: &Fixture, version: &str) {
+fn assert_locked(fixture: &Fixture, version: &str) {
     let text = fixture.lock_file().unwrap_or_default();
     assert!(text.contains(&format!("= \"{version}\"\n")), "{version}: {text}");
 }
 
 #[test]
-fn a_release_from_yesterday_is_held_back_until_it_is_a_week_old() {
+fn release_from_yesterday_is_held_back_until_it_is_a_week_old() {
     let fixture = fixture("min_age = \"7d\"\n");
     assert_held_back(&fixture.install([]));
-    locks(&fixture, "1.1.0");
+    assert_locked(&fixture, "1.1.0");
+
     assert_held_back(&fixture.run(["lock", "--upgrade", "--platform", LINUX]));
-    locks(&fixture, "1.1.0");
+    assert_locked(&fixture, "1.1.0");
+
     assert_held_back(&fixture.run(["outdated", "--check"]));
     let row = &fixture.run(["outdated", "--json"]).result()["outdated"][0];
     assert_eq!((&row["allowed"], &row["newest"]), (&json!("1.1.0"), &json!("1.1.0")));
+
     assert_held_back(&fixture.mirror([NET]));
     // Only versions that pass are counted.
     assert_held_back(&fixture.mirror(["--latest", "2", NET]));
     let holds = |version| fixture.mirrored("net").join(format!("{version}.json")).exists();
     assert_eq!(["1.0.0", "1.1.0", "2.0.0"].map(holds), [true, true, false]);
+
     // The same release, a week later.
     fixture.registry.publish(&net([30, 15, 8]));
     let outcome = fixture.run(["lock", "--upgrade", "--platform", LINUX]).expect_code(0);
     assert!(!outcome.to_string().contains("held back"), "{outcome}");
-    locks(&fixture, "2.0.0");
+    assert_locked(&fixture, "2.0.0");
     fixture.mirror([NET]).expect_code(0);
     assert!(holds("2.0.0"));
 }
 
 #[test]
-fn a_version_in_a_lock_file_passes_whatever_its_age() {
+fn version_in_a_lock_file_passes_whatever_its_age() {
     let fixture = fixture("");
     fixture.install([]).expect_code(0);
     fixture.cx.write("provender.hcl", "min_age = \"7d\"\n");
     let lock_file = fixture.lock_file();
+
     for arguments in [
         &["install", "--platform", LINUX][..],
         &["install", "--upgrade", "--platform", LINUX],
@@ -109,31 +117,35 @@ fn a_version_in_a_lock_file_passes_whatever_its_age() {
         assert!(!outcome.to_string().contains("held back"), "{outcome}");
         assert_eq!(fixture.lock_file(), lock_file, "{arguments:?}");
     }
+
     assert!(fixture.mirrored("net").join("2.0.0.json").exists());
 }
 
 #[test]
-fn a_lock_file_in_a_package_does_not_lift_the_age_for_a_mirror() {
+fn lock_file_in_a_package_does_not_lift_the_age_for_a_mirror() {
     let fixture = fixture("min_age = \"7d\"\n");
     fixture.cx.write(".git/HEAD", "");
     fixture.cx.write("cache/CACHEDIR.TAG", "");
     fixture.root_in("cache/package", [("acme/net", "")]);
     let lock = format!("provider \"{NET}\" {{\n  version = \"2.0.0\"\n}}\n");
     fixture.cx.write("cache/package/.terraform.lock.hcl", lock);
+
     assert_held_back(&fixture.mirror(["--recursive"]));
     assert!(!fixture.mirrored("net").join("2.0.0.json").exists());
 }
 
 #[test]
-fn a_mirror_warns_if_one_lock_file_lifts_the_age_for_everybody() {
+fn mirror_warns_if_one_lock_file_lifts_the_age_for_everybody() {
     let fixture = fixture("");
     fixture.install([]).expect_code(0);
     fixture.root_in("other", [("acme/net", "> 1")]);
     fixture.cx.write("provender.hcl", "min_age = \"7d\"\n");
+
     let roots = ["mirror", "--to", "mirror", "--root", ".", "other", "--platform", LINUX];
     let outcome = fixture.cx.run(roots).expect_code(0);
     let warning = "a lock file needs `registry.example.test/acme/net` 2.0.0, so all clients";
     assert!(outcome.stderr.contains(warning), "{outcome}");
+
     let listed = fixture.run(["mirror", "list", "--mirror", "mirror"]).expect_code(0);
     assert!(!listed.stdout.contains("held back"), "{listed}");
 }
@@ -142,6 +154,7 @@ fn a_mirror_warns_if_one_lock_file_lifts_the_age_for_everybody() {
 fn error_says_when_a_too_new_version_becomes_available() {
     let fixture = fixture("min_age = \"7d\"\n");
     fixture.root([("acme/net", ">= 2.0")]);
+
     assert_eq!(
         redact_times(&fixture.install([])).to_string(),
         format!(
@@ -155,57 +168,64 @@ hint: to use it now, add `allow \"{NET}@2.0.0\" {{}}` to the project file, or pa
 "
         )
     );
+
     fixture.install(["--min-age", "0d"]).expect_code(0);
-    locks(&fixture, "2.0.0");
+    assert_locked(&fixture, "2.0.0");
 }
 
 #[test]
-fn options_replace_the_general_age_and_blocks_of_the_file_stay() {
+fn min_age_option_overrides_the_default_but_not_provider_blocks() {
     let mut fixture = fixture("min_age = \"7d\"\n");
     let chosen = |fixture: &Fixture, arguments: &[&str]| {
         let outcome = fixture.cx.run(["explain", NET, "--json"].iter().chain(arguments));
         outcome.result()["version"].as_str().map(str::to_owned)
     };
-    let is = |version: &str| Some(version.to_owned());
-    assert_eq!(chosen(&fixture, &[]), is("1.1.0"));
+    assert_eq!(chosen(&fixture, &[]).as_deref(), Some("1.1.0"));
+
     fixture.cx.env("PROVENDER_MIN_AGE", "10d");
-    assert_eq!(chosen(&fixture, &[]), is("1.0.0"));
-    assert_eq!(chosen(&fixture, &["--min-age", "12h"]), is("2.0.0"));
+    assert_eq!(chosen(&fixture, &[]).as_deref(), Some("1.0.0"));
+    assert_eq!(chosen(&fixture, &["--min-age", "12h"]).as_deref(), Some("2.0.0"));
+
     fixture
         .cx
         .write("provender.hcl", format!("provider \"{HOST}/acme/*\" {{ min_age = \"7d\" }}\n"));
-    assert_eq!(chosen(&fixture, &["--min-age", "0d"]), is("1.1.0"));
+    assert_eq!(chosen(&fixture, &["--min-age", "0d"]).as_deref(), Some("1.1.0"));
+
     fixture.cx.write("provender.hcl", format!("allow \"{NET}@2.0.0\" {{}}\n"));
-    assert_eq!(chosen(&fixture, &[]), is("2.0.0"));
+    assert_eq!(chosen(&fixture, &[]).as_deref(), Some("2.0.0"));
+
     fixture.cx.env("PROVENDER_MIN_AGE", "soon");
     let outcome = fixture.run(["list"]).expect_code(2);
     assert!(outcome.stderr.contains("`PROVENDER_MIN_AGE` is not valid"), "{outcome}");
 }
 
 #[test]
-fn releases_after_a_given_day_are_refused_for_good() {
+fn not_after_holds_back_later_releases() {
     let fixture = fixture("not_after = \"2026-12-01\"\n");
     fixture.registry.publish(&net([9000, 8, 1]));
+
     let outcome = redact_times(&fixture.install([]));
     assert_eq!(outcome.code, 0, "{outcome}");
     let expected =
         "2.0.0 is held back, because it was released on [TIME], after [TIME] (`not_after`)";
     assert!(outcome.stderr.contains(expected), "{outcome}");
-    locks(&fixture, "1.0.0");
+    assert_locked(&fixture, "1.0.0");
 }
 
 #[test]
 fn dates_are_only_requested_until_enough_versions_pass() {
     let fixture = fixture("");
     let signatures = |fixture: &Fixture| {
-        let asked = |version: &&str| {
+        let was_requested = |version: &&str| {
             let path = paths::signature("acme/net", version);
             !fixture.registry.requests_for(&path).is_empty()
         };
-        ["1.0.0", "1.1.0", "2.0.0"].into_iter().filter(asked).collect::<Vec<_>>()
+        ["1.0.0", "1.1.0", "2.0.0"].into_iter().filter(was_requested).collect::<Vec<_>>()
     };
+
     fixture.run(["outdated"]).expect_code(0);
     assert_eq!(fixture.registry.request_lines().len(), 1);
+
     fixture.run(["outdated", "--min-age", "7d"]).expect_code(0);
     assert_eq!(signatures(&fixture), ["1.1.0", "2.0.0"]);
 }
@@ -213,27 +233,32 @@ fn dates_are_only_requested_until_enough_versions_pass() {
 #[test]
 fn latest_known_date_counts_and_other_registries_are_not_queried() {
     let mut fixture = fixture("min_age = \"7d\"\n");
-    // Signed with an old date, or by a key that was stolen later.
+    // The signatures are old, but a signer can backdate them.
     fixture.registry.publish(&net([30, 30, 30]));
     let published = format!("{}acme/net/2.0.0", paths::PROVIDERS);
     let now = jiff::Timestamp::now().to_string();
     fixture.registry.route(&published, Reply::json(&json!({ "published_at": now })));
+
     fixture.install([]).expect_code(0);
-    locks(&fixture, "2.0.0");
+    assert_locked(&fixture, "2.0.0");
     assert!(fixture.registry.requests_for(&published).is_empty());
+
     fixture.cx.config(&fixture.registry.host_block("registry.terraform.io"));
     let mirror = |fixture: &Fixture| fixture.mirror(["acme/net", "--tool", "terraform"]);
     let outcome = redact_times(&mirror(&fixture)).expect_code(0);
     assert!(outcome.stdout.contains("`acme/net` 2.0.0 is held back until"));
+
     // A mirror behind a web server has no dates.
     for page in [Reply::status(403), Reply::body("<h1>Index of /</h1>")] {
         fixture.registry.route(&published, page);
         mirror(&fixture).expect_code(0);
     }
+
     fixture.registry.route(&published, Reply::status(500));
     let outcome = mirror(&fixture).expect_code(13);
     assert!(outcome.stderr.contains("cannot find out when `acme/net` 2.0.0"));
     assert!(outcome.stderr.contains("pass `--min-age 0d`"), "{outcome}");
+
     // OpenTofu's registry lists when it found each version.
     let versions = json!([{ "version": "1.1.0" }, { "version": "2.0.0", "discovered": now }]);
     let versions = Reply::json(&json!({ "versions": versions }));
@@ -243,10 +268,10 @@ fn latest_known_date_counts_and_other_registries_are_not_queried() {
     assert!(outcome.stdout.contains("`acme/net` 2.0.0 is held back until"));
 }
 
-/// A platform that no machine has on which the tests run.
+/// A platform that the tests never run on.
 const RARE: &str = "solaris_amd64";
 
-/// `acme/net` 1.0.0 for Linux and a rare platform. They have two documents, `old` and `new`.
+/// `acme/net` 1.0.0 with two SHA256SUMS files: `old` for Linux, and `new` for [`RARE`].
 fn two_documents(old: &'static str, new: &'static str) -> Fixture {
     let net = ProviderSpec::new("acme/net").version("1.0.0").platforms([LINUX, RARE]);
     let fixture = Fixture::with_providers([net.edit_download(move |document| {
@@ -254,6 +279,7 @@ fn two_documents(old: &'static str, new: &'static str) -> Fixture {
         document["shasums_url"] = format!("/{sums}").into();
         document["shasums_signature_url"] = format!("/{sums}.sig").into();
     })]);
+
     for (name, version, age) in [("old", "1.0.0", 30), ("other", "0.9.0", 30), ("new", "1.0.0", 0)]
     {
         let line = |platform| {
@@ -265,6 +291,7 @@ fn two_documents(old: &'static str, new: &'static str) -> Fixture {
         fixture.registry.route(&format!("/{name}"), Reply::body(sums));
         fixture.registry.route(&format!("/{name}.sig"), Reply::body(signature));
     }
+
     fixture.root([("acme/net", "")]);
     fixture.cx.write("provender.hcl", "min_age = \"7d\"\n");
     fixture
@@ -290,9 +317,10 @@ fn packages_that_were_signed_later_than_others_of_their_version_are_held_back() 
 }
 
 #[test]
-fn releases_without_a_date_pass_and_one_line_says_so() {
+fn releases_without_a_date_pass_with_one_note() {
     let fixture = fixture("min_age = \"7d\"\n");
     fixture.mirror(["--min-age", "0d", NET]).expect_code(0);
+
     let arguments = ["mirror", "--from", "mirror", "--to", "other", NET, "--platform", LINUX];
     let outcome = fixture.run(arguments).expect_code(0);
     let line = format!("some releases from `{HOST}` have no date, so their age was not checked\n");
@@ -302,26 +330,31 @@ fn releases_without_a_date_pass_and_one_line_says_so() {
 
 #[test]
 fn modules_are_held_back_where_their_registry_has_dates() {
-    let fixture = mirror_modules::scene();
+    let fixture = mirror_modules::registry_with_modules();
     let base = format!("{HOST}/acme/base/any");
     let file = format!("min_age = \"7d\"\nprovider \"{HOST}/*/*\" {{ min_age = \"0d\" }}\n");
     fixture.cx.write("provender.hcl", file);
     fixture.cx.write("main.tf", format!("module \"b\" {{\n  source = \"{base}\"\n}}\n"));
+
     let outcome = fixture.install(["--modules-only"]).expect_code(0);
     assert!(outcome.stderr.contains("have no date, so their age was not checked"), "{outcome}");
+
     fixture.run(["lock", "--modules-only"]).expect_code(0);
     let locked = |fixture: &Fixture, version: &str| {
         fixture.cx.read(".provender.lock.hcl").contains(&format!("\"{version}\""))
     };
     assert!(locked(&fixture, "1.1.0"));
+
     let now = jiff::Timestamp::now().to_string();
     let versions = json!([{ "version": "1.0.0" }, { "version": "1.1.0", "discovered": now }]);
     let versions = json!({ "modules": [{ "versions": versions }] });
     fixture.registry.route("/v1/modules/acme/base/any/versions", Reply::json(&versions));
     let upgrade = ["lock", "--modules-only", "--upgrade"];
-    // It is in the lock.
+
+    // The version is already locked, so its age does not matter.
     fixture.run(upgrade).expect_code(0);
     assert!(locked(&fixture, "1.1.0"));
+
     std::fs::remove_file(fixture.cx.work_dir().join(".provender.lock.hcl")).unwrap();
     for outcome in [fixture.run(upgrade), fixture.run(["outdated"]), fixture.mirror([&base])] {
         let outcome = redact_times(&outcome.expect_code(0));
@@ -332,12 +365,13 @@ fn modules_are_held_back_where_their_registry_has_dates() {
 }
 
 #[test]
-fn a_new_package_of_a_locked_version_is_held_back() {
+fn new_package_of_a_locked_version_is_held_back() {
     let fixture = fixture("min_age = \"7d\"\n");
     for other in [format!("zh:{}", "0".repeat(64)), format!("h1:{}=", "A".repeat(43))] {
         let lock =
             format!("provider \"{NET}\" {{\nversion = \"2.0.0\"\nhashes = [\"{other}\"]\n}}\n");
         fixture.cx.write(".terraform.lock.hcl", lock);
+
         // The second time, the package may be in the cache.
         for outcome in
             [fixture.run(["lock"]), fixture.run(["lock"]), fixture.mirror(["--root", "."])]
@@ -349,13 +383,15 @@ fn a_new_package_of_a_locked_version_is_held_back() {
 }
 
 #[test]
-fn a_package_passes_by_its_h1_in_a_lock_file() {
+fn package_passes_by_its_h1_in_a_lock_file() {
     let fixture = fixture("");
     fixture.install([]).expect_code(0);
+
     fixture.cx.write("provender.hcl", "min_age = \"7d\"\n");
     let lock_file = fixture.lock_file().unwrap();
     let lines: Vec<&str> = lock_file.lines().filter(|line| !line.contains("zh:")).collect();
     fixture.cx.write(".terraform.lock.hcl", lines.join("\n"));
+
     fixture.mirror(["--root", "."]).expect_code(0);
     fixture.run(["lock", "--no-cache", "--platform", LINUX]).expect_code(0);
 }

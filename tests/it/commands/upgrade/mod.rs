@@ -10,7 +10,7 @@ use insta::assert_snapshot;
 use serde_json::{Value, json};
 
 use crate::commands::fixture::{Fixture, HOST, LINUX, module};
-use crate::commands::install::modules::{call, file, scene};
+use crate::commands::install::modules::{call, file, registry_with_modules};
 use crate::support::archive::zip;
 use crate::support::signing::Signer;
 use crate::support::{Outcome, ProviderSpec, Reply, Signing};
@@ -48,7 +48,7 @@ pub(super) fn publish_module(fixture: &Fixture, name: &str, releases: &[(&str, &
 
 /// A registry with `acme/net`, and with `acme/far/any`, whose 1.1.0 has this constraint for it.
 fn with_module(constraint: &str) -> Fixture {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     fixture.registry.publish(&net());
 
     let old = module([("acme/net", "")]);
@@ -88,9 +88,9 @@ fn upgrade_as_announced(fixture: &Fixture, options: &[&str]) -> String {
 
     let upgraded = run(&["upgrade"]);
     let changes = upgraded["upgrades"].as_array().unwrap();
-    let of_existing = changes.iter().filter(|row| !row["old"].is_null());
+    let version_changes = changes.iter().filter(|row| !row["old"].is_null());
     assert_eq!(
-        describe_rows(of_existing, ["old", "new"]),
+        describe_rows(version_changes, ["old", "new"]),
         describe_rows(moving, ["current", "compatible"])
     );
 
@@ -117,6 +117,7 @@ fn only_the_characters_of_versions_change() {
         format!("\u{feff}# é 1.0.0\n{text}").replace('\n', "\r\n")
     };
     fixture.cx.write("main.tf", text("=1.0.0", "~> 1.0.0"));
+
     assert_snapshot!(upgrade(&fixture, &["--dry-run"]), @r#"
     code: 0
     --- stdout
@@ -136,6 +137,7 @@ fn only_the_characters_of_versions_change() {
     "#);
     assert_eq!(fixture.cx.read("main.tf"), text("=1.0.0", "~> 1.0.0"));
     assert_eq!(fixture.lock_file(), None);
+
     assert_snapshot!(upgrade(&fixture, &[]), @"
     code: 0
     --- stdout
@@ -151,6 +153,7 @@ fn only_the_characters_of_versions_change() {
     warning: `registry.example.test/acme/net` 1.2.0 is held back: module `far` from `registry.example.test/acme/far/any` 1.1.0 requires `< 1.2.0` (<package>/main.tf:3)
     ");
     assert_eq!(fixture.cx.read("main.tf"), text("=1.1.0", "~> 1.1.0"));
+
     fixture.run(["lock", "--check", "--platform", LINUX]).expect_code(0);
     let again = upgrade(&fixture, &["--json"]).expect_code(0).result();
     assert_eq!(again["upgrades"], json!([]));
@@ -163,11 +166,13 @@ fn lock_stays_within_the_major_version_or_takes_the_named_one() {
     fixture.run(["lock", "--platform", LINUX]).expect_code(0);
     fixture.root([("acme/net", ">= 1.0")]);
     let named = format!("{HOST}/acme/net@1.0.0");
+
     for (arguments, expected) in [(&[][..], "1.1.0"), (&["--major"], "2.0.0"), (&[&named], "1.0.0")]
     {
         upgrade(&fixture, arguments).expect_code(0);
         assert!(is_locked(&fixture, ".", expected), "{arguments:?}");
     }
+
     assert_eq!(fixture.cx.read("main.tf"), module([("acme/net", ">= 1.0")]));
     upgrade(&fixture, &[&format!("{HOST}/acme/typo")]).expect_code(12);
 }
@@ -179,9 +184,11 @@ fn denied_and_young_releases_are_skipped() {
     let add = |spec: ProviderSpec, (version, age)| spec.version(version).age(days(age));
     let fixture =
         Fixture::with_providers([versions.into_iter().fold(ProviderSpec::new("acme/net"), add)]);
+
     fixture.root([("acme/net", "1.0.0")]);
     let rules = format!("min_age = \"7d\"\ndeny \"{HOST}/acme/net@1.2.0\" {{}}\n");
     fixture.cx.write("provender.hcl", rules);
+
     assert_snapshot!(upgrade(&fixture, &["--format", "markdown", "-q"]), @"
     code: 0
     --- stdout
@@ -204,7 +211,9 @@ fn shared_file_gets_a_version_that_all_root_modules_accept() {
     let root = |constraint| module([("acme/net", constraint)]) + &call("shared", "../shared");
     fixture.cx.write("a/main.tf", root("1.0.0"));
     fixture.cx.write("b/main.tf", root("< 1.2"));
+
     upgrade(&fixture, &["--recursive"]).expect_code(0);
+
     assert_eq!(fixture.cx.read("shared/main.tf"), module([("acme/net", "~> 1.1")]));
     assert_eq!(fixture.cx.read("a/main.tf"), root("1.2.0"));
     assert!(is_locked(&fixture, "a", "1.2.0") && is_locked(&fixture, "b", "1.1.0"));
@@ -231,6 +240,7 @@ fn named_module_is_held_back_by_a_pinned_provider() {
     let fixture = with_module(">= 1.1");
     let text = module([("acme/net", "1.0.0")]) + &far("\"1.0.0\"");
     fixture.cx.write("main.tf", &text);
+
     assert_snapshot!(upgrade(&fixture, &["module.far"]), @"
     code: 0
     --- stdout
@@ -250,6 +260,7 @@ fn named_module_is_held_back_by_a_pinned_provider() {
 fn conflict_with_a_named_version_lists_only_what_excludes_it() {
     let fixture = with_module("< 1.2");
     fixture.cx.write("main.tf", module([("acme/net", "1.0.0")]) + &far("\"1.1.0\""));
+
     let outcome = upgrade(&fixture, &[&format!("{HOST}/acme/net@1.2.0")]).expect_code(12);
     assert_snapshot!(outcome.stderr, @"
     locked `registry.example.test/acme/net` 1.0.0 for `linux_amd64` (signed, 1.3 KiB)
@@ -273,12 +284,14 @@ fn json_is_edited_but_computed_and_outside_versions_are_reported() {
     let main = far("local.v") + "locals { v = \"1.0.0\" }\n" + &call("outside", "../outside");
     fixture.cx.write("repo/main.tf", &main);
     fixture.root_in("outside", [("acme/net", "~> 1.1.0")]);
+
     assert_snapshot!(upgrade(&fixture, &["-C", "repo", "--tool", "tofu"]).expect_code(0).stderr, @"
     locked `registry.example.test/acme/net` 1.1.0 for `linux_amd64` (signed, 1.3 KiB)
     locked module `far` from `registry.example.test/acme/far/any` 1.0.0
     warning: `registry.example.test/acme/far/any` 1.1.0 is held back: cannot edit `repo/main.tf:3`, because it is not a plain string
     warning: `registry.example.test/acme/net` 1.2.0 is held back: cannot edit `outside/main.tf:3`, because it is not a file of the repository
     ");
+
     assert_eq!(fixture.cx.read("repo/versions.tf.json"), json("~> 1.1.0"));
     assert_eq!(fixture.cx.read("repo/main.tf"), main);
     assert_eq!(fixture.cx.read("outside/main.tf"), module([("acme/net", "~> 1.1.0")]));
@@ -288,10 +301,12 @@ fn json_is_edited_but_computed_and_outside_versions_are_reported() {
 #[test]
 fn git_tags_are_upgraded_in_calls_and_units() {
     let modules = crate::commands::module_fixture::ModuleFixture::new();
-    let (fixture, repository) = (&modules.fixture, modules.repository("vpc"));
+    let fixture = &modules.fixture;
+    let repository = modules.repository("vpc");
     for tag in ["v1.0.0", "v1.10.0", "v2.0.0"] {
         repository.commit([("main.tf", &format!("# {tag}\n"))], tag);
     }
+
     let url = &repository.url;
     let files = |tag: &str| {
         let source = format!("terraform {{\n  source = \"${{local.url}}?ref={tag}\"\n}}\n");
@@ -306,6 +321,7 @@ fn git_tags_are_upgraded_in_calls_and_units() {
     for (path, text) in files("v1.0.0") {
         fixture.cx.write(path, text);
     }
+
     for (arguments, tag) in
         [(&["--recursive"][..], "v1.10.0"), (&["--recursive", "--major", url], "v2.0.0")]
     {
@@ -324,6 +340,7 @@ fn registry_source_of_a_unit_is_upgraded() {
         let start = format!("terraform {{\n  source = \"tfr://{HOST}/acme/far/any{before_version}");
         let unit = |version| format!("{start}{version}\"\n}}\n");
         fixture.cx.write("terragrunt.hcl", unit("1.0.0"));
+
         upgrade(&fixture, &[]).expect_code(0);
         assert_eq!(fixture.cx.read("terragrunt.hcl"), unit("1.1.0"));
     }
@@ -339,9 +356,11 @@ fn table_reports_another_signer() {
             json["signing_keys"]["gpg_public_keys"][0]["ascii_armor"] =
                 Signer::untrusted().armor().into();
         })]);
+
     fixture.root([("acme/net", "1.0.0")]);
     fixture.run(["lock", "--platform", LINUX]).expect_code(0);
     fixture.root([("acme/net", "~> 1.0")]);
+
     let outcome = upgrade(&fixture, &["--format", "markdown"]);
     assert_snapshot!(outcome.expect_code(0).stdout, @"
     | Package | Old | New | Age | Signer | Root modules |
@@ -364,7 +383,7 @@ fn installed_version_is_current_without_a_lock_entry() {
 
 #[test]
 fn nested_module_stays_in_its_major_version_and_its_providers_are_reported() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let inner = |constraint| far(constraint).replace("far", "inner");
     let net = module([("acme/net", "")]);
     let dns = module([("acme/dns", "")]);

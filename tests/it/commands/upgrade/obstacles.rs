@@ -1,9 +1,9 @@
-//! One obstacle holds back one dependency, and the others move.
+//! A problem holds back only the affected dependency; the others are upgraded.
 
 use insta::assert_snapshot;
 
 use crate::commands::fixture::{Fixture, HOST, LINUX, module};
-use crate::commands::install::modules::{call, scene};
+use crate::commands::install::modules::{call, registry_with_modules};
 use crate::commands::upgrade::{
     far, is_locked, net, publish_module, upgrade, upgrade_as_announced, with_module,
 };
@@ -20,7 +20,7 @@ fn module_moves_to_its_newest_version_without_an_obstacle() {
         (call("inner", &format!("{HOST}/acme/gone/any")), "far.inner"),
         ("module {".to_owned(), "main.tf"),
     ] {
-        let fixture = scene();
+        let fixture = registry_with_modules();
         fixture.registry.publish(&net().version("2.0.0"));
         let releases = [("1.0.0", ""), ("1.1.0", ""), ("1.2.0", &text), ("1.3.0", &text)];
         publish_module(&fixture, "far", &releases);

@@ -12,9 +12,10 @@ const LOCK: &str = ".terraform.lock.hcl";
 
 /// A root module with a provider and a module, locked and installed.
 fn installed() -> Fixture {
-    let fixture = install_modules::scene();
+    let fixture = install_modules::registry_with_modules();
     fixture.root([("acme/dns", "")]);
     fixture.cx.write("calls.tf", far());
+
     lock(&fixture, &[]).expect_code(0);
     fixture.install([]).expect_code(0);
     fixture
@@ -23,7 +24,7 @@ fn installed() -> Fixture {
 #[track_caller]
 fn install_and_verify(fixture: &Fixture, arguments: &[&str]) -> Outcome {
     fixture.cx.run(["install", "--platform", LINUX].iter().chain(arguments)).expect_code(0);
-    let common = arguments.iter().filter(|it| !["--locked", "--upgrade"].contains(it));
+    let common = arguments.iter().filter(|argument| !["--locked", "--upgrade"].contains(argument));
     fixture.cx.run(["verify", "--platform", LINUX].iter().chain(common)).expect_code(0)
 }
 
@@ -41,6 +42,7 @@ fn providers_and_modules_that_are_no_longer_needed_are_ignored() {
             if is_fresh {
                 uninstall(&fixture);
             }
+
             install_and_verify(&fixture, &[]);
         }
     }
@@ -60,9 +62,11 @@ fn provider_under_development_need_not_be_installed() {
     fixture.root([("acme/net", "1.0.0")]);
     fixture.install([]).expect_code(0);
     uninstall(&fixture);
+
     let overrides = format!("dev_overrides {{\n\"{HOST}/acme/net\" = \"/dev\"\n}}\ndirect {{}}");
     fixture.cx.config(&format!("provider_installation {{\n{overrides}\n}}\n"));
     install_and_verify(&fixture, &[]);
+
     fs::remove_file(fixture.cx.work_dir().join(LOCK)).unwrap();
     install_and_verify(&fixture, &[]);
 }
@@ -81,8 +85,10 @@ fn lock_file_from_another_platform_is_compared_through_the_archive() {
         let fixture = Fixture::standard();
         fixture.root([("acme/net", "1.0.0")]);
         fixture.run(["lock", "--platform", "darwin_arm64"]).expect_code(0);
+
         let outcome = install_and_verify(&fixture, arguments);
         assert!(outcome.stderr.contains("`provender lock --platform linux_amd64`"), "{outcome}");
+
         fs::write(fixture.installed_in(".", "1.0.0", "extra"), "").unwrap();
         fixture.run(["verify", "--platform", LINUX]).expect_code(10);
     }
@@ -107,6 +113,7 @@ fn vendored_provider_behind_a_link_is_installed_without_a_warning() {
         fs::create_dir(fixture.cx.work_dir().join("terraform.d")).unwrap();
         symlink(fixture.cx.path("shared"), fixture.cx.work_dir().join("terraform.d/plugins"))
             .unwrap();
+
         let outcome = fixture.install([]).expect_code(0);
         assert!(!outcome.stderr.contains("warning"), "{outcome}");
         install_and_verify(&fixture, &[]);

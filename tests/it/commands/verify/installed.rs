@@ -20,8 +20,8 @@ fn installed() -> Fixture {
 }
 
 fn verify(fixture: &Fixture, more: &[&str]) -> Outcome {
-    let usual = ["verify", "--platform", LINUX];
-    fixture.cx.run(usual.iter().chain(more))
+    let base_arguments = ["verify", "--platform", LINUX];
+    fixture.cx.run(base_arguments.iter().chain(more))
 }
 
 fn dir(fixture: &Fixture, ty: &str, version: &str) -> PathBuf {
@@ -33,7 +33,7 @@ fn plugin(fixture: &Fixture) -> PathBuf {
     dir(fixture, "net", "1.0.0").join("terraform-provider-net_v1.0.0_x5")
 }
 
-/// Replaces a file, so that no other name of it changes.
+/// Replaces a file without changing its other hard links.
 fn replace(path: PathBuf, content: &str) {
     fs::remove_file(&path).unwrap();
     fs::write(path, content).unwrap();
@@ -44,12 +44,13 @@ fn edit_lock(fixture: &Fixture, change: impl FnOnce(String) -> String) {
     fixture.cx.write(LOCK, change(text));
 }
 
-/// The lines of the lock file that fit.
+/// The text without the lines for which `is_dropped` is true.
 fn without_lines(text: &str, is_dropped: impl Fn(&str) -> bool) -> String {
     let kept = text.split_inclusive('\n').filter(|line| !is_dropped(line));
     kept.collect()
 }
 
+/// Which problems remain after `--fix`.
 #[derive(Clone, Copy, PartialEq)]
 enum AfterFix {
     Nothing,
@@ -59,7 +60,7 @@ enum AfterFix {
 use AfterFix::{All, Nothing};
 use insta::assert_snapshot;
 
-/// A damage: its name, what does it, the problems expected, the exit code, and what `--fix` leaves.
+/// A test case: name, change, expected problems, exit code, and the problems that remain after `--fix`.
 type Damage = (&'static str, fn(&Fixture), &'static [&'static str], i32, AfterFix);
 
 const DAMAGES: [Damage; 20] = [
@@ -173,7 +174,7 @@ const DAMAGES: [Damage; 20] = [
             edit_lock(fixture, |text| {
                 let other = "    \"h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=\",";
                 let own = text.lines().find(|line| line.contains("h1:")).unwrap();
-                let zh: Vec<_> = text.lines().filter(|it| it.contains("zh:")).take(2).collect();
+                let zh: Vec<_> = text.lines().filter(|line| line.contains("zh:")).take(2).collect();
                 without_lines(&text.replace(own, other), |line| zh.contains(&line.trim_end()))
             });
         },
@@ -270,10 +271,11 @@ fn link(to: &std::path::Path, at: &std::path::Path) {
 }
 
 #[test]
-fn a_provider_under_another_spelling_is_reported_and_removed() {
+fn provider_under_another_spelling_is_reported_and_removed() {
     let fixture = Fixture::standard();
     fixture.root([("acme/net", "1.0.0")]);
     fixture.install([]).expect_code(0);
+
     let plugin = "terraform-provider-net_v1.0.0";
     let second = format!(".terraform/providers/{HOST}/acme/NET/1.0.0/{LINUX}");
     let in_place = |fixture: &Fixture| _ = fixture.cx.write(&format!("{second}/{plugin}"), "evil");
@@ -281,14 +283,17 @@ fn a_provider_under_another_spelling_is_reported_and_removed() {
         fixture.cx.write(&format!("e/{plugin}"), "evil");
         link(&fixture.cx.work_dir().join("e"), &fixture.cx.work_dir().join(&second));
     };
+
     for plant in [&in_place as &dyn Fn(&Fixture), &behind_a_link] {
         plant(&fixture);
         let outcome = fixture.run(["verify", "--platform", LINUX]).expect_code(11);
         assert!(outcome.stdout.contains("may run either"), "{outcome}");
+
         fixture.install(["--locked"]).expect_code(0);
         assert!(fixture.cx.work_dir().join(&second).symlink_metadata().is_err());
         fixture.run(["verify", "--platform", LINUX]).expect_code(0);
     }
+
     assert!(fixture.cx.work_dir().join("e").join(plugin).exists());
 }
 
@@ -297,12 +302,14 @@ fn healthy_root_module_gives_no_finding() {
     let fixture = installed();
     let before = tree::tree_with_digests(&fixture.cx.work_dir());
     fixture.registry.clear_requests();
+
     assert_snapshot!(verify(&fixture, &[]), @"
     code: 0
     --- stdout
     verified 2 packages, no problems
     --- stderr
     ");
+
     assert_eq!(tree::tree_with_digests(&fixture.cx.work_dir()), before);
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
@@ -319,12 +326,13 @@ fn expired_keys_option_is_rejected_if_no_signature_is_checked() {
 }
 
 #[test]
-fn a_pipe_in_place_of_the_lock_file_is_not_waited_for() {
+fn pipe_in_place_of_the_lock_file_is_not_waited_for() {
     let fixture = installed();
     let path = fixture.cx.work_dir().join(".terraform.lock.hcl");
     fs::remove_file(&path).unwrap();
     let Some(mkfifo) = crate::support::programs::find("mkfifo") else { return };
     fixture.cx.run_program(&mkfifo, [&path]).expect_code(0);
+
     for arguments in [&[][..], &["--registry"]] {
         let outcome = verify(&fixture, arguments).expect_code(1);
         assert!(outcome.stderr.contains("a pipe or device"), "{outcome}");
@@ -338,14 +346,17 @@ fn every_damage_of_a_root_module_is_reported_and_repaired_if_possible() {
         let fixture = installed();
         damage(&fixture);
         let lock = fixture.lock_file();
+
         let outcome = verify(&fixture, &["--json"]);
         let found = problems(&outcome);
         if found != expected || outcome.code != code {
             wrong.push(format!("{name}: {} {found:?}, expected {code} {expected:?}", outcome.code));
         }
+
         let outcome = verify(&fixture, &["--fix", "--json"]);
         let fixed = if left == Nothing { " fixed" } else { "" };
-        let expected: Vec<String> = expected.iter().map(|it| format!("{it}{fixed}")).collect();
+        let expected: Vec<String> =
+            expected.iter().map(|problem| format!("{problem}{fixed}")).collect();
         let code = if left == Nothing { 0 } else { code };
         let found = problems(&outcome);
         if found != expected || outcome.code != code {
@@ -354,8 +365,10 @@ fn every_damage_of_a_root_module_is_reported_and_repaired_if_possible() {
                 outcome.code, outcome.stderr
             ));
         }
+
         assert_eq!(fixture.lock_file(), lock, "{name}: the lock file is nobody's to change");
     }
+
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
@@ -363,6 +376,7 @@ fn every_damage_of_a_root_module_is_reported_and_repaired_if_possible() {
 fn problems_show_actual_and_expected_values() {
     let fixture = installed();
     fs::remove_dir_all(dir(&fixture, "dns", "2.0.0")).unwrap();
+
     assert_snapshot!(verify(&fixture, &[]), @"
     code: 11
     --- stdout
@@ -387,16 +401,18 @@ fn every_lock_file_below_is_verified() {
     }
     fixture.root_in("without-providers", []);
     fixture.backend_in("without-providers");
+
     let verify = |more: &[&str]| verify(&fixture, &[&["--recursive"], more].concat());
     let outcome = verify(&["--json"]).expect_code(0);
     let roots = |outcome: &crate::support::Outcome| -> Vec<(String, String)> {
         let report = outcome.result();
         let packages = report["packages"].as_array().unwrap().iter();
         let text = |value: &serde_json::Value| value.as_str().unwrap().to_owned();
-        packages.map(|it| (text(&it["root"]), text(&it["action"]))).collect()
+        packages.map(|package| (text(&package["root"]), text(&package["action"]))).collect()
     };
     let verified = |root: &str| (root.to_owned(), "verified".to_owned());
     assert_eq!(roots(&outcome), [verified("a"), verified("b/c")]);
+
     fs::remove_dir_all(fixture.installed_in("b/c", "1.0.0", "")).unwrap();
     assert_snapshot!(verify(&[]), @"
     code: 11
@@ -411,19 +427,21 @@ fn every_lock_file_below_is_verified() {
 
     hint: after finding the cause, run with `--fix` to restore what is changed or missing
     ");
+
     assert_eq!(problems(&verify(&["--fix", "--json"])), ["missing 1.0.0 linux_amd64 fixed"]);
     verify(&[]).expect_code(0);
+
     fixture.root_in("unlocked", [("acme/net", "")]);
     fixture.backend_in("unlocked");
     for more in [&[][..], &["--registry"]] {
         let outcome = verify(more).expect_code(1);
-        let told = "the lock file `unlocked/.terraform.lock.hcl` does not exist";
-        assert!(outcome.stderr.contains(told), "{outcome}");
+        let message = "the lock file `unlocked/.terraform.lock.hcl` does not exist";
+        assert!(outcome.stderr.contains(message), "{outcome}");
     }
 }
 
 #[test]
-fn lock_file_has_to_be_there() {
+fn missing_lock_file_is_an_error() {
     let fixture = Fixture::standard();
     assert_snapshot!(fixture.run(["verify"]), @"
     code: 1
@@ -434,6 +452,7 @@ fn lock_file_has_to_be_there() {
 
     hint: create it with `provender lock`, or use `--chdir DIR` to choose the root module's directory
     ");
+
     let code = |arguments: &[&str]| fixture.cx.run(arguments).code;
     assert_eq!(code(&["verify"]), 1);
     assert_eq!(code(&["verify", "--recursive"]), 1);
@@ -449,10 +468,13 @@ fn no_file_behind_a_link_is_made_executable() {
     let fixture = installed();
     let plugin = plugin(&fixture);
     fs::set_permissions(&plugin, Permissions::from_mode(0o600)).unwrap();
-    let (package, outside) = (dir(&fixture, "net", "1.0.0"), fixture.cx.path("outside"));
+    let package = dir(&fixture, "net", "1.0.0");
+    let outside = fixture.cx.path("outside");
     fs::rename(&package, &outside).unwrap();
     link(&outside, &package);
+
     verify(&fixture, &["--fix"]).expect_code(0);
+
     assert!(!package.is_symlink());
     assert_eq!(
         outside.join(plugin.file_name().unwrap()).metadata().unwrap().permissions().mode() & 0o777,

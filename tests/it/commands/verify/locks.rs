@@ -44,7 +44,7 @@ fn without_lines(text: &str, is_dropped: impl Fn(&str) -> bool) -> String {
     kept.collect()
 }
 
-/// An archive with a directory entry, which counts for one form of `h1` alone.
+/// An archive with a directory entry, so that its `h1:` hash differs from the hash of the unpacked files.
 fn with_directory_entry() -> Vec<u8> {
     let mut members = archive::release_entries("net", "1.0.0", "5", 100);
     members.push(ArchiveEntry { name: "docs/".to_owned(), mode: 0o755, content: Vec::new() });
@@ -52,28 +52,30 @@ fn with_directory_entry() -> Vec<u8> {
 }
 
 #[test]
-fn mirror_directory_and_network_mirror_have_what_is_locked() {
+fn complete_mirrors_match_the_lock_file() {
     let fixture = locked_and_mirrored(net());
     let healthy = "code: 0\n--- stdout\nverified 2 packages (2.7 KiB), no problems\n--- stderr\n";
     let both = ["--platform", "darwin_arm64", "--mirror"];
     assert_eq!(verify(&fixture, &[&both[..], &["mirror"]].concat()).to_string(), healthy);
+
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     let url = server.url("/");
     assert_eq!(verify(&fixture, &[&both[..], &[&url]].concat()).to_string(), healthy);
 }
 
 #[test]
-fn what_a_mirror_lacks_or_has_wrong_is_found() {
+fn missing_and_changed_packages_in_a_mirror_are_found() {
     let fixture = locked_and_mirrored(net());
     let mirror = fixture.cx.work_dir().join("mirror");
     let server = TestServer::serve_directory(&mirror);
     let url = server.url("/");
     let archive = fixture.mirrored("net").join(format!("terraform-provider-net_1.0.0_{LINUX}.zip"));
     let healthy = fs::read(&archive).unwrap();
+
     // A directory is read by its catalog, and a network mirror by its index.
     let found = |in_directory: &str, by_index: &str, code: i32| {
-        for (place, expected) in [("mirror", in_directory), (&url, by_index)] {
-            let outcome = verify(&fixture, &["--json", "--mirror", place]);
+        for (location, expected) in [("mirror", in_directory), (&url, by_index)] {
+            let outcome = verify(&fixture, &["--json", "--mirror", location]);
             assert_eq!(
                 (problems(&outcome), outcome.code),
                 (vec![format!("{expected} 1.0.0 linux_amd64")], code),
@@ -81,63 +83,71 @@ fn what_a_mirror_lacks_or_has_wrong_is_found() {
             );
         }
     };
-    // Another sound package, that the index knows as well.
+
+    // The archive is replaced by another valid package, and the index is changed to match.
     let other = archive::zip(&archive::release_entries("net", "1.0.0", "5", 77));
     fs::write(&archive, &other).unwrap();
     let index = fixture.mirrored("net").join("1.0.0.json");
     let text = fs::read_to_string(&index).unwrap();
     let hash = |bytes: &[u8]| (archive::zh(bytes), archive::h1(bytes).unwrap());
-    let ((zh, h1), (other_zh, other_h1)) = (hash(&healthy), hash(&other));
+    let (zh, h1) = hash(&healthy);
+    let (other_zh, other_h1) = hash(&other);
     fs::write(&index, text.replace(&zh, &other_zh).replace(&h1, &other_h1)).unwrap();
     found("mismatch", "mismatch", 10);
-    // No package at all.
+
+    // The archive is not a zip file.
     fs::write(&archive, "no zip").unwrap();
     let no_zip = archive::zh(b"no zip");
     fs::write(&index, text.replace(&zh, &no_zip).replace(&h1, &no_zip)).unwrap();
     found("mismatch", "damaged", 10);
-    // Not there.
+
+    // The archive is missing.
     fs::remove_file(&archive).unwrap();
     fs::write(&index, text.replace(LINUX, "plan9_386")).unwrap();
     found("missing", "missing", 11);
-    // A directory is mended from the registry, and is then what it was.
+
+    // `--fix` restores the archive of a mirror directory from the registry.
     let outcome = verify(&fixture, &["--json", "--fix", "--mirror", "mirror"]);
     assert_eq!(problems(&outcome), ["missing 1.0.0 linux_amd64 fixed"], "{outcome}");
     assert_eq!(fs::read(&archive).unwrap(), healthy);
 }
 
 #[test]
-fn a_platform_that_was_never_locked_is_distinguished_from_a_changed_package() {
+fn platform_that_was_never_locked_is_distinguished_from_a_changed_package() {
     let fixture = locked_and_mirrored(net());
     let macos = "darwin_arm64";
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     let url = server.url("/");
     edit_lock(&fixture, |text| without_lines(&text, |line| line.contains("zh:")));
-    let verify = |place: &str| {
+    let verify = |location: &str| {
         let platforms = ["--platform", macos];
-        verify(&fixture, &[&platforms[..], &["--json", "--mirror", place]].concat())
+        verify(&fixture, &[&platforms[..], &["--json", "--mirror", location]].concat())
     };
+
     let unlocked = [format!("unlocked 1.0.0 {macos}")];
-    for place in ["mirror", &url] {
-        let outcome = verify(place);
+    for location in ["mirror", &url] {
+        let outcome = verify(location);
         assert_eq!(problems(&outcome), unlocked, "{outcome}");
         assert!(outcome.stdout.contains("other platforms: `linux_amd64`"));
         outcome.expect_code(11);
     }
-    // A hash that no package accounts for may be that of this platform.
+
+    // A locked hash that matches no package could belong to this platform, so this is a mismatch.
     let lost = format!("    \"zh:{}\",\n  ]", "f".repeat(64));
     edit_lock(&fixture, |text| text.replacen("  ]", &lost, 1));
     let mismatch = format!("mismatch 1.0.0 {macos}");
-    for place in ["mirror", &url] {
-        let outcome = verify(place).expect_code(10);
+    for location in ["mirror", &url] {
+        let outcome = verify(location).expect_code(10);
         assert!(problems(&outcome).contains(&mismatch), "{outcome}");
     }
 }
 
 #[test]
-fn a_locked_package_in_the_place_of_another_platform_hides_no_change() {
+fn locked_package_in_the_place_of_another_platform_hides_no_change() {
     let mut fixture = locked_and_mirrored(net());
-    // Where it is not known who signs the provider, the lock file decides.
+    // Without a known signing key for the provider, only the lock file is checked.
     fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data"));
+
     let other = archive::zip(&archive::release_entries("net", "1.0.0", "5", 77));
     let published = |platform| fixture.registry.archive_bytes("acme/net", "1.0.0", platform);
     for (platform, bytes) in [
@@ -148,6 +158,7 @@ fn a_locked_package_in_the_place_of_another_platform_hides_no_change() {
         let name = format!("terraform-provider-net_1.0.0_{platform}.zip");
         fixture.cx.write(&format!("plain/{HOST}/acme/net/{name}"), bytes);
     }
+
     let outcome = verify(&fixture, &["--json", "--mirror", "plain"]).expect_code(10);
     assert_eq!(problems(&outcome), ["mismatch 1.0.0 linux_amd64"]);
 }
@@ -158,6 +169,7 @@ fn network_mirror_that_contradicts_itself_is_found() {
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     let archive = fixture.mirrored("net").join(format!("terraform-provider-net_1.0.0_{LINUX}.zip"));
     fs::write(archive, "other bytes").unwrap();
+
     let outcome = verify(&fixture, &["--json", "--mirror", &server.url("/")]);
     assert_eq!(problems(&outcome), ["mismatch 1.0.0 linux_amd64"], "{outcome}");
 }
@@ -166,23 +178,26 @@ fn network_mirror_that_contradicts_itself_is_found() {
 fn both_forms_of_h1_are_distinguished() {
     let fixture = locked_and_mirrored(net().archive(LINUX, with_directory_entry()));
     verify(&fixture, &["--mirror", "mirror"]).expect_code(0);
+
     edit_lock(&fixture, |text| without_lines(&text, |line| line.contains("zh:")));
     let outcome = verify(&fixture, &["--mirror", "mirror"]);
     assert_eq!(outcome.code, 11, "{outcome}");
     assert!(outcome.stdout.starts_with("problem       address"), "{outcome}");
     assert!(outcome.stdout.contains("\nincomparable  registry.example.test/acme/net"), "{outcome}");
     assert!(outcome.stdout.contains("the archive unpacks to the locked directory"), "{outcome}");
+
     // The other way round: the lock file has the hash of the archive, the directory is installed.
     let directory = fixture
         .lock_file()
         .unwrap()
         .split('"')
-        .find(|it| it.starts_with("h1:"))
+        .find(|part| part.starts_with("h1:"))
         .unwrap()
         .to_owned();
     let zip = archive::h1(&with_directory_entry()).unwrap();
     assert_ne!(directory, zip);
     edit_lock(&fixture, |text| text.replace(&directory, &zip));
+
     verify(&fixture, &["--mirror", "mirror"]).expect_code(0);
     let outcome = fixture.cx.run(["verify", "--platform", LINUX]).expect_code(0);
     assert!(outcome.stderr.contains("only has a hash of the archive"), "{outcome}");
@@ -192,24 +207,28 @@ fn both_forms_of_h1_are_distinguished() {
 #[test]
 fn packed_and_unpacked_mirrors_are_read_as_the_tools_read_them() {
     let mut fixture = locked_and_mirrored(net());
-    // Where it is not known who signs the provider, the lock file decides.
+    // Without a known signing key for the provider, only the lock file is checked.
     fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data"));
     fs::remove_dir_all(fixture.cx.work_dir().join("mirror")).unwrap();
-    let place = format!("plain/{HOST}/acme/net/1.0.0");
+
+    let version_dir = format!("plain/{HOST}/acme/net/1.0.0");
     let installed =
         fixture.cx.work_dir().join(format!(".terraform/providers/{HOST}/acme/net/1.0.0"));
-    fs::create_dir_all(fixture.cx.work_dir().join(&place)).unwrap();
-    fs::rename(installed.join(LINUX), fixture.cx.work_dir().join(&place).join(LINUX)).unwrap();
+    fs::create_dir_all(fixture.cx.work_dir().join(&version_dir)).unwrap();
+    fs::rename(installed.join(LINUX), fixture.cx.work_dir().join(&version_dir).join(LINUX))
+        .unwrap();
     verify(&fixture, &["--mirror", "plain"]).expect_code(0);
-    fixture.cx.write(&format!("{place}/{LINUX}/extra"), "x");
+
+    fixture.cx.write(&format!("{version_dir}/{LINUX}/extra"), "x");
     let outcome = verify(&fixture, &["--json", "--mirror", "plain"]);
     assert_eq!(problems(&outcome), ["mismatch 1.0.0 linux_amd64"], "{outcome}");
+
     edit_lock(&fixture, |text| without_lines(&text, |line| line.contains("h1:")));
     let outcome = verify(&fixture, &["--json", "--mirror", "plain"]);
     assert_eq!(problems(&outcome), ["incomparable 1.0.0 linux_amd64"], "{outcome}");
 }
 
-/// Points the host of the scene to another registry.
+/// Points the fixture's host to a new registry that serves `net`.
 fn publish(fixture: &mut Fixture, net: ProviderSpec) {
     let registry = TestRegistry::new([net]);
     fixture.cx.config(&registry.host_block(HOST));
@@ -217,7 +236,7 @@ fn publish(fixture: &mut Fixture, net: ProviderSpec) {
 }
 
 #[test]
-fn what_a_registry_no_longer_publishes_is_found() {
+fn withdrawn_and_replaced_releases_are_found() {
     let cases: [(ProviderSpec, &[&str], i32); 5] = [
         (net().payload_size(77), &["unpublished-hash 1.0.0 -"], 10),
         (ProviderSpec::new("acme/net").version("1.0.1"), &["not-published 1.0.0 -"], 12),
@@ -229,10 +248,12 @@ fn what_a_registry_no_longer_publishes_is_found() {
         ),
         (net().signing(crate::support::Signing::Garbage), &["bad-signature 1.0.0 linux_amd64"], 10),
     ];
+
     let mut wrong = Vec::new();
     for (number, (published, expected, code)) in cases.into_iter().enumerate() {
         let mut fixture = locked_and_mirrored(net());
         publish(&mut fixture, published);
+
         let outcome = verify(&fixture, &["--json", "--registry"]);
         let found = problems(&outcome);
         if found != expected || outcome.code != code {
@@ -242,15 +263,17 @@ fn what_a_registry_no_longer_publishes_is_found() {
             ));
         }
     }
+
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
 #[test]
-fn version_that_is_no_longer_listed_is_withdrawn_although_its_documents_are_there() {
+fn unlisted_version_counts_as_withdrawn() {
     let fixture = locked_and_mirrored(net());
     let others = serde_json::json!({ "versions": [{ "version": "9.9.9" }] });
     let path = crate::support::registry::paths::versions("acme/net");
     fixture.registry.route(&path, crate::support::Reply::json(&others));
+
     let outcome = verify(&fixture, &["--json", "--registry"]);
     assert_eq!((problems(&outcome), outcome.code), (vec!["not-published 1.0.0 -".to_owned()], 12));
 }
@@ -259,15 +282,16 @@ fn version_that_is_no_longer_listed_is_withdrawn_although_its_documents_are_ther
 fn unavailable_version_list_is_a_failure() {
     let fixture = locked_and_mirrored(net());
     let path = crate::support::registry::paths::versions("acme/net");
+
     for (status, found, code) in
         [(404, &["not-published 1.0.0 -"][..], 12), (403, &[], 4), (400, &[], 13)]
     {
-        let answer = crate::support::Reply::status(status);
-        fixture.registry.route(&path, answer);
+        let response = crate::support::Reply::status(status);
+        fixture.registry.route(&path, response);
         let outcome = verify(&fixture, &["--json", "--registry"]);
         assert_eq!(
             (problems(&outcome), outcome.code),
-            (found.iter().map(|it| (*it).to_owned()).collect(), code),
+            (found.iter().map(|problem| (*problem).to_owned()).collect(), code),
             "{status}: {outcome}"
         );
     }
@@ -282,6 +306,7 @@ fn metadata_that_contradicts_the_signed_document_is_found() {
             document["filename"] = "terraform-provider-net_9.9.9_linux_amd64.zip".into();
         }),
     );
+
     let outcome = verify(&fixture, &["--json", "--registry"]);
     assert_eq!(
         (problems(&outcome), outcome.code),
@@ -290,10 +315,11 @@ fn metadata_that_contradicts_the_signed_document_is_found() {
 }
 
 #[test]
-fn a_network_mirror_whose_index_lacks_the_version_does_not_have_it_for_the_tools() {
+fn version_missing_from_a_network_mirror_index_is_reported() {
     let fixture = locked_and_mirrored(net());
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     fs::write(fixture.mirrored("net").join("index.json"), "{\"versions\":{\"1.0.1\":{}}}").unwrap();
+
     let outcome = verify(&fixture, &["--json", "--mirror", &server.url("/")]);
     assert_eq!(
         (problems(&outcome), outcome.code),
@@ -303,18 +329,21 @@ fn a_network_mirror_whose_index_lacks_the_version_does_not_have_it_for_the_tools
 }
 
 #[test]
-fn hash_that_nobody_published_is_found() {
+fn unpublished_hash_is_found() {
     let fixture = locked_and_mirrored(net());
     let invented = format!("    \"zh:{}\",\n  ]", "f".repeat(64));
     edit_lock(&fixture, |text| text.replacen("  ]", &invented, 1));
-    // A mirror's evidence tells as much, without anybody being asked.
+
+    // The mirror's catalog entry shows this without any request.
     let outcome = verify(&fixture, &["--json", "--offline", "--mirror", "mirror"]);
     assert_eq!(problems(&outcome), ["unpublished-hash 1.0.0 -"], "{outcome}");
+
     let outcome = verify(&fixture, &["--json", "--registry"]);
     assert_eq!(
         (problems(&outcome), outcome.code),
         (vec!["unpublished-hash 1.0.0 -".to_owned()], 10)
     );
+
     edit_lock(&fixture, |text| without_lines(&text, |line| line.contains("zh:")));
     verify(&fixture, &["--registry"]).expect_code(0);
 }
@@ -335,12 +364,14 @@ fn every_lock_file_below_is_compared_and_each_package_fetched_once() {
     }
     let server = TestServer::serve_directory(&fixture.cx.work_dir().join("mirror"));
     let url = server.url("/");
-    let verify = |place: &[&str]| verify_locks(&fixture, &["--recursive"], place);
-    for place in [&["--mirror", "mirror"][..], &["--mirror", &url], &["--registry"]] {
-        verify(place).expect_code(0);
+    let verify = |source: &[&str]| verify_locks(&fixture, &["--recursive"], source);
+
+    for source in [&["--mirror", "mirror"][..], &["--mirror", &url], &["--registry"]] {
+        verify(source).expect_code(0);
     }
     let archives = server.request_lines().into_iter().filter(|line| line.contains(".zip"));
     assert_eq!(archives.count(), 1);
+
     fixture.cx.write(&format!("b/{LOCK}"), fixture.lock_file().unwrap().replace("1.0.0", "1.0.1"));
     let outcome = verify(&["--mirror", "mirror"]);
     assert_eq!(outcome.code, 11, "{outcome}");
@@ -351,8 +382,10 @@ fn every_lock_file_below_is_compared_and_each_package_fetched_once() {
 fn offline_makes_no_request() {
     let fixture = locked_and_mirrored(net());
     fixture.registry.clear_requests();
+
     verify(&fixture, &["--offline", "--mirror", "mirror"]).expect_code(0);
     verify(&fixture, &["--offline", "--registry"]).expect_code(12);
+
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
     assert!(fixture.lock_file().unwrap().contains(NET));
 }

@@ -1,4 +1,4 @@
-//! `mirror verify`: a healthy mirror gives no finding, and every damage is found, named and told by the exit code.
+//! `mirror verify`: a healthy mirror gives no finding, and each kind of damage gives its finding and exit code.
 
 use std::fs;
 use std::path::PathBuf;
@@ -82,6 +82,7 @@ pub(crate) fn problems(outcome: &Outcome) -> Vec<String> {
     let document = outcome.result();
     let findings =
         document["findings"].as_array().unwrap_or_else(|| panic!("no findings\n{outcome}"));
+
     let text = |finding: &Value| {
         let word = |name: &str| finding[name].as_str().unwrap_or("-").to_owned();
         let fixed = if finding["fixed"] == true { " fixed" } else { "" };
@@ -91,8 +92,8 @@ pub(crate) fn problems(outcome: &Outcome) -> Vec<String> {
 }
 
 fn verify(fixture: &Fixture, more: &[&str]) -> Outcome {
-    let usual = ["mirror", "verify", "--mirror", "mirror"];
-    fixture.cx.run(usual.iter().chain(more))
+    let base_arguments = ["mirror", "verify", "--mirror", "mirror"];
+    fixture.cx.run(base_arguments.iter().chain(more))
 }
 
 #[test]
@@ -100,6 +101,7 @@ fn healthy_mirror_gives_no_finding() {
     let fixture = mirrored();
     let before = tree::tree_with_digests(&fixture.cx.work_dir());
     fixture.registry.clear_requests();
+
     for more in [&[][..], &["--require-signature"], &["--expired-keys", "reject"]] {
         insta::allow_duplicates! {
             assert_snapshot!(verify(&fixture, more), @"
@@ -110,15 +112,18 @@ fn healthy_mirror_gives_no_finding() {
             ");
         }
     }
+
     assert_eq!(tree::tree_with_digests(&fixture.cx.work_dir()), before);
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }
 
 #[test]
-fn problems_as_json_have_what_the_manual_says() {
+fn json_findings_have_the_documented_fields() {
     let fixture = mirrored();
     remove(&fixture, &archive("1.0.0", LINUX));
+
     let document = verify(&fixture, &["--json"]).result();
+
     let path = file(&fixture, &archive("1.0.0", LINUX));
     let finding = serde_json::json!({
         "kind": "missing", "address": NET, "version": "1.0.0", "platform": LINUX,
@@ -133,28 +138,31 @@ fn problems_as_json_have_what_the_manual_says() {
 }
 
 #[test]
-fn what_is_not_verified_is_not_reported_as_signed() {
+fn unverified_package_is_not_reported_as_signed() {
     let verdicts = |fixture: &Fixture| -> Vec<Value> {
         let document = verify(fixture, &["--json"]).result();
         let packages = document["packages"].as_array().unwrap().iter();
-        packages.map(|it| it["verdict"].clone()).collect()
+        packages.map(|package| package["verdict"].clone()).collect()
     };
-    let [signed, unknown] = [Value::from("signed"), Value::Null];
+    let signed = Value::from("signed");
+    let unknown = Value::Null;
+    // Only the two packages of 1.0.0 are damaged below.
+    let expected = |first: &Value, second: &Value| {
+        vec![first.clone(), second.clone(), signed.clone(), signed.clone()]
+    };
+
     let fixture = mirrored();
     edit(&fixture, &archive("1.0.0", LINUX), |bytes| bytes[40] ^= 1);
-    let others = [signed.clone(), signed.clone()];
-    let of = |first: &Value, second: &Value| {
-        let both = [first.clone(), second.clone()];
-        [both, others.clone()].concat()
-    };
-    assert_eq!(verdicts(&fixture), of(&signed, &unknown));
+    assert_eq!(verdicts(&fixture), expected(&signed, &unknown));
+
     let fixture = mirrored();
     flip_signature_bit(&fixture);
-    assert_eq!(verdicts(&fixture), of(&unknown, &unknown));
-    // An index proves nothing and takes nothing away.
+    assert_eq!(verdicts(&fixture), expected(&unknown, &unknown));
+
+    // A wrong index file does not affect the verdicts.
     let fixture = mirrored();
     copy(&fixture, "1.1.0.json", "1.0.0.json");
-    assert_eq!(verdicts(&fixture), of(&signed, &signed));
+    assert_eq!(verdicts(&fixture), expected(&signed, &signed));
 }
 
 #[test]
@@ -162,17 +170,19 @@ fn directory_without_mirror_files_is_not_a_mirror() {
     let fixture = mirrored();
     fixture.cx.write("empty/.git/config", "");
     fixture.cx.write("other/notes.txt", "");
+
     for dir in ["empty", "other"] {
         let outcome = fixture.cx.run(["mirror", "verify", "--mirror", dir, "--fix"]);
-        let words = format!("`{dir}` is not a mirror");
-        assert!(outcome.stderr.contains(&words), "{outcome}");
+        let message = format!("`{dir}` is not a mirror");
+        assert!(outcome.stderr.contains(&message), "{outcome}");
         assert_eq!((outcome.code, outcome.stdout.as_str()), (1, ""), "{outcome}");
     }
+
     for part in ["", "/acme", "/acme/net"] {
         let dir = format!("mirror/{HOST}{part}");
         let outcome = fixture.cx.run(["mirror", "verify", "--mirror", &dir]).expect_code(1);
-        let words = "hint: it seems to be part of the mirror `mirror`";
-        assert!(outcome.stderr.contains(words), "{outcome}");
+        let message = "hint: it seems to be part of the mirror `mirror`";
+        assert!(outcome.stderr.contains(message), "{outcome}");
     }
 }
 
@@ -193,12 +203,15 @@ fn version_with_upper_case_letters_needs_its_unpacked_files() {
     let fixture = Fixture::with_providers([ProviderSpec::new("acme/net").version("3.0.0-RC2")]);
     let exact = format!("{NET}@3.0.0-RC2");
     fixture.mirror([exact.as_str()]).expect_code(0);
-    let (healthy, unpacked) = (digests(&fixture), file(&fixture, "3.0.0-RC2/linux_amd64"));
+    let healthy = digests(&fixture);
+    let unpacked = file(&fixture, "3.0.0-RC2/linux_amd64");
+
     fs::remove_dir_all(&unpacked).unwrap();
     let found = problems(&verify(&fixture, &["--json"]));
     assert_eq!(found, ["wrong-index 3.0.0-RC2 -"]);
     verify(&fixture, &["--fix"]).expect_code(0);
     assert_eq!(digests(&fixture), healthy);
+
     write(&fixture, "3.0.0-RC2/linux_amd64/more", "evil");
     let found = problems(&verify(&fixture, &["--json"]));
     assert_eq!(found, ["wrong-index 3.0.0-RC2 -"]);
@@ -211,6 +224,7 @@ fn stray_file_does_not_change_the_package_count() {
     let fixture = mirrored();
     write(&fixture, "notes.txt", "");
     write(&fixture, ".terraform-provider-net_1.0.0_linux_amd64.zip", "poison");
+
     let document = verify(&fixture, &["--json"]).result();
     assert_eq!(document["summary"]["verified"], 4);
 }
@@ -221,7 +235,9 @@ fn damaged_catalog_hides_no_other_problem_and_is_not_changed() {
     let path = format!("mirror/catalogs/providers/{HOST}/acme/dns.json");
     fixture.cx.write(&path, "{ mine");
     write(&fixture, &archive("1.1.0", LINUX), "damaged");
+
     let outcome = verify(&fixture, &["--json", "--fix"]).expect_code(10);
+
     assert_eq!(problems(&outcome), ["mismatch 1.1.0 linux_amd64 fixed"]);
     assert!(outcome.stdout.contains("dns.json` is damaged"), "{outcome}");
     assert_eq!(fixture.cx.read(&path), "{ mine");
@@ -231,6 +247,7 @@ fn damaged_catalog_hides_no_other_problem_and_is_not_changed() {
 #[cfg(unix)]
 fn verify_without_access(fixture: &Fixture, path: &std::path::Path) -> Option<Outcome> {
     use std::os::unix::fs::PermissionsExt;
+
     fs::set_permissions(path, fs::Permissions::from_mode(0o0)).unwrap();
 
     fixture.cx.run_unprivileged(&["mirror", "verify", "--mirror", "mirror", "--json"])
@@ -240,14 +257,17 @@ fn verify_without_access(fixture: &Fixture, path: &std::path::Path) -> Option<Ou
 #[test]
 fn directory_that_cannot_be_read_hides_no_other_problem() {
     use std::os::unix::fs::PermissionsExt;
+
     let fixture = mirrored();
     let dir = fixture.mirrored("other");
     fs::create_dir(&dir).unwrap();
     write(&fixture, &archive("1.1.0", LINUX), "damaged");
+
     if let Some(outcome) = verify_without_access(&fixture, &dir) {
         let outcome = outcome.expect_code(10);
         assert_eq!(problems(&outcome), ["mismatch 1.1.0 linux_amd64"]);
     }
+
     fs::set_permissions(&dir, fs::Permissions::from_mode(0o755)).unwrap();
 }
 
@@ -266,16 +286,20 @@ fn archive_that_cannot_be_read_is_not_verified() {
 #[test]
 fn offline_fix_deletes_damaged_packages_so_that_they_are_mirrored_again() {
     let fixture = mirrored();
-    let (healthy, name) = (digests(&fixture), archive("1.0.0", LINUX));
+    let healthy = digests(&fixture);
+    let name = archive("1.0.0", LINUX);
     edit(&fixture, &name, |bytes| bytes[40] ^= 1);
+
     let hint = "run with `--fix`";
     let outcome = verify(&fixture, &[]).expect_code(10);
     assert!(outcome.stderr.contains(hint), "{outcome}");
+
     let outcome = verify(&fixture, &["--fix", "--offline", "--no-cache"]);
     assert!(outcome.stderr.contains("deleted the damaged package"), "{outcome}");
     assert!(outcome.stderr.contains("the next receipt asks for this package"), "{outcome}");
     assert!(outcome.code == 12 && !outcome.stderr.contains(hint), "{outcome}");
     assert_eq!(problems(&verify(&fixture, &["--json"])), ["missing 1.0.0 linux_amd64"]);
+
     fixture.mirror(["--all-versions", NET]).expect_code(0);
     assert_eq!(digests(&fixture), healthy);
 }
@@ -283,8 +307,9 @@ fn offline_fix_deletes_damaged_packages_so_that_they_are_mirrored_again() {
 #[test]
 fn offline_fix_changes_nothing_if_the_signature_contradicts_the_catalog() {
     let fixture = mirrored();
-    edit_release(&fixture, |it| it["packages"][LINUX]["sha256"] = "0".repeat(64).into());
+    edit_release(&fixture, |release| release["packages"][LINUX]["sha256"] = "0".repeat(64).into());
     let before = digests(&fixture);
+
     verify(&fixture, &["--fix", "--offline", "--no-cache"]).expect_code(10);
     assert_eq!(digests(&fixture), before);
 }
@@ -295,6 +320,7 @@ fn flipped_bit_in_a_large_package_is_found_and_fixed() {
     let fixture = Fixture::with_providers([net.platforms([LINUX])]);
     fixture.mirror([NET]).expect_code(0);
     edit(&fixture, &archive("1.0.0", LINUX), |bytes| bytes[12 << 20] ^= 1);
+
     let outcome = verify(&fixture, &["--fix", "--json"]).expect_code(0);
     assert_eq!(problems(&outcome), ["mismatch 1.0.0 linux_amd64 fixed"]);
 }
@@ -304,21 +330,24 @@ fn keys_file_overrides_the_keys_in_the_mirror() {
     let fixture = mirrored();
     fixture.mirror(["--keys", "keys.txt", NET]).expect_code(0);
     verify(&fixture, &["--keys", "keys.txt"]).expect_code(0);
+
     let keys = fixture.cx.read("keys.txt");
-    let (publisher, untrusted) = (Signer::publisher(), Signer::untrusted());
+    let publisher = Signer::publisher();
+    let untrusted = Signer::untrusted();
     fixture.cx.write("keys.txt", keys.replace(publisher.key_id(), untrusted.key_id()));
     let outcome = verify(&fixture, &["--keys", "keys.txt", "--json"]).expect_code(10);
     assert_eq!(problems(&outcome), ["changed-key 1.0.0 -", "changed-key 1.1.0 -"]);
 
-    // As the hint says, although the mirror already has the package.
+    // The command from the hint works even though the mirror already has the package.
     fixture.mirror(["--keys", "keys.txt", "--accept-new-keys", NET]).expect_code(0);
     verify(&fixture, &["--keys", "keys.txt"]).expect_code(0);
 }
 
 #[test]
-fn mirror_without_a_value_is_the_one_in_the_environment() {
+fn mirror_location_defaults_to_the_environment_variable() {
     let mut fixture = mirrored();
     fixture.run(["mirror", "verify"]).expect_code(2);
+
     fixture.cx.env("PROVENDER_MIRROR", "mirror");
     let outcome = fixture.run(["mirror", "verify", "--json"]).expect_code(0);
     assert_eq!(outcome.result()["summary"]["verified"], 4);
@@ -326,7 +355,7 @@ fn mirror_without_a_value_is_the_one_in_the_environment() {
 
 #[derive(Clone, Copy, PartialEq)]
 enum AfterFix {
-    /// The mirror is what it was before the damage.
+    /// The mirror is restored to its state before the damage.
     Repaired,
     /// Nothing changes, because the user has to decide.
     Kept,
@@ -345,11 +374,17 @@ fn flip(fixture: &Fixture, name: &str) {
 }
 
 const DAMAGES: &[Damage] = &[
-    ("bit in a package", |it| flip(it, &archive("1.0.0", LINUX)), MISMATCH, 10, Repaired),
-    ("short package", |it| write(it, &archive("1.0.0", LINUX), "PK"), MISMATCH, 10, Repaired),
+    ("bit in a package", |fixture| flip(fixture, &archive("1.0.0", LINUX)), MISMATCH, 10, Repaired),
+    (
+        "short package",
+        |fixture| write(fixture, &archive("1.0.0", LINUX), "PK"),
+        MISMATCH,
+        10,
+        Repaired,
+    ),
     (
         "no package",
-        |it| remove(it, &archive("1.0.0", LINUX)),
+        |fixture| remove(fixture, &archive("1.0.0", LINUX)),
         &["missing 1.0.0 linux_amd64"],
         11,
         Repaired,
@@ -363,8 +398,8 @@ const DAMAGES: &[Damage] = &[
     ),
     (
         "other h1 in the catalog",
-        |it| {
-            edit_release(it, |release| {
+        |fixture| {
+            edit_release(fixture, |release| {
                 release["packages"][LINUX]["h1"] = release["packages"][OTHER]["h1"].clone();
             });
         },
@@ -372,41 +407,64 @@ const DAMAGES: &[Damage] = &[
         10,
         Repaired,
     ),
-    ("bit in index.json", |it| flip(it, "index.json"), WRONG_LIST, 10, Repaired),
-    ("bit in catalog.json", |it| flip(it, "catalog.json"), WRONG_LIST, 10, Repaired),
-    ("no list of versions", |it| remove(it, "versions"), WRONG_LIST, 10, Repaired),
-    ("bit in a version document", |it| flip(it, "1.0.0.json"), WRONG_INDEX, 10, Repaired),
-    ("bit in a response", |it| flip(it, "1.0.0/download/linux/amd64"), WRONG_INDEX, 10, Repaired),
-    ("bit in SHA256SUMS", |it| flip(it, &sums("1.0.0")), WRONG_INDEX, 10, Repaired),
-    ("no signature file", |it| remove(it, &(sums("1.0.0") + ".sig")), WRONG_INDEX, 10, Repaired),
+    ("bit in index.json", |fixture| flip(fixture, "index.json"), WRONG_LIST, 10, Repaired),
+    ("bit in catalog.json", |fixture| flip(fixture, "catalog.json"), WRONG_LIST, 10, Repaired),
+    ("no list of versions", |fixture| remove(fixture, "versions"), WRONG_LIST, 10, Repaired),
+    ("bit in a version document", |fixture| flip(fixture, "1.0.0.json"), WRONG_INDEX, 10, Repaired),
+    (
+        "bit in a response",
+        |fixture| flip(fixture, "1.0.0/download/linux/amd64"),
+        WRONG_INDEX,
+        10,
+        Repaired,
+    ),
+    ("bit in SHA256SUMS", |fixture| flip(fixture, &sums("1.0.0")), WRONG_INDEX, 10, Repaired),
+    (
+        "no signature file",
+        |fixture| remove(fixture, &(sums("1.0.0") + ".sig")),
+        WRONG_INDEX,
+        10,
+        Repaired,
+    ),
     (
         "hidden archive of terraform",
-        |it| write(it, &format!(".{}", archive("1.0.0", LINUX)), "poison"),
+        |fixture| write(fixture, &format!(".{}", archive("1.0.0", LINUX)), "poison"),
         &["leftover - -"],
         11,
         Repaired,
     ),
-    ("unknown archive", |it| write(it, &archive("9.0.0", LINUX), "PK"), STRAY, 11, Kept),
-    ("unpacked files", |it| write(it, "1.0.0/linux_amd64/plugin", "other"), STRAY, 11, Kept),
-    ("file at the top", |it| _ = it.cx.write("mirror/notes.txt", ""), STRAY, 11, Kept),
+    ("unknown archive", |fixture| write(fixture, &archive("9.0.0", LINUX), "PK"), STRAY, 11, Kept),
+    (
+        "unpacked files",
+        |fixture| write(fixture, "1.0.0/linux_amd64/plugin", "other"),
+        STRAY,
+        11,
+        Kept,
+    ),
+    ("file at the top", |fixture| _ = fixture.cx.write("mirror/notes.txt", ""), STRAY, 11, Kept),
 ];
 
 #[test]
 fn every_damage_is_found_and_fix_leaves_only_unknown_files() {
     let fixture = mirrored();
-    let (mirror, backup) = (fixture.cx.work_dir().join("mirror"), fixture.cx.path("backup"));
+    let mirror = fixture.cx.work_dir().join("mirror");
+    let backup = fixture.cx.path("backup");
     tree::copy(&mirror, &backup);
     let healthy = digests(&fixture);
+
     for &(name, damage, expected, code, after_fix) in DAMAGES {
         damage(&fixture);
         let damaged = digests(&fixture);
+
         let outcome = verify(&fixture, &["--json"]);
         assert_eq!(problems(&outcome), expected, "{name}: {outcome}");
         assert_eq!(outcome.code, code, "{name}: {outcome}");
         assert_eq!(digests(&fixture), damaged, "{name}");
+
         let outcome = verify(&fixture, &["--fix"]);
         let (code, files) = if after_fix == Repaired { (0, &healthy) } else { (code, &damaged) };
         assert_eq!((outcome.code, &digests(&fixture)), (code, files), "{name}: {outcome}");
+
         fs::remove_dir_all(&mirror).unwrap();
         tree::copy(&backup, &mirror);
     }
@@ -428,10 +486,13 @@ fn fix_rejects_a_republished_release() {
         .version("1.1.0")]);
     fixture.cx.config(&registry.host_block(HOST));
     fixture.registry = registry;
+
     write(&fixture, &archive("1.0.0", LINUX), "damaged");
     let damaged = packages(&fixture);
     assert!(damaged.iter().any(|line| line.contains("net.json ")), "{damaged:?}");
+
     let outcome = verify(&fixture, &["--fix", "--no-cache"]).expect_code(10);
+
     assert!(outcome.stderr.contains("--replace"), "{outcome}");
     assert_eq!(packages(&fixture), damaged);
 }
@@ -441,27 +502,35 @@ fn mirror_without_catalogs_is_compared_with_its_index_and_not_repaired() {
     type Damage = fn(&Fixture);
     let cases: [(Damage, &[&str], i32); 6] = [
         (|_| {}, &[], 0),
-        (|it| copy(it, &archive("1.1.0", LINUX), &archive("1.0.0", LINUX)), MISMATCH, 10),
-        (|it| write(it, &archive("1.0.0", LINUX), "x"), &["damaged 1.0.0 linux_amd64"], 10),
-        (|it| remove(it, &archive("1.0.0", LINUX)), &["missing 1.0.0 linux_amd64"], 11),
-        (|it| write(it, &archive("9.0.0", LINUX), "x"), STRAY, 11),
-        (|it| write(it, "1.0.0.json", "{"), &["stray - -", "wrong-index 1.0.0 -"], 10),
+        (|fixture| copy(fixture, &archive("1.1.0", LINUX), &archive("1.0.0", LINUX)), MISMATCH, 10),
+        (
+            |fixture| write(fixture, &archive("1.0.0", LINUX), "x"),
+            &["damaged 1.0.0 linux_amd64"],
+            10,
+        ),
+        (|fixture| remove(fixture, &archive("1.0.0", LINUX)), &["missing 1.0.0 linux_amd64"], 11),
+        (|fixture| write(fixture, &archive("9.0.0", LINUX), "x"), STRAY, 11),
+        (|fixture| write(fixture, "1.0.0.json", "{"), &["stray - -", "wrong-index 1.0.0 -"], 10),
     ];
+
     let fixture = Fixture::standard();
     for (damage, expected, code) in cases {
         write(&fixture, "index.json", r#"{"versions": {"1.0.0": {}, "1.1.0": {}}}"#);
         for version in ["1.0.0", "1.1.0"] {
-            let (url, h1) =
-                (archive(version, LINUX), fixture.registry.h1("acme/net", version, LINUX));
+            let url = archive(version, LINUX);
+            let h1 = fixture.registry.h1("acme/net", version, LINUX);
             write(&fixture, &url, fixture.registry.archive_bytes("acme/net", version, LINUX));
             let document = serde_json::json!({"archives": {LINUX: {"url": url, "hashes": [h1]}}});
             write(&fixture, &format!("{version}.json"), document.to_string());
         }
         damage(&fixture);
+
         let outcome = verify(&fixture, &["--json", "--fix"]).expect_code(code);
         assert_eq!(problems(&outcome), expected);
         assert_eq!(verify(&fixture, &["--require-signature"]).code, 10);
+
         fs::remove_dir_all(fixture.mirrored("net")).unwrap();
     }
+
     assert_eq!(fixture.registry.request_lines(), [""; 0]);
 }

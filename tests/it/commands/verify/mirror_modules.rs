@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::commands::fixture::{Fixture, HOST, LINUX, module};
-use crate::commands::mirror::modules::{mirror_dir, repository, scene};
+use crate::commands::mirror::modules::{mirror_dir, registry_with_modules, repository};
 use crate::commands::module_fixture::{call, file};
 use crate::support::archive::zip;
 use crate::support::{Reply, tree};
@@ -22,24 +22,24 @@ fn flip_bit(path: &Path) {
 }
 
 fn find(mirror: &Path, suffix: &str) -> PathBuf {
-    mirror.join(tree::names(mirror).into_iter().find(|it| it.ends_with(suffix)).expect(suffix))
+    mirror.join(tree::names(mirror).into_iter().find(|name| name.ends_with(suffix)).expect(suffix))
 }
 
 const MODULE: &str = "app/any/1.0.0/module.zip";
 
 const DAMAGES: &[Damage] = &[
-    (|m| flip_bit(&find(m, MODULE)), "mismatch", MODULE, 10),
-    (|m| fs::write(find(m, MODULE), "PK").unwrap(), "mismatch", MODULE, 10),
-    (|m| fs::remove_file(find(m, MODULE)).unwrap(), "missing", MODULE, 11),
-    (|m| flip_bit(&m.join(APP).join("1.0.0/download")), "wrong-index", "1.0.0/download", 10),
-    (|m| flip_bit(&m.join(APP).join("versions")), "wrong-index", "any/versions", 10),
-    (|m| fs::write(m.join(APP).join("1.0.0/notes"), "").unwrap(), "stray", "1.0.0/notes", 11),
-    (|m| flip_bit(&find(m, ".bin")), "mismatch", ".bin", 10),
-    (|m| fs::remove_file(find(m, ".bin")).unwrap(), "missing", ".bin", 11),
-    (|m| flip_bit(&find(m, ".bundle")), "mismatch", ".bundle", 10),
-    (|m| fs::remove_file(find(m, ".bundle")).unwrap(), "missing", ".bundle", 11),
+    (|dir| flip_bit(&find(dir, MODULE)), "mismatch", MODULE, 10),
+    (|dir| fs::write(find(dir, MODULE), "PK").unwrap(), "mismatch", MODULE, 10),
+    (|dir| fs::remove_file(find(dir, MODULE)).unwrap(), "missing", MODULE, 11),
+    (|dir| flip_bit(&dir.join(APP).join("1.0.0/download")), "wrong-index", "1.0.0/download", 10),
+    (|dir| flip_bit(&dir.join(APP).join("versions")), "wrong-index", "any/versions", 10),
+    (|dir| fs::write(dir.join(APP).join("1.0.0/notes"), "").unwrap(), "stray", "1.0.0/notes", 11),
+    (|dir| flip_bit(&find(dir, ".bin")), "mismatch", ".bin", 10),
+    (|dir| fs::remove_file(find(dir, ".bin")).unwrap(), "missing", ".bin", 11),
+    (|dir| flip_bit(&find(dir, ".bundle")), "mismatch", ".bundle", 10),
+    (|dir| fs::remove_file(find(dir, ".bundle")).unwrap(), "missing", ".bundle", 11),
     (
-        |m| fs::write(find(m, ".bundle").with_file_name("0.bundle"), "").unwrap(),
+        |dir| fs::write(find(dir, ".bundle").with_file_name("0.bundle"), "").unwrap(),
         "leftover",
         "0.bundle",
         11,
@@ -48,23 +48,25 @@ const DAMAGES: &[Damage] = &[
 
 /// A mirror with a module, a repository, an archive and a redirection.
 fn with_filled_mirror() -> Fixture {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let members = [file("top/main.tf", &module([("acme/net", "")]))];
     fixture.registry.route("/files/mod.zip", Reply::body(zip(&members)));
     let archive = fixture.registry.url("/files/mod.zip");
     let page = Reply::status(200).header("X-Terraform-Get", &format!("{archive}//top"));
     fixture.registry.route("/vpc", page);
+
     let repository = repository(&fixture, "net", &[("main.tf", "# a module")]);
     let calls = call("app", &format!("{HOST}/acme/app/any"))
         + &call("net", &repository)
         + &call("vpc", &fixture.registry.url("/vpc"));
     fixture.cx.write("root/main.tf", calls);
+
     fixture.mirror(["--root", "root"]).expect_code(0);
     fixture
 }
 
 #[test]
-fn a_healthy_mirror_gives_no_finding() {
+fn healthy_mirror_gives_no_finding() {
     let fixture = with_filled_mirror();
 
     let outcome = fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
@@ -75,15 +77,18 @@ fn a_healthy_mirror_gives_no_finding() {
 fn every_damage_is_found_and_fix_leaves_only_unknown_files() {
     let fixture = with_filled_mirror();
     let damaged = fixture.cx.work_dir().join("damaged");
+
     for &(damage, kind, path, code) in DAMAGES {
         tree::copy(&mirror_dir(&fixture), &damaged);
         damage(&damaged);
+
         let outcome =
             fixture.run(["mirror", "verify", "--mirror", "damaged", "--json"]).expect_code(code);
         let json = outcome.result();
         let [finding] = &json["findings"].as_array().unwrap()[..] else { panic!("{outcome}") };
         assert_eq!(finding["kind"], kind, "{outcome}");
         assert!(finding["path"].as_str().unwrap().ends_with(path), "{outcome}");
+
         let fix = fixture.run([
             "mirror",
             "verify",
@@ -93,6 +98,7 @@ fn every_damage_is_found_and_fix_leaves_only_unknown_files() {
             "--allow-host=localhost",
         ]);
         fix.expect_code(if kind == "stray" { code } else { 0 });
+
         fs::remove_dir_all(&damaged).unwrap();
     }
 }
@@ -104,8 +110,10 @@ fn offline_fix_deletes_damaged_packages() {
     for file in &files {
         flip_bit(file);
     }
+
     let outcome = fixture.run(["mirror", "verify", "--mirror", "mirror", "--fix", "--offline"]);
     assert!(files.iter().all(|file| !file.exists()), "{outcome}");
+
     fixture.mirror(["--root", "root"]).expect_code(0);
     fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);
 }
@@ -119,6 +127,7 @@ fn locked_module_that_the_mirror_lacks_is_a_warning() {
         fixture.run(["mirror", "verify", "--mirror", "mirror", "--platform", LINUX, "--lock", lock])
     };
     assert_eq!(verify().expect_code(0).stderr, "");
+
     fs::remove_dir_all(mirror_dir(&fixture).join("catalogs/git")).unwrap();
     let outcome = verify().expect_code(0);
     assert!(outcome.stderr.contains(".provender.lock.hcl`: `net`;"), "{outcome}");
@@ -130,12 +139,14 @@ fn fix_accepts_only_the_bytes_in_the_catalog_entry() {
     let archive = mirror_dir(&fixture).join(APP).join("1.0.0/module.zip");
     fs::remove_file(&archive).unwrap();
     let evil = zip(&[file("main.tf", "# evil")]);
-    let place = "/v1/modules/acme/app/any/1.0.0/module.zip";
-    fixture.registry.route(place, Reply::body(evil));
+    let path = "/v1/modules/acme/app/any/1.0.0/module.zip";
+    fixture.registry.route(path, Reply::body(evil));
+
     let outcome = fixture
         .cx
         .run(["mirror", "verify", "--mirror", "mirror", "--fix", "--allow-host=localhost"])
         .expect_code(10);
+
     assert!(outcome.stderr.contains("has changed at its origin"), "{outcome}");
     assert!(!archive.exists());
 }

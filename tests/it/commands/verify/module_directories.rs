@@ -1,19 +1,20 @@
-//! `Dir` in the record of installed modules, from which the tools take a module: it is compared with what is locked.
+//! The tools load a module from its `Dir` in `modules.json`, so that field is compared with the module lock.
 
 use std::fs;
 
 use crate::commands::fixture::{Fixture, HOST};
 use crate::commands::install::modules::MANIFEST;
 use crate::commands::lock::modules::{LOCK, lock};
-use crate::commands::mirror::modules::{git, locate, publish, repository, scene};
+use crate::commands::mirror::modules::{git, locate, publish, registry_with_modules, repository};
 use crate::commands::module_fixture::{call, file};
 use crate::support::Outcome;
 
 const PACKAGE: &str = "/v1/modules/acme/deep/any/1.0.0/module.zip";
 
-/// `acme/deep/any` is the directory `pkg` of its package; it is called, and so is a module in it, which it calls itself.
+/// A root module that calls `acme/deep/any`, which is the directory `pkg` of its package. Both of them
+/// also call its submodule `modules/ep`.
 fn deep() -> Fixture {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let members = [
         file("top.tf", ""),
         file("pkg/main.tf", &call("ep", "./modules/ep")),
@@ -22,6 +23,7 @@ fn deep() -> Fixture {
     ];
     publish(&fixture, "acme/deep/any", &["1.0.0"], &members);
     locate(&fixture, "acme/deep/any", "1.0.0", "./module.zip//pkg");
+
     let address = format!("{HOST}/acme/deep/any");
     let sub = format!("{address}//modules/ep");
     fixture.cx.write("main.tf", call("deep", &address) + &call("sub", &sub));
@@ -56,9 +58,10 @@ fn another_directory_is_found_and_repaired() {
     let own = ".terraform/modules";
     let fixture = installed();
     let text = fixture.cx.read(LOCK);
-    for told in ["  directory = \"pkg\"\n", "  directory = \"pkg/modules/ep\"\n"] {
-        assert!(text.contains(told), "{text}");
+    for line in ["  directory = \"pkg\"\n", "  directory = \"pkg/modules/ep\"\n"] {
+        assert!(text.contains(line), "{text}");
     }
+
     let before = fixture.cx.read(MANIFEST);
     for (key, from, to) in [
         ("deep", "deep/pkg", "deep"),
@@ -68,8 +71,8 @@ fn another_directory_is_found_and_repaired() {
         ("sub", "sub/pkg/modules/ep", "deep/pkg"),
         ("deep.ep", "deep/pkg/modules/ep", "../../victim"),
     ] {
-        let (from, to) = (format!("{own}/{from}"), format!("{own}/{to}"));
-        let to = to.replace(".terraform/modules/../../", "");
+        let from = format!("{own}/{from}");
+        let to = format!("{own}/{to}").replace(".terraform/modules/../../", "");
         for fixing in [
             &["verify", "--fix"][..],
             &["install", "--modules-only", "--locked"],
@@ -82,13 +85,15 @@ fn another_directory_is_found_and_repaired() {
             assert_eq!(finding["key"], key, "{outcome}");
             assert_eq!(finding["got"], to.as_str(), "{outcome}");
             assert_eq!(finding["expected"], from.as_str(), "{outcome}");
+
             let count = download_count(&fixture);
             run(&fixture, fixing).expect_code(0);
             assert_eq!(fixture.cx.read(MANIFEST), before, "{to} {fixing:?}");
-            // The files are what they should be.
+            // The files are intact, so nothing is downloaded.
             assert_eq!(download_count(&fixture), count, "{to} {fixing:?}");
             run(&fixture, &["verify"]).expect_code(0);
         }
+
         redirect(&fixture, &from, &to);
         run(&fixture, &["lock", "--modules-only", "--check"]).expect_code(0);
         run(&fixture, &["install", "--modules-only"]).expect_code(0);
@@ -96,16 +101,18 @@ fn another_directory_is_found_and_repaired() {
 }
 
 #[test]
-fn without_a_lock_a_directory_that_is_not_the_calls_is_installed_again() {
+fn wrong_directory_is_reinstalled_without_a_lock() {
     let fixture = deep();
     fixture.install(["--modules-only"]).expect_code(0);
     let before = fixture.cx.read(MANIFEST);
+
     let ep = ".terraform/modules/sub/pkg/modules/ep";
     redirect(&fixture, ep, ".terraform/modules/sub/pkg");
     let outcome = fixture.install(["--modules-only"]).expect_code(0);
     assert!(outcome.stdout.contains("kept 1 module"), "{outcome}");
     assert_eq!(fixture.cx.read(MANIFEST), before);
-    // What something else has put elsewhere stays.
+
+    // A directory outside `.terraform/modules` was chosen by another program, and is kept.
     fs::create_dir_all(fixture.cx.work_dir().join("vendor")).unwrap();
     redirect(&fixture, ep, "vendor");
     fixture.install(["--modules-only"]).expect_code(0);
@@ -113,11 +120,12 @@ fn without_a_lock_a_directory_that_is_not_the_calls_is_installed_again() {
 }
 
 #[test]
-fn another_directory_that_the_registry_names_is_refused_with_both() {
+fn directory_changed_by_the_registry_is_rejected() {
     let fixture = deep();
     lock(&fixture, &[]).expect_code(0);
     locate(&fixture, "acme/deep/any", "1.0.0", "./module.zip//pkg/other");
-    let told = format!(
+
+    let message = format!(
         "`{HOST}/acme/deep/any//modules/ep` is now in the directory `pkg/other/modules/ep` of its package, but `pkg/modules/ep` is locked"
     );
     for arguments in [
@@ -127,24 +135,27 @@ fn another_directory_that_the_registry_names_is_refused_with_both() {
     ] {
         let outcome = run(&fixture, arguments).expect_code(10);
         let is_mirror = arguments.contains(&"mirror");
-        assert!(is_mirror || outcome.stderr.contains(&told), "{outcome}");
+        assert!(is_mirror || outcome.stderr.contains(&message), "{outcome}");
         assert!(outcome.stderr.contains("of its package, but `"), "{outcome}");
         assert!(!fixture.cx.work_dir().join(".terraform/modules/sub").exists());
     }
+
     let stored = crate::support::tree::names(&fixture.cx.work_dir().join("mirror/modules"));
     assert!(stored.iter().all(|name| name.ends_with('/')), "{stored:?}");
 }
 
 #[test]
-fn a_pattern_is_locked_as_what_it_leads_to() {
-    let fixture = scene();
+fn pattern_is_locked_as_the_matching_directory() {
+    let fixture = registry_with_modules();
     let files = [("modules/one/main.tf", ""), ("other/main.tf", "")];
     let url = repository(&fixture, "net", &files);
     fixture.cx.write("main.tf", call("net", &format!("{url}//modules/o*?ref=v1")));
+
     lock(&fixture, &["--modules-only"]).expect_code(0);
     assert!(fixture.cx.read(LOCK).contains("directory = \"modules/one\""));
     run(&fixture, &["install", "--modules-only", "--locked"]).expect_code(0);
     run(&fixture, &["verify"]).expect_code(0);
+
     let dir = ".terraform/modules/net";
     redirect(&fixture, &format!("{dir}/modules/one"), &format!("{dir}/other"));
     run(&fixture, &["verify"]).expect_code(10);
@@ -152,8 +163,8 @@ fn a_pattern_is_locked_as_what_it_leads_to() {
 }
 
 #[test]
-fn a_local_call_through_a_link_out_of_the_package_is_reported_alike() {
-    let fixture = scene();
+fn local_call_through_a_symlink_out_of_the_package_is_rejected() {
+    let fixture = registry_with_modules();
     let url = repository(&fixture, "net", &[("main.tf", &call("out", "./out"))]);
     let dir = fixture.cx.path("net");
     let outside = fixture.cx.path("outside");
@@ -164,18 +175,20 @@ fn a_local_call_through_a_link_out_of_the_package_is_reported_alike() {
     git(&dir, &["commit", "--quiet", "-m", "x"]);
     git(&dir, &["tag", "--force", "v1"]);
     fixture.cx.write("main.tf", call("net", &format!("{url}?ref=v1")));
-    let told = "it is outside the package that calls it";
+
+    let message = "it is outside the package that calls it";
     for arguments in [
         &["lock", "--modules-only"][..],
         &["install", "--modules-only"],
-        // What is installed already is no better.
+        // The commands also fail once the package is installed.
         &["install", "--modules-only"],
         &["lock", "--modules-only"],
     ] {
         let outcome = run(&fixture, arguments).expect_code(1);
-        assert!(outcome.stderr.contains(told), "{arguments:?}\n{outcome}");
+        assert!(outcome.stderr.contains(message), "{arguments:?}\n{outcome}");
     }
-    // Locked by something that has not looked.
+
+    // `verify` fails even if a hand-written lock matches the package.
     let commit = fs::read_to_string(dir.join(".git/refs/heads/main")).unwrap();
     let lock = |hash: &str| {
         let source = format!("{url}?ref=v1");
@@ -185,21 +198,24 @@ fn a_local_call_through_a_link_out_of_the_package_is_reported_alike() {
         );
         fixture.cx.write(LOCK, text);
     };
+
     lock("h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=");
     let outcome = run(&fixture, &["verify", "--json"]);
     lock(outcome.result()["findings"][0]["got"].as_str().unwrap());
     let outcome = run(&fixture, &["verify"]).expect_code(1);
-    assert!(outcome.stderr.contains(told), "{outcome}");
+    assert!(outcome.stderr.contains(message), "{outcome}");
 }
 
 #[test]
-fn a_directory_outside_of_the_package_is_refused_before_the_download() {
+fn directory_outside_of_the_package_is_refused_before_the_download() {
     let fixture = deep();
     fixture.cx.write("main.tf", call("out", &format!("{HOST}/acme/deep/any//..")));
+
     for command in [&["install", "--modules-only"][..], &["lock", "--modules-only"]] {
         let outcome = run(&fixture, command).expect_code(10);
         assert!(outcome.stderr.contains("the directory `..` is outside the package"), "{outcome}");
     }
+
     assert_eq!(download_count(&fixture), 0);
 }
 
@@ -210,6 +226,7 @@ fn modules_in_the_same_package_share_one_download() {
     locate(&fixture, "acme/twin/any", "1.0.0", &format!("{PACKAGE}//pkg"));
     let calls = ["deep", "twin"].map(|name| call(name, &format!("{HOST}/acme/{name}/any")));
     fixture.cx.write("main.tf", calls.concat());
+
     fixture.install(["--modules-only"]).expect_code(0);
     assert_eq!(download_count(&fixture), 1);
 }

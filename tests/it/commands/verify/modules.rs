@@ -4,14 +4,14 @@ use std::fs;
 use std::path::PathBuf;
 
 use crate::commands::fixture::{Fixture, HOST, LINUX, module};
-use crate::commands::install::modules::{MANIFEST, call, far, file, scene};
+use crate::commands::install::modules::{MANIFEST, call, far, file, registry_with_modules};
 use crate::commands::lock::modules::{LOCK, change_archive, lock, locked_value, module_lock};
 use crate::support::archive::zip;
 use crate::support::{Outcome, Reply, tree};
 
 /// A root module with `far` and, in a module of another registry package, `outer.far`, locked and installed.
 fn installed() -> Fixture {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let base = "/v1/modules/acme/outer/any";
     let versions = "{\"modules\":[{\"versions\":[{\"version\":\"2.0.0\"}]}]}";
     fixture.registry.route(&format!("{base}/versions"), Reply::body(versions));
@@ -19,16 +19,18 @@ fn installed() -> Fixture {
     fixture.registry.route(&format!("{base}/2.0.0/download"), location);
     let members = [file("main.tf", &far()), file("x/y.tf", "")];
     fixture.registry.route(&format!("{base}/2.0.0/module.zip"), Reply::body(zip(&members)));
+
     let outer = call("outer", &format!("{HOST}/acme/outer/any"));
     fixture.cx.write("main.tf", far() + &outer);
+
     lock(&fixture, &[]).expect_code(0);
     fixture.install(["--locked"]).expect_code(0);
     fixture
 }
 
 fn verify(fixture: &Fixture, more: &[&str]) -> Outcome {
-    let usual = ["verify", "--platform", LINUX];
-    fixture.cx.run(usual.iter().chain(more))
+    let base_arguments = ["verify", "--platform", LINUX];
+    fixture.cx.run(base_arguments.iter().chain(more))
 }
 
 fn dir(fixture: &Fixture, key: &str) -> PathBuf {
@@ -41,7 +43,7 @@ fn edit(fixture: &Fixture, file: &str, from: &str, to: &str) {
     fixture.cx.write(file, text.replace(from, to));
 }
 
-/// The findings as `KIND KEY`, those that are mended in parentheses.
+/// The findings as `KIND KEY`. Repaired findings are in parentheses.
 fn findings(outcome: &Outcome) -> Vec<String> {
     let json = outcome.result();
     let findings = json["findings"].as_array().unwrap().iter();
@@ -53,7 +55,7 @@ fn findings(outcome: &Outcome) -> Vec<String> {
     findings.map(word).collect()
 }
 
-/// What `--fix` leaves.
+/// Which problems remain after `--fix`.
 #[derive(Clone, Copy, PartialEq)]
 enum AfterFix {
     Nothing,
@@ -63,14 +65,14 @@ enum AfterFix {
 use AfterFix::{All, Nothing};
 use insta::assert_snapshot;
 
-/// A damage: its name, what does it, the problems expected, the exit code, and what `--fix` leaves.
+/// A test case: name, change, expected problems, exit code, and the problems that remain after `--fix`.
 type Damage = (&'static str, fn(&Fixture), &'static [&'static str], i32, AfterFix);
 
 const DAMAGES: [Damage; 15] = [
     (
         "file changed",
         |fixture| {
-            // The file may share its bytes with others.
+            // Replace the file, because it may be a hard link.
             let main = dir(fixture, "far").join("main.tf");
             fs::remove_file(&main).unwrap();
             fs::write(main, "").unwrap();
@@ -202,24 +204,28 @@ const DAMAGES: [Damage; 15] = [
 ];
 
 #[test]
-fn every_damage_is_found_and_repaired_if_a_fetch_can() {
+fn every_damage_is_found_and_repaired_if_possible() {
     for (name, damage, problems, code, left) in DAMAGES {
         let fixture = installed();
         damage(&fixture);
         let before = module_lock(&fixture);
+
         let outcome = verify(&fixture, &["--json"]);
         assert_eq!(findings(&outcome), problems, "{name}\n{outcome}");
         assert_eq!(outcome.code, code, "{name}\n{outcome}");
+
         let files = tree::tree_with_digests(&fixture.cx.work_dir());
         assert_eq!(findings(&verify(&fixture, &["--json"])), problems, "{name}");
         assert_eq!(tree::tree_with_digests(&fixture.cx.work_dir()), files, "{name}");
+
         let outcome = verify(&fixture, &["--json", "--fix"]);
         let expected: Vec<String> = match left {
-            All => problems.iter().map(|&it| it.to_owned()).collect(),
-            Nothing => problems.iter().map(|it| format!("({it})")).collect(),
+            All => problems.iter().map(|&problem| problem.to_owned()).collect(),
+            Nothing => problems.iter().map(|problem| format!("({problem})")).collect(),
         };
         assert_eq!(findings(&outcome), expected, "{name}\n{outcome}");
         assert_eq!(module_lock(&fixture), before, "{name}");
+
         let again = verify(&fixture, &[]);
         assert_eq!(again.code == 0, left == Nothing, "{name}\n{again}");
     }
@@ -234,26 +240,30 @@ fn record_of_a_local_call_cannot_lead_through_a_link() {
     for (link, target) in [("near", "real"), (".hidden/near", "../real")] {
         std::os::unix::fs::symlink(target, fixture.cx.work_dir().join(link)).unwrap();
     }
+
     for dir in [".hidden/near", "near"] {
         fixture.install([]).expect_code(0);
         verify(&fixture, &[]).expect_code(0);
+
         edit(&fixture, MANIFEST, "\"Dir\":\"real\"", &format!("\"Dir\":\"{dir}\""));
         assert_eq!(findings(&verify(&fixture, &["--json"])), ["mismatch near"], "{dir}");
     }
 }
 
 #[test]
-fn a_tree_of_the_changed_archive_is_refused_with_both_hashes() {
-    let fixture = scene();
+fn module_from_a_changed_archive_is_reported_with_both_hashes() {
+    let fixture = registry_with_modules();
     fixture.cx.write("main.tf", far());
     lock(&fixture, &[]).expect_code(0);
     let expected = locked_value(&fixture, "hash");
     let lock_text = module_lock(&fixture).unwrap();
     change_archive(&fixture);
-    // Installed by something that knows no module lock.
+
+    // Install without the module lock, as the tools would.
     fs::remove_file(fixture.cx.work_dir().join(LOCK)).unwrap();
     fixture.install([]).expect_code(0);
     fixture.cx.write(LOCK, &lock_text);
+
     let json = verify(&fixture, &["--json"]).expect_code(10).result();
     let got = json["findings"][0]["got"].as_str().unwrap().to_owned();
     assert!(got.starts_with("h1:") && got != expected);
@@ -278,9 +288,11 @@ hint: after finding the cause, run with `--fix` to restore what is changed or mi
         )
         .replace("1.0.0    \n", "1.0.0\n")
     );
-    // What cannot be mended is told: the publisher has nothing else.
+
+    // `--fix` fails, because the registry only has the changed archive.
     let outcome = verify(&fixture, &["--fix", "--no-cache"]).expect_code(10);
     assert!(outcome.stderr.contains("has changed since it was locked"), "{outcome}");
+
     let finding = &json["findings"][0];
     assert_eq!(finding["key"], "far");
     assert_eq!(finding["address"], format!("{HOST}/acme/far/any"));
@@ -292,14 +304,16 @@ hint: after finding the cause, run with `--fix` to restore what is changed or mi
 
 #[test]
 fn root_modules_without_providers_and_trees_are_verified() {
-    let fixture = scene();
+    let fixture = registry_with_modules();
     let members = [file("main.tf", "")];
     fixture.registry.route("/v1/modules/acme/far/any/1.0.0/module.zip", Reply::body(zip(&members)));
     fixture.cx.write("a/main.tf", far());
     fixture.cx.write("b/main.tf", far() + &module([("acme/net", "")]));
     lock(&fixture, &["--recursive", "--modules-only"]).expect_code(0);
+
     let outcome = verify(&fixture, &["--chdir", "a"]).expect_code(11);
     assert!(outcome.stderr.contains("nothing is installed"), "{outcome}");
+
     fixture.install(["--recursive"]).expect_code(0);
     assert_snapshot!(verify(&fixture, &["--chdir", "a"]), @"
     code: 0
@@ -313,6 +327,7 @@ fn root_modules_without_providers_and_trees_are_verified() {
     verified 1 package, 1 module, no problems
     --- stderr
     ");
+
     fs::remove_file(fixture.cx.work_dir().join("a").join(LOCK)).unwrap();
     fs::remove_file(fixture.cx.work_dir().join("a/.terraform.lock.hcl")).unwrap_or_default();
     let outcome = verify(&fixture, &["--chdir", "a"]).expect_code(0);

@@ -13,20 +13,21 @@ use tempfile::TempDir;
 use super::errors::ok_or_render;
 
 pub(super) mod seeds {
-    //! From the vectors, but for states.
+    //! Seeds from the vectors. The seeds for states are written by hand.
 
-    use super::super::corpus::{literal, texts_of};
+    use super::super::corpus::{literal, vector_texts};
 
     pub(in super::super) fn module_configuration() -> Vec<Vec<u8>> {
-        // One that fails does not hide those after it.
-        let tried = |expression: &Vec<u8>| [b"can(", &expression[..], b"),\n"].concat();
+        // With `can`, an expression that fails does not prevent the evaluation of later ones.
+        let wrap_in_can = |expression: &Vec<u8>| [b"can(", &expression[..], b"),\n"].concat();
         let call = |expressions: &[Vec<u8>]| {
-            let expressions: Vec<u8> = expressions.iter().flat_map(tried).collect();
+            let expressions: Vec<u8> = expressions.iter().flat_map(wrap_in_can).collect();
             [b"module \"m\" {\n  source = [\n", &expressions[..], b"]\n}\n"].concat()
         };
-        let expressions = texts_of(&["expressions.json"]);
+
+        let expressions = vector_texts(&["expressions.json"]);
         let sources = expressions.chunks(20).map(call);
-        let files = texts_of(&["config-scan.json"]).into_iter();
+        let files = vector_texts(&["config-scan.json"]).into_iter();
         files.chain(sources).collect()
     }
 
@@ -39,7 +40,11 @@ pub(super) mod seeds {
     }
 
     pub(in super::super) fn cli_configuration() -> Vec<Vec<u8>> {
-        texts_of(&["cli-config.json", "cli-config-include-exclude.json", "credentials-file.json"])
+        vector_texts(&[
+            "cli-config.json",
+            "cli-config-include-exclude.json",
+            "credentials-file.json",
+        ])
     }
 }
 
@@ -54,7 +59,7 @@ fn dir_with_files(input: &[u8], names: &[&str]) -> TempDir {
     directory
 }
 
-/// In both languages, with overrides and tests.
+/// Scans the input as native syntax and as JSON, also as an override file and as a test file.
 pub(super) fn module_configuration(input: &[u8]) {
     for (tool, names) in [
         (Tool::Terraform, ["main.tf", "main_override.tf"]),
@@ -75,14 +80,16 @@ pub(super) fn state(input: &[u8]) {
     }
 }
 
-/// The language, then the settings made of it.
+/// Parses the input as HCL 1, and then loads it as a CLI configuration.
 pub(super) fn cli_configuration(input: &[u8]) {
     let _ = v1::parse(input);
+
     let directory = dir_with_files(input, &["a.tfrc"]);
     let file = directory.path().join("a.tfrc");
     let file = file.to_str().expect("temporary directories have plain names");
-    let named = (environment::TF_CLI_CONFIG_FILE.to_owned(), file.to_owned());
-    let environment = Environment::from_iter([named]);
+    let variable = (environment::TF_CLI_CONFIG_FILE.to_owned(), file.to_owned());
+    let environment = Environment::from_iter([variable]);
+
     for tool in TOOLS {
         let config = CliConfig::load(tool, &environment, None, directory.path());
         for warning in &config.warnings {

@@ -5,36 +5,34 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
-/// Longer seeds only slow the search down.
-const LONGEST: usize = 20_000;
+/// The limit for the length of a seed, in bytes. Longer seeds only slow fuzzing down.
+const MAX_SEED_LEN: usize = 20_000;
 
-/// The vectors lie in the package of `provender`; the package in `fuzz` is one directory below.
+/// Finds `tests/vectors`, both from the main package and from the package in `fuzz` below it.
 fn vectors() -> PathBuf {
     let package = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let mut places = package.ancestors().take(2);
-    let vectors = places.find_map(|place| {
-        let vectors = place.join("tests/vectors");
-        vectors.is_dir().then_some(vectors)
-    });
-    vectors.expect("the vectors are there")
+    let mut candidates = package.ancestors().take(2).map(|dir| dir.join("tests/vectors"));
+    candidates.find(|dir| dir.is_dir()).expect("the vectors are there")
 }
 
-/// These texts.
+/// Converts string literals to seeds.
 pub(super) fn literal(texts: &[&str]) -> Vec<Vec<u8>> {
     texts.iter().map(|text| text.as_bytes().to_vec()).collect()
 }
 
 /// Every text and every object in these vector files.
-pub(super) fn texts_of(names: &[&str]) -> Vec<Vec<u8>> {
+pub(super) fn vector_texts(names: &[&str]) -> Vec<Vec<u8>> {
     names.iter().flat_map(|name| from_vectors(name)).collect()
 }
 
 fn from_vectors(name: &str) -> Vec<Vec<u8>> {
     let text = fs::read(vectors().join(name)).expect("the vectors are there");
     let value = serde_json::from_slice(&text).expect("the vectors are JSON");
+
     let mut seeds = Vec::new();
     collect(&value, &mut seeds);
-    seeds.retain(|seed| seed.len() < LONGEST);
+    seeds.retain(|seed| seed.len() < MAX_SEED_LEN);
+
     assert!(!seeds.is_empty(), "{name}");
     seeds
 }
@@ -51,14 +49,15 @@ fn collect(value: &Value, seeds: &mut Vec<Vec<u8>>) {
     }
 }
 
-/// The files of the vectors whose names end so.
+/// The contents of the files in `tests/vectors/files` whose names end with `end`.
 pub(super) fn files_ending(end: &str) -> Vec<Vec<u8>> {
     let entries = fs::read_dir(vectors().join("files")).expect("the vectors are there");
     let mut paths: Vec<PathBuf> = entries.map(|entry| entry.expect("readable").path()).collect();
     paths.retain(|path| path.to_string_lossy().ends_with(end));
     paths.sort();
-    let read = |path: &PathBuf| fs::read(path).expect("the vectors are readable");
-    let seeds: Vec<_> = paths.iter().map(read).collect();
+
+    let seeds: Vec<_> =
+        paths.iter().map(|path| fs::read(path).expect("the vectors are readable")).collect();
     assert!(!seeds.is_empty(), "{end}");
     seeds
 }

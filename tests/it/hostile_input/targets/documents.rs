@@ -1,4 +1,4 @@
-//! Documents: lock files, SHA256SUMS, answers of registries and mirrors, catalogs, receipts.
+//! Documents: lock files, SHA256SUMS, responses of registries and mirrors, catalogs, receipts.
 
 use std::collections::BTreeSet;
 use std::fmt::Debug;
@@ -19,12 +19,12 @@ use url::Url;
 use super::errors::ok_or_render;
 
 pub(super) mod seeds {
-    //! From the vectors, but for catalogs and receipts, which are our own formats.
+    //! Seeds from the vectors. The seeds for our own formats are written by hand.
 
-    use super::super::corpus::{literal, texts_of};
+    use super::super::corpus::{literal, vector_texts};
 
     pub(in super::super) fn lock_file() -> Vec<Vec<u8>> {
-        texts_of(&["lockfile-load.json", "lockfile-save.json"])
+        vector_texts(&["lockfile-load.json", "lockfile-save.json"])
     }
 
     pub(in super::super) fn project_file() -> Vec<Vec<u8>> {
@@ -37,19 +37,19 @@ pub(super) mod seeds {
     }
 
     pub(in super::super) fn shasums() -> Vec<Vec<u8>> {
-        texts_of(&["shasums.json"])
+        vector_texts(&["shasums.json"])
     }
 
-    pub(in super::super) fn registry_answers() -> Vec<Vec<u8>> {
-        texts_of(&["registry-responses.json", "discovery.json"])
+    pub(in super::super) fn registry_responses() -> Vec<Vec<u8>> {
+        vector_texts(&["registry-responses.json", "discovery.json"])
     }
 
-    pub(in super::super) fn discovery_answer() -> Vec<Vec<u8>> {
-        texts_of(&["discovery.json", "login-discovery.json"])
+    pub(in super::super) fn discovery_response() -> Vec<Vec<u8>> {
+        vector_texts(&["discovery.json", "login-discovery.json"])
     }
 
     pub(in super::super) fn mirror_documents() -> Vec<Vec<u8>> {
-        texts_of(&["network-mirror.json"])
+        vector_texts(&["network-mirror.json"])
     }
 
     const DIGEST: &str = "71b8d997a1e5253c03a5ded749434bac74dce505c5e58da43d56efc29d2dd9eb";
@@ -59,6 +59,7 @@ pub(super) mod seeds {
             let key = r#"{"fingerprint":"AB","key_id":"B","ascii_armor":"x"}"#;
             format!(r#"{{"format":1,"id":"{id}","keys":[{key}],"entries":[{entries}]}}"#)
         };
+
         let file = format!(r#""sha256":"{DIGEST}","size":7"#);
         let provider = format!(
             r#"{{"requested":"2026-12-01","required_by":["infra"],"contents":{{"provider":{{"version":"1.0.0-Beta+b","protocols":["5.0"],"checksums":{{"document":"YQ==","signature":"Yg==","key":"{DIGEST}"}},"packages":{{"linux_amd64":{{"filename":"a.zip",{file},"h1":"h1:a","verdict":{{"kind":"checksum"}}}}}}}}}}}}"#
@@ -73,6 +74,7 @@ pub(super) mod seeds {
         let archive = format!(
             r#"{{"contents":{{"archive":{{"source":"https://example.com/a.zip","package":{{{file}}}}}}}}}"#
         );
+
         let seeds = literal(&[
             &catalog(
                 "providers/xn--bcher-kva.example:8443/acme/net",
@@ -82,6 +84,7 @@ pub(super) mod seeds {
             &catalog(&format!("git/{DIGEST}"), &repository),
             &catalog(&format!("archives/{DIGEST}"), &archive),
         ]);
+
         for seed in &seeds {
             super::Catalog::parse(seed).expect("a seed is valid");
         }
@@ -100,18 +103,20 @@ pub(super) mod seeds {
 /// The file name that seeds of SHA256SUMS list.
 const PACKAGE: &str = "terraform-provider-net_1.0.0_linux_amd64.zip";
 
-/// What is read decides on any release.
+/// Parses a project file, and applies its rules to each package that it lists.
 pub(super) fn project_file(input: &[u8]) {
     let text = String::from_utf8_lossy(input);
     let Some(file) = ok_or_render(ProjectFile::parse(&text, "provender.hcl")) else {
         return;
     };
+
     for tool in Tool::ALL {
-        for (addr, wish) in file.providers(tool) {
-            assert_eq!(wish.addr.get(tool), Some(addr));
+        for (addr, requirement) in file.providers(tool) {
+            assert_eq!(requirement.addr.get(tool), Some(addr));
             let denied = file.rules.check_provider(addr, &Version::new(1, 0, 0));
             let _ = ok_or_render(denied.map_err(|denied| *denied));
         }
+
         for addr in file.modules(tool).keys() {
             let version = "1.0.0".parse().expect("it is a version");
             let _ = ok_or_render(file.rules.check_module(addr, &version).map_err(|denied| *denied));
@@ -122,11 +127,13 @@ pub(super) fn project_file(input: &[u8]) {
 pub(super) fn lock_file(input: &[u8]) {
     let text = String::from_utf8_lossy(input);
     let _ = parse_header_tool(&text);
+
     for tool in [Tool::Terraform, Tool::Tofu] {
         let Some(locks) = ok_or_render(Locks::parse(&text, tool)) else {
             continue;
         };
         let _ = locks.clone().migrate_terraform_locks();
+
         let written = locks.render(tool);
         let again = Locks::parse(&written, tool).expect("what was written is a lock file");
         assert!(!again.is_outdated_by(&again), "{written}");
@@ -139,26 +146,29 @@ pub(super) fn shasums(input: &[u8]) {
     let document = Shasums::parse(input);
     let digest = ok_or_render(document.file_digest(PACKAGE));
     let hashes = document.package_hashes();
+
     let listed = digest.map(provender::hash::PackageHash::zh);
     if let (Some(hashes), Some(listed)) = (hashes, listed) {
         assert!(hashes.contains(&listed));
     }
 }
 
-pub(super) fn registry_answers(input: &[u8]) {
-    if let Ok(answer) = AvailableVersions::parse(input) {
-        assert!(answer.versions.is_sorted_by(|a, b| a.version < b.version));
+pub(super) fn registry_responses(input: &[u8]) {
+    if let Ok(response) = AvailableVersions::parse(input) {
+        assert!(response.versions.is_sorted_by(|a, b| a.version < b.version));
     }
+
     let _ = PackageResponse::parse(input);
 }
 
-pub(super) fn discovery_answer(input: &[u8]) {
+pub(super) fn discovery_response(input: &[u8]) {
     let host: Hostname = "example.com".parse().expect("it is a host name");
     let base = "https://example.com/.well-known/terraform.json";
     let base = Url::parse(base).expect("it is a URL");
     let Ok(services) = Services::parse(host, base, input) else {
         return;
     };
+
     for id in ["providers.v1", "modules.v1", "login.v1"] {
         if let Some(url) = ok_or_render(services.url(ServiceId::new(id))) {
             assert!(matches!(url.scheme(), "http" | "https"));
@@ -172,23 +182,27 @@ pub(super) fn mirror_documents(input: &[u8]) {
     let render = |versions: &BTreeSet<Version>| {
         MirrorIndex { versions: versions.clone(), ..MirrorIndex::default() }.render()
     };
+
     let _ = assert_round_trip(input, versions, render);
     let _ = assert_round_trip(input, VersionDocument::parse, VersionDocument::render);
 }
 
 /// Every file of a catalog is in one of its directories.
 pub(super) fn catalog(input: &[u8]) {
-    let render = |it: &Catalog| String::from_utf8(it.render()).expect("JSON is UTF-8");
+    let render = |catalog: &Catalog| String::from_utf8(catalog.render()).expect("JSON is UTF-8");
     let Some(catalog) = assert_round_trip(input, Catalog::parse, render) else {
         return;
     };
-    let mut paths: Vec<_> = index::list_files(&catalog).into_iter().map(|it| it.path).collect();
+
+    let mut paths: Vec<_> = index::list_files(&catalog).into_iter().map(|file| file.path).collect();
     for entry in catalog.entries() {
-        paths.extend(index::entry_files(&catalog, entry).into_iter().map(|it| it.path));
-        paths
-            .extend(entry.files(&catalog.id).into_iter().flat_map(|it| [it.other_path(), it.path]));
+        paths.extend(index::entry_files(&catalog, entry).into_iter().map(|file| file.path));
+        paths.extend(
+            entry.files(&catalog.id).into_iter().flat_map(|file| [file.other_path(), file.path]),
+        );
         let _ = ok_or_render(catalog.clone().merge(entry.contents.clone(), Overwrite::Refuse));
     }
+
     for path in paths {
         let is_in = |dir: &MirrorPath| path.as_str().starts_with(&format!("{dir}/"));
         assert!(MirrorPath::new(path.as_str()).is_some(), "{path}");
@@ -200,7 +214,7 @@ pub(super) fn receipt(input: &[u8]) {
     let _ = assert_round_trip(input, Receipt::parse, Receipt::render);
 }
 
-/// What is read and written is read again as the same.
+/// Asserts that a parsed document is unchanged after it is rendered and parsed again.
 fn assert_round_trip<T: PartialEq + Debug>(
     input: &[u8],
     parse: impl Fn(&[u8]) -> Result<T, JsonError>,

@@ -1,8 +1,8 @@
-//! Untrusted input also controls the text of errors, so building the messages is part of the search.
+//! Untrusted input also controls the text of errors, so the targets render every error.
 
 use provender::diagnostic::{Diagnostic, with_causes};
 
-/// The value, or nothing once the error has been told in full.
+/// Returns the value, or renders the error with its causes and hints and returns `None`.
 pub(super) fn ok_or_render<T, E: Into<Diagnostic>>(outcome: Result<T, E>) -> Option<T> {
     match outcome.map_err(Into::<Diagnostic>::into) {
         Ok(value) => Some(value),

@@ -1,4 +1,4 @@
-//! What a server sends, byte for byte: heads and bodies, redirects, ranges, waits that it asks for.
+//! Raw HTTP responses: heads, bodies, redirects, ranges and `Retry-After`.
 
 use std::collections::VecDeque;
 use std::io;
@@ -8,7 +8,8 @@ use std::time::Duration;
 use provender::fs::{RootedPath, TempFile};
 use provender::hash::Sha256Digest;
 use provender::http::{
-    Client, ClientOptions, DownloadRequest, GetRequest, NoProgress, OverflowPolicy, RetryPolicy,
+    Client, ClientOptions, DocumentRequest, DownloadRequest, NoProgress, OverflowPolicy,
+    RetryPolicy,
 };
 use sha2::{Digest, Sha256};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -18,21 +19,21 @@ use url::Url;
 
 use super::errors::ok_or_render;
 
-/// Stands between the answers to one request and the next.
-const NEXT: &[u8] = b"\n~~~\n";
+/// Separates the responses to successive requests in the input.
+const SEPARATOR: &[u8] = b"\n~~~\n";
 
 /// The most bytes that a document or package may have.
-const CAP: u64 = 4096;
+const MAX_SIZE: u64 = 4096;
 
-/// No redirect is followed: it could lead to another machine. Where it leads is read all the same.
+/// No redirect is followed, because it could lead to another machine. `Location` is still parsed.
 const MAX_REDIRECTS: usize = 0;
 
 pub(super) mod seeds {
-    //! Answers as servers give them, and odd ones.
+    //! Ordinary and unusual responses.
 
     use super::super::corpus::literal;
 
-    pub(in super::super) fn http_answers() -> Vec<Vec<u8>> {
+    pub(in super::super) fn http_responses() -> Vec<Vec<u8>> {
         literal(&[
             "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n{}",
             "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n0\r\n\r\n",
@@ -48,7 +49,7 @@ pub(super) mod seeds {
     }
 }
 
-/// A server that says what it is told to, and the client that asks it.
+/// A server that sends given bytes as its responses, and a client for it.
 struct ScriptedServer {
     runtime: Runtime,
     client: Client,
@@ -62,6 +63,7 @@ impl ScriptedServer {
         let listener = runtime.block_on(TcpListener::bind("127.0.0.1:0"))?;
         let url = format!("http://{}/a", listener.local_addr()?);
         let options = ClientOptions::default();
+
         Ok(Self {
             client: Client::new(options).map_err(io::Error::other)?,
             url: url.parse().map_err(io::Error::other)?,
@@ -70,24 +72,25 @@ impl ScriptedServer {
         })
     }
 
-    /// Runs `ask` against a server that gives these answers, one a connection, then silence.
-    fn exchange(&self, input: &[u8], ask: impl AsyncFnOnce()) {
-        let mut answers = split(input);
+    /// Runs the client while serving the responses in `input`, one per connection. Later
+    /// connections are closed without a response.
+    fn exchange(&self, input: &[u8], run_client: impl AsyncFnOnce()) {
+        let mut responses = split(input);
         self.runtime.block_on(async {
             tokio::select! {
-                () = ask() => {}
-                fault = self.serve(&mut answers) => panic!("loopback fails: {fault:?}"),
+                () = run_client() => {}
+                fault = self.serve(&mut responses) => panic!("loopback fails: {fault:?}"),
             }
         });
     }
 
-    async fn serve(&self, answers: &mut VecDeque<&[u8]>) -> io::Result<()> {
+    async fn serve(&self, responses: &mut VecDeque<&[u8]>) -> io::Result<()> {
         loop {
             let (mut stream, _) = self.listener.accept().await?;
             let mut request = [0; 4096];
-            // A client that leaves early is no failure of ours.
+            // Errors are ignored, because the client may disconnect early.
             let _ = stream.read(&mut request).await;
-            let _ = stream.write_all(answers.pop_front().unwrap_or_default()).await;
+            let _ = stream.write_all(responses.pop_front().unwrap_or_default()).await;
             let _ = stream.shutdown().await;
         }
     }
@@ -103,58 +106,65 @@ impl ScriptedServer {
 }
 
 fn split(input: &[u8]) -> VecDeque<&[u8]> {
-    let mut answers = VecDeque::new();
+    let mut responses = VecDeque::new();
     let mut rest = input;
-    while let Some(at) = rest.windows(NEXT.len()).position(|piece| piece == NEXT) {
-        answers.push_back(&rest[..at]);
-        rest = &rest[at + NEXT.len()..];
+    while let Some(at) = rest.windows(SEPARATOR.len()).position(|piece| piece == SEPARATOR) {
+        responses.push_back(&rest[..at]);
+        rest = &rest[at + SEPARATOR.len()..];
     }
-    answers.push_back(rest);
-    answers
+
+    responses.push_back(rest);
+    responses
 }
 
-/// As a document, and as a package.
-pub(super) fn http_answers(input: &[u8]) {
-    static LINE: OnceLock<Mutex<ScriptedServer>> = OnceLock::new();
-    let line =
-        LINE.get_or_init(|| Mutex::new(ScriptedServer::open().expect("loopback can be used")));
-    let line = line.lock().expect("no other thread fails here");
-    line.exchange(input, async || document(&line).await);
-    line.exchange(input, async || package(&line).await);
+/// Serves the input first to a request for a document, and then to a package download.
+pub(super) fn http_responses(input: &[u8]) {
+    static SERVER: OnceLock<Mutex<ScriptedServer>> = OnceLock::new();
+
+    let server =
+        SERVER.get_or_init(|| Mutex::new(ScriptedServer::open().expect("loopback can be used")));
+    let server = server.lock().expect("no other thread fails here");
+
+    server.exchange(input, async || document(&server).await);
+    server.exchange(input, async || package(&server).await);
 }
 
-async fn document(line: &ScriptedServer) {
-    let request = GetRequest {
+async fn document(server: &ScriptedServer) {
+    let request = DocumentRequest {
         max_redirects: MAX_REDIRECTS,
         retry: ScriptedServer::retry(),
         overflow: OverflowPolicy::Truncate,
-        ..GetRequest::new(line.url.clone(), CAP)
+        ..DocumentRequest::new(server.url.clone(), MAX_SIZE)
     };
-    let exchange = ok_or_render(line.client.get(&request).await);
+
+    let exchange = ok_or_render(server.client.get(&request).await);
     assert!(
-        exchange.is_none_or(|exchange| !exchange.is_success() || exchange.body.len() as u64 <= CAP)
+        exchange.is_none_or(|exchange| !exchange.is_success() || exchange.body.len() as u64 <= MAX_SIZE)
     );
 }
 
-async fn package(line: &ScriptedServer) {
+async fn package(server: &ScriptedServer) {
     let directory = tempfile::tempdir().expect("a temporary directory can be made");
     let target = RootedPath::new(directory.path()).join("package.zip");
     let target = TempFile::create_beside(&target).expect("it can be made");
+
     let request = DownloadRequest {
-        url: line.url.clone(),
+        url: server.url.clone(),
         digest: None,
         expected_size: None,
         bearer: None,
-        max_size: CAP,
+        max_size: MAX_SIZE,
         max_redirects: MAX_REDIRECTS,
         retry: ScriptedServer::retry(),
     };
-    let download = line.client.download(&request, &target, &NoProgress);
+
+    let download = server.client.download(&request, &target, &NoProgress);
     let Some(downloaded) = ok_or_render(download.await) else {
         return;
     };
+
     let bytes = std::fs::read(target.path()).expect("it is there");
-    assert!(bytes.len() as u64 <= CAP && downloaded.size == bytes.len() as u64);
+    assert!(bytes.len() as u64 <= MAX_SIZE && downloaded.size == bytes.len() as u64);
     let digest = Sha256Digest(Sha256::digest(&bytes).into());
     assert_eq!(downloaded.digest, digest);
 }

@@ -1,17 +1,17 @@
-//! The list, which a new parser of hostile input joins.
+//! The list of fuzz targets. Add a target for each new parser of untrusted input.
 
 use super::{
     configurations, documents, http, logins, modules, packages, server, syntax, terragrunt, texts,
 };
 
-/// One thing to feed.
+/// A function to fuzz, with its seed corpus.
 pub(crate) struct Target {
     /// The argument of `fuzz/run`.
     pub(crate) name: &'static str,
-    /// Inputs to begin from.
+    /// Returns the initial inputs, which the fuzzer mutates.
     pub(crate) seeds: fn() -> Vec<Vec<u8>>,
-    /// Takes any bytes; panics if a parser does not keep its word.
-    pub(crate) feed: fn(&[u8]),
+    /// Runs the target on arbitrary bytes. Panics if a parser violates an invariant.
+    pub(crate) run: fn(&[u8]),
 }
 
 macro_rules! targets {
@@ -19,21 +19,21 @@ macro_rules! targets {
         &[$($(Target {
             name: stringify!($name),
             seeds: $module::seeds::$name,
-            feed: $module::$name,
+            run: $module::$name,
         },)*)*]
     };
 }
 
-/// All of them.
+/// All fuzz targets, by module.
 pub(crate) const TARGETS: &[Target] = targets! {
     texts: versions addresses names;
-    documents: lock_file project_file shasums registry_answers discovery_answer mirror_documents catalog receipt;
+    documents: lock_file project_file shasums registry_responses discovery_response mirror_documents catalog receipt;
     configurations: module_configuration state cli_configuration;
     terragrunt: terragrunt_unit;
     server: server_request upload;
     syntax: native_syntax;
-    logins: login_service login_answers credentials;
-    modules: module_source module_answers module_lock module_archive;
+    logins: login_service login_responses credentials;
+    modules: module_source module_responses module_lock module_archive;
     packages: archive signing_key signature;
-    http: http_answers;
+    http: http_responses;
 };

@@ -4,6 +4,7 @@
 //! `tests/it/hostile_input` mutates the seeds randomly, and the package in `fuzz` runs the same
 //! functions under libFuzzer. A target must not panic on any input. It also checks that accepted
 //! input survives a round trip.
+
 mod configurations;
 mod corpus;
 mod documents;

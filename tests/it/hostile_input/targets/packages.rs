@@ -1,4 +1,4 @@
-//! Packages, and the keys and signatures that prove them.
+//! Provider archives, signing keys and signatures.
 
 use std::fs;
 use std::sync::LazyLock;
@@ -25,7 +25,7 @@ pub(super) mod seeds {
         files_ending(".zip")
     }
 
-    /// Armored, and the packets within.
+    /// Each key both in ASCII armor and as binary packets.
     pub(in super::super) fn signing_key() -> Vec<Vec<u8>> {
         let armored = files_ending(".asc");
         let packets: Vec<_> = armored.iter().filter_map(|key| dearmored(key)).collect();
@@ -44,36 +44,41 @@ pub(super) mod seeds {
     }
 }
 
-/// What the three readers of an archive make of it is the same, and stays in its directory.
+/// Hashing, inspecting and unpacking an archive agree, and write nothing outside the destination.
 pub(super) fn archive(input: &[u8]) {
     let directory = tempfile::tempdir().expect("a temporary directory can be made");
     let path = directory.path().join("package.zip");
-    let place = directory.path().join("place");
+    let destination = directory.path().join("place");
     fs::write(&path, input).expect("it can be filled");
+
     let h1 = ok_or_render(hash_zip(&path));
     let inspected = ok_or_render(inspect(&path, "demo"));
-    let unpacked = ok_or_render(unpack(&path, &RootedPath::new(&place), "demo"));
+    let unpacked = ok_or_render(unpack(&path, &RootedPath::new(&destination), "demo"));
     assert_eq!(inspected, unpacked);
+
     let names = fs::read_dir(directory.path()).expect("it is there");
     assert!(names.count() <= 2, "something beside the archive and its place");
+
     let Some(contents) = unpacked else {
         return;
     };
     assert_eq!(h1.as_ref(), Some(&contents.h1_zip));
-    assert_eq!(ok_or_render(hash_directory(&place)), Some(contents.h1_directory));
+    assert_eq!(ok_or_render(hash_directory(&destination)), Some(contents.h1_directory));
 }
 
-/// After the keys were made and before they expire.
+/// A time after the keys were created and before they expire.
 fn now() -> SystemTime {
     SystemTime::UNIX_EPOCH + Duration::from_secs(1_795_000_000)
 }
 
-/// As armor, and as the packets within.
+/// Uses the input as an armored key, and as the binary packets of a key.
 pub(super) fn signing_key(input: &[u8]) {
     static SIGNATURES: LazyLock<Vec<Vec<u8>>> = LazyLock::new(|| files_ending(".bin"));
+
     let key = |ascii_armor| [SigningKey { ascii_armor }];
     let raw = key(String::from_utf8_lossy(input).into_owned());
     let armored = key(armor(input));
+
     for signature in SIGNATURES.iter().take(3) {
         let _ = ok_or_render(verify_detached(b"document", signature, &raw, now()));
         let _ = ok_or_render(verify_detached(b"document", signature, &armored, now()));
@@ -91,5 +96,6 @@ pub(super) fn signature(input: &[u8]) {
         let armored = armored.map(|key| String::from_utf8_lossy(&key).into_owned());
         armored.map(|ascii_armor| SigningKey { ascii_armor }).collect()
     });
+
     let _ = ok_or_render(verify_detached(b"document", input, &KEYS, now()));
 }

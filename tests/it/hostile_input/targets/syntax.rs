@@ -1,4 +1,4 @@
-//! The reader of native syntax, beside the crate `hcl-edit`.
+//! Compares our parser of native syntax with the crate `hcl-edit`.
 
 use hcl_edit::Span;
 use hcl_edit::expr::Expression;
@@ -9,12 +9,13 @@ use provender::hcl::{parse_expression, parse_template, scan, with_large_stack};
 pub(super) mod seeds {
     //! Whole files, and expressions as arguments.
 
-    use super::super::corpus::texts_of;
+    use super::super::corpus::vector_texts;
 
     pub(in super::super) fn native_syntax() -> Vec<Vec<u8>> {
-        let expressions = texts_of(&["native-syntax.json"]);
-        let arguments = expressions.iter().map(|it| [b"a = ", &**it, b"\n"].concat());
-        let files = texts_of(&["config-scan.json"]).into_iter();
+        let expressions = vector_texts(&["native-syntax.json"]);
+        let arguments =
+            expressions.iter().map(|expression| [b"a = ", &**expression, b"\n"].concat());
+        let files = vector_texts(&["config-scan.json"]).into_iter();
         let heredoc = b"a = <<-A\r\n  b = ${c}\r\n  A\r\nd {\r\n}\r\n".to_vec();
         files.chain(arguments).chain(operator_pairs()).chain([heredoc]).collect()
     }
@@ -29,14 +30,16 @@ pub(super) mod seeds {
     }
 }
 
-/// What `hcl-edit` accepts has the same arguments, expressions and blocks at the same offsets, except
-/// where it departs from the tools: where a heredoc ends, and where a line may end.
+/// If `hcl-edit` accepts the input, we find the same arguments, expressions and blocks at the same
+/// offsets. Heredoc ends and line breaks are exempt, since `hcl-edit` differs from the tools there.
 pub(super) fn native_syntax(input: &[u8]) {
     let Ok(text) = std::str::from_utf8(input) else {
         return;
     };
+
     let outcome = with_large_stack(|| {
-        let _ = (parse_expression(text), parse_template(text));
+        let _ = parse_expression(text);
+        let _ = parse_template(text);
         compare(text);
     });
     outcome.expect("there is a thread left");
@@ -50,6 +53,7 @@ fn compare(text: &str) {
     let Ok(theirs) = hcl_edit::parser::parse_body(text) else {
         return;
     };
+
     match ours {
         Ok(ours) => {
             assert_eq!(outline(&ours), their_outline(&theirs));
@@ -111,34 +115,39 @@ fn parenthesize(expression: &Expression) -> Option<String> {
     })
 }
 
-/// Whether the place is in the value of an argument, behind the end of a line.
+/// Whether the offset `at` is in the value of an argument, after a line break.
 fn is_behind_line_end(body: &TheirBody, text: &str, at: usize) -> bool {
     let is_behind = |value: std::ops::Range<usize>| {
         value.start <= at && at <= value.end && text[value.start..at].contains('\n')
     };
-    let mut values = body.attributes().filter_map(|it| it.value.span());
+
+    let mut values = body.attributes().filter_map(|attribute| attribute.value.span());
     let mut blocks = body.blocks();
-    values.any(is_behind) || blocks.any(|it| is_behind_line_end(&it.body, text, at))
+    values.any(is_behind) || blocks.any(|block| is_behind_line_end(&block.body, text, at))
 }
 
 fn outline(body: &Body<'_>) -> String {
     let attributes = body.attributes.iter();
-    let attributes = attributes.map(|it| format!("{} {}\n", it.offset, it.name));
-    let blocks = body.blocks.iter().map(|it| {
-        let inner = outline(&it.body);
-        format!("{} {} {:?} {{\n{inner}}}\n", it.offset, it.kind, it.labels)
+    let attributes =
+        attributes.map(|attribute| format!("{} {}\n", attribute.offset, attribute.name));
+    let blocks = body.blocks.iter().map(|block| {
+        let inner = outline(&block.body);
+        format!("{} {} {:?} {{\n{inner}}}\n", block.offset, block.kind, block.labels)
     });
     attributes.chain(blocks).collect()
 }
 
 fn their_outline(body: &TheirBody) -> String {
-    let start = |place: &dyn Span| place.span().expect("what was parsed has a place").start;
+    let start = |node: &dyn Span| node.span().expect("what was parsed has a place").start;
+
     let attributes = body.attributes();
-    let attributes = attributes.map(|it| format!("{} {}\n", start(it), it.key.as_str()));
-    let blocks = body.blocks().map(|it| {
-        let labels: Vec<&str> = it.labels.iter().map(BlockLabel::as_str).collect();
-        let (kind, inner) = (it.ident.as_str(), their_outline(&it.body));
-        format!("{} {kind} {labels:?} {{\n{inner}}}\n", start(it))
+    let attributes =
+        attributes.map(|attribute| format!("{} {}\n", start(attribute), attribute.key.as_str()));
+    let blocks = body.blocks().map(|block| {
+        let labels: Vec<&str> = block.labels.iter().map(BlockLabel::as_str).collect();
+        let kind = block.ident.as_str();
+        let inner = their_outline(&block.body);
+        format!("{} {kind} {labels:?} {{\n{inner}}}\n", start(block))
     });
     attributes.chain(blocks).collect()
 }

@@ -20,18 +20,18 @@ use super::errors::ok_or_render;
 pub(super) mod seeds {
     //! From the vectors.
 
-    use super::super::corpus::{literal, texts_of};
+    use super::super::corpus::{literal, vector_texts};
 
     pub(in super::super) fn versions() -> Vec<Vec<u8>> {
-        texts_of(&["versions.json", "constraints-parse.json", "constraints-match.json"])
+        vector_texts(&["versions.json", "constraints-parse.json", "constraints-match.json"])
     }
 
     pub(in super::super) fn addresses() -> Vec<Vec<u8>> {
-        texts_of(&["hostname.json", "provider-address.json"])
+        vector_texts(&["hostname.json", "provider-address.json"])
     }
 
     pub(in super::super) fn names() -> Vec<Vec<u8>> {
-        let mut seeds = texts_of(&["token-env-hostnames.json", "archive-url.json"]);
+        let mut seeds = vector_texts(&["token-env-hostnames.json", "archive-url.json"]);
         seeds.extend(literal(&[
             "linux_amd64",
             "h1:2Q1Ro3MfmkdfZGQqdUJ9m3HKGGRLZ0hcJ8uZiVgIm5Y=",
@@ -50,7 +50,7 @@ fn text(input: &[u8]) -> Cow<'_, str> {
     String::from_utf8_lossy(input)
 }
 
-/// What parses prints a text that parses to the same.
+/// Asserts that a parsed value is unchanged after it is displayed and parsed again.
 fn assert_round_trip<T>(text: &str) -> Option<T>
 where
     T: FromStr<Err: Classify> + Display + PartialEq + std::fmt::Debug,
@@ -61,7 +61,7 @@ where
     Some(value)
 }
 
-/// Lines, the first of which is the constraints.
+/// Parses each line as a version, and the first line also as constraints.
 pub(super) fn versions(input: &[u8]) {
     let text = text(input);
     let versions: Vec<Version> = text.lines().take(50).filter_map(assert_round_trip).collect();
@@ -69,9 +69,11 @@ pub(super) fn versions(input: &[u8]) {
     let Some(constraints) = ok_or_render(first.parse::<VersionConstraints>()) else {
         return;
     };
+
     let canonical = constraints.to_string();
     let again: VersionConstraints = canonical.parse().expect("canonical text parses");
     assert_eq!(again.to_string(), canonical);
+
     for prereleases in [Prereleases::ExactOnly, Prereleases::Included] {
         let allowed = constraints.allowed(&versions, prereleases);
         assert_eq!(again.allowed(&versions, prereleases), allowed, "{canonical}");
@@ -81,6 +83,7 @@ pub(super) fn versions(input: &[u8]) {
 pub(super) fn addresses(input: &[u8]) {
     let text = text(input);
     let _ = Hostname::lenient_display(&text);
+
     let host = assert_round_trip::<Hostname>(&text);
     if let Some(variable) = host.as_ref().and_then(token_variable_name) {
         let token = (variable, "t".to_owned());
@@ -88,6 +91,7 @@ pub(super) fn addresses(input: &[u8]) {
         let credentials = Credentials::new(&environment, &CliConfig::default());
         assert!(host.is_some_and(|host| credentials.configured_token(&host).is_some()));
     }
+
     let _ = assert_round_trip::<ProviderAddr>(&text);
     let _ = ok_or_render(ProviderAddr::parse_canonical(&text));
     for tool in [Tool::Terraform, Tool::Tofu] {
@@ -101,17 +105,20 @@ pub(super) fn names(input: &[u8]) {
     let _ = assert_round_trip::<Platform>(&text);
     let _ = assert_round_trip::<PackageHash>(&text);
     let _ = assert_round_trip::<Sha256Digest>(&text);
+
     if let Ok(path) = text.parse::<SafePath>() {
         let root = Path::new("root");
         let below = path.to_path(root);
         let below = below.strip_prefix(root).expect("it stays below its root");
         assert!(below.components().all(|part| part.as_os_str() != ".."));
     }
+
     if let Ok(url) = Url::parse(&text) {
-        let shown = RedactedUrl::new(&url).to_string();
+        let redacted = RedactedUrl::new(&url).to_string();
         let password = url.password().filter(|password| password.len() > 8);
-        assert!(!password.is_some_and(|password| shown.contains(password)));
+        assert!(!password.is_some_and(|password| redacted.contains(password)));
     }
+
     let variable = (text.into_owned(), "t".to_owned());
     let _ = Credentials::new(&Environment::from_iter([variable]), &CliConfig::default());
 }

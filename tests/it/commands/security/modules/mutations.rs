@@ -1,6 +1,6 @@
-//! A root module whose module lock, installed modules and module cache are changed, one and two at a time: `install --locked`
-//! never leaves other files than the publisher's, and `verify` and `lock --check` never call others right. `verify` skips a
-//! module that is not locked.
+//! Tampers with the module lock, the installed modules and the module cache, with one or two
+//! changes at a time. `install --locked` must only leave the publisher's files, and `verify` and
+//! `lock --check` must accept no other files. `verify` skips a module that is not locked.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -11,7 +11,7 @@ use crate::support::tree;
 
 const LOCK: &str = ".provender.lock.hcl";
 
-/// What it does, and how.
+/// The description of a change, and the function that applies it.
 type Change = (&'static str, fn(&ModuleFixture));
 
 const CHANGES: [Change; 12] = [
@@ -66,6 +66,7 @@ fn cached(fixture: &ModuleFixture) -> Vec<PathBuf> {
         let entries = fs::read_dir(dir).into_iter().flatten();
         entries.map(|entry| entry.unwrap().path()).collect::<Vec<_>>()
     };
+
     let keys = below(fixture.fixture.cx.cache().join("v1/modules"));
     let mut trees: Vec<_> = keys.into_iter().filter(|key| key.is_dir()).flat_map(below).collect();
     trees.retain(|path| path.is_dir());
@@ -80,10 +81,11 @@ fn line(text: &str, argument: &str) -> Option<String> {
     found.map(str::to_owned)
 }
 
-/// Gives the lock of `a` a value from that of `b`.
+/// Copies the value of `argument` from the module lock of `b` to the module lock of `a`.
 fn copy_value(fixture: &ModuleFixture, argument: &str) {
     let read = |root| fs::read_to_string(dir(fixture, root).join(LOCK)).unwrap_or_default();
-    let (own, other) = (read("a"), read("b"));
+    let own = read("a");
+    let other = read("b");
     if let (Some(from), Some(to)) = (line(&own, argument), line(&other, argument)) {
         write(&dir(fixture, "a"), LOCK, &own.replace(&from, &to));
     }
@@ -111,15 +113,16 @@ fn remove(path: &Path) {
     }
 }
 
-/// What the tools would read as module `x` of the root module `a`.
+/// The files that the tools would read as module `x` of the root module `a`.
 fn module(fixture: &ModuleFixture) -> Vec<String> {
     let record = fs::read_to_string(fixture.installed("a", "modules.json")).unwrap_or_default();
-    let place = if record.contains("\"evil\"") {
+    let path = if record.contains("\"evil\"") {
         dir(fixture, "a").join("evil")
     } else {
         fixture.installed("a", "x")
     };
-    let mut files = tree::tree_with_digests(&place);
+
+    let mut files = tree::tree_with_digests(&path);
     files.retain(|file| !file.starts_with(".git/"));
     files
 }
@@ -136,45 +139,54 @@ fn no_pair_of_mutations_gets_other_files_accepted() {
         fixture.fixture.cx.run(lock).expect_code(0);
         fixture.install(root, []).expect_code(0);
     }
+
     let cache = fixture.fixture.cx.cache();
     let healthy = [
         (dir(&fixture, "a"), fixture.fixture.cx.path("root")),
         (cache, fixture.fixture.cx.path("old-cache")),
     ];
-    for (place, copy) in &healthy {
-        tree::copy(place, copy);
+    for (path, copy) in &healthy {
+        tree::copy(path, copy);
     }
     let lock = fs::read_to_string(dir(&fixture, "a").join(LOCK)).unwrap();
     let expected = module(&fixture);
+
     let pairs = (0..CHANGES.len()).flat_map(|one| (0..=one).map(move |other| [other, one]));
     let mut faults = Vec::new();
     for pair in pairs {
-        let [one, other] = pair.map(|it| CHANGES[it]);
-        one.1(&fixture);
-        if one.0 != other.0 {
-            other.1(&fixture);
+        let [(first, apply_first), (second, apply_second)] = pair.map(|index| CHANGES[index]);
+        apply_first(&fixture);
+        if first != second {
+            apply_second(&fixture);
         }
-        let mut judge = |what: &str, code: i32, is_right: bool| {
+
+        let mut check = |what: &str, code: i32, is_right: bool| {
             if !accepts_or_refuses(code) {
-                faults.push(format!("{}, {}: {what} with exit code {code}", one.0, other.0));
+                faults.push(format!("{first}, {second}: {what} with exit code {code}"));
             }
             if code == 0 && !is_right {
-                faults.push(format!("{}, {}: {what}", one.0, other.0));
+                faults.push(format!("{first}, {second}: {what}"));
             }
         };
+
         let locked = fs::read_to_string(dir(&fixture, "a").join(LOCK)).unwrap_or_default();
         let verified = fixture.fixture.cx.run(["verify", "-C", "a"]);
-        let there = module(&fixture);
-        let is_right = there.is_empty() || there == expected || !locked.contains("module \"x\"");
-        judge("verified", verified.code, is_right);
+        let installed = module(&fixture);
+        let is_right =
+            installed.is_empty() || installed == expected || !locked.contains("module \"x\"");
+        check("verified", verified.code, is_right);
+
         let checked = ["lock", "--check", "--modules-only", "-C", "a"];
         let checked = fixture.fixture.cx.run(checked);
-        judge("lock checked", checked.code, locked == lock);
+        check("lock checked", checked.code, locked == lock);
+
         let outcome = fixture.install("a", ["--locked"]);
-        judge("installed", outcome.code, module(&fixture) == expected);
-        for (place, copy) in &healthy {
-            swap(copy, place);
+        check("installed", outcome.code, module(&fixture) == expected);
+
+        for (path, copy) in &healthy {
+            swap(copy, path);
         }
     }
+
     assert!(faults.is_empty(), "{}", faults.join("\n"));
 }

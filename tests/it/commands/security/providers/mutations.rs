@@ -1,6 +1,7 @@
-//! A root module whose lock file, installed packages and package cache are changed, one and two at a time: `install --locked`
-//! never leaves other files in place than the publisher's, and `verify` never calls others right, unless the lock file allows
-//! them. `verify --registry` fails then.
+//! Tampers with the lock file, the installed packages and the package cache, with one or two
+//! changes at a time. `install --locked` must only leave the publisher's files, and `verify` must
+//! accept no other files, unless the lock file allows them. In that case, `verify --registry` must
+//! fail.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -13,11 +14,11 @@ use crate::support::tree;
 
 const LOCK: &str = "a/.terraform.lock.hcl";
 
-/// What it does, and how.
+/// The description of a change, and the function that applies it.
 type Change = (&'static str, fn(&Fixture));
 
-/// The first so many are changes that a repository can bring.
-const OF_REPOSITORY: usize = 8;
+/// How many changes at the start of `CHANGES` a commit to the repository can make.
+const REPOSITORY_CHANGES: usize = 8;
 
 const CHANGES: [Change; 15] = [
     ("lock file allows other files", |fixture| {
@@ -43,13 +44,13 @@ const CHANGES: [Change; 15] = [
         replace_plugin(&installed(fixture, "a", "1.0.0"));
     }),
     ("another version installed", |fixture| {
-        let place = installed(fixture, "a", "1.0.0");
-        swap(&installed(fixture, "c", "1.1.0"), &place);
+        let package_dir = installed(fixture, "a", "1.0.0");
+        swap(&installed(fixture, "c", "1.1.0"), &package_dir);
     }),
     ("further file installed", |fixture| {
-        let place = installed(fixture, "a", "1.0.0");
-        _ = fs::create_dir_all(&place);
-        fs::write(place.join("further"), "x").unwrap();
+        let package_dir = installed(fixture, "a", "1.0.0");
+        _ = fs::create_dir_all(&package_dir);
+        fs::write(package_dir.join("further"), "x").unwrap();
     }),
     ("package gone", |fixture| {
         remove(&installed(fixture, "a", "1.0.0"));
@@ -82,7 +83,7 @@ fn installed(fixture: &Fixture, root: &str, version: &str) -> PathBuf {
     fixture.installed_in(root, version, "")
 }
 
-/// What the cache has of 1.0.0 and of 1.1.0 in one of its directories.
+/// The paths of 1.0.0 and 1.1.0 in the cache's directory `part`.
 fn cached(fixture: &Fixture, part: &str, suffix: &str) -> [PathBuf; 2] {
     ["1.0.0", "1.1.0"].map(|version| {
         let zh = fixture.registry.zh("acme/net", version, LINUX);
@@ -95,8 +96,9 @@ fn allow(fixture: &Fixture, hashes: &[String]) {
     let Ok(text) = fs::read_to_string(fixture.cx.work_dir().join(LOCK)) else {
         return;
     };
+
     let start = "hashes = [\n";
-    let lines = hashes.iter().map(|it| format!("    \"{it}\",\n"));
+    let lines = hashes.iter().map(|hash| format!("    \"{hash}\",\n"));
     let lines: Vec<String> = [start.to_owned()].into_iter().chain(lines).collect();
     let text = text.replace(start, &lines.concat());
     fixture.cx.write(LOCK, text);
@@ -110,7 +112,7 @@ fn replace_plugin(dir: &Path) {
     }
 }
 
-/// Puts a copy in the place of something.
+/// Replaces `to` with a copy of `from`.
 fn swap(from: &Path, to: &Path) {
     remove(to);
     if from.is_dir() {
@@ -135,49 +137,57 @@ fn no_pair_of_mutations_gets_other_files_accepted() {
         fixture.root_in(root, [("acme/net", version)]);
         fixture.install_in(root, []).expect_code(0);
     }
-    let (root, cache) = (fixture.cx.work_dir().join("a"), fixture.cx.cache());
+
+    let root = fixture.cx.work_dir().join("a");
+    let cache = fixture.cx.cache();
     let healthy = [(&root, fixture.cx.path("root")), (&cache, fixture.cx.path("old-cache"))];
-    for (place, copy) in &healthy {
-        tree::copy(place, copy);
+    for (path, copy) in &healthy {
+        tree::copy(path, copy);
     }
-    let place = installed(&fixture, "a", "1.0.0");
-    let expected = tree::tree_with_digests(&place);
+    let package_dir = installed(&fixture, "a", "1.0.0");
+    let expected = tree::tree_with_digests(&package_dir);
+
     let pairs = || (0..CHANGES.len()).flat_map(|one| (0..=one).map(move |other| [other, one]));
-    // What a repository can bring meets an empty cache, too.
-    let of_repository = pairs().filter(|[_, one]| *one < OF_REPOSITORY);
+    // Changes to the repository are also tested with an empty cache.
+    let repository_pairs = pairs().filter(|[_, one]| *one < REPOSITORY_CHANGES);
     let cases = pairs().map(|pair| (pair, true));
-    let cases = cases.chain(of_repository.map(|pair| (pair, false)));
+    let cases = cases.chain(repository_pairs.map(|pair| (pair, false)));
+
     let mut faults = Vec::new();
     for (pair, has_cache) in cases {
-        let [one, other] = pair.map(|it| CHANGES[it]);
-        one.1(&fixture);
-        if one.0 != other.0 {
-            other.1(&fixture);
+        let [(first, apply_first), (second, apply_second)] = pair.map(|index| CHANGES[index]);
+        apply_first(&fixture);
+        if first != second {
+            apply_second(&fixture);
         }
+
         let is_reported = || {
             let registry = ["verify", "--registry", "--platform", LINUX, "-C", "a"];
             fixture.run(registry).code == 10
         };
-        let is_other = || tree::tree_with_digests(&place) != expected && !is_reported();
+        let is_other = || tree::tree_with_digests(&package_dir) != expected && !is_reported();
         if has_cache {
             let verified = fixture.run(["verify", "--platform", LINUX, "-C", "a"]);
             assert!(accepts_or_refuses(verified.code), "{verified}");
             if verified.code == 0 && is_other() {
-                faults.push(format!("{}, {}: verified", one.0, other.0));
+                faults.push(format!("{first}, {second}: verified"));
             }
         } else {
             remove(&cache);
         }
+
         let outcome = fixture.install_in("a", ["--locked"]);
         assert!(accepts_or_refuses(outcome.code), "{outcome}");
         if outcome.code == 0 && is_other() {
             let cache = if has_cache { "" } else { ", without a cache" };
-            faults.push(format!("{}, {}{cache}: installed", one.0, other.0));
+            faults.push(format!("{first}, {second}{cache}: installed"));
         }
-        for (place, copy) in &healthy {
-            swap(copy, place);
+
+        for (path, copy) in &healthy {
+            swap(copy, path);
         }
         remove(&fixture.cx.work_dir().join("evil"));
     }
+
     assert!(faults.is_empty(), "{}", faults.join("\n"));
 }

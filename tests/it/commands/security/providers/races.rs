@@ -19,10 +19,12 @@ fn later_of_two_first_runs_accepts_no_other_key() {
     let late = fixture.start_mirror([&format!("{NET}@2.0.0")]);
     fixture.registry.wait_for(&archive("2.0.0"), 1);
     fixture.mirror([&format!("{NET}@1.0.0")]).expect_code(0);
-    // The other machine asks a registry that does not have what is in the mirror by now.
+
+    // The registry of the stalled run does not have the version that was mirrored meanwhile.
     let metadata = paths::download("acme/net", "1.0.0", LINUX);
     fixture.registry.route(&metadata, Reply::status(404));
     fixture.registry.resume_stalled();
+
     let outcome = late.wait().expect_code(10);
     assert!(outcome.stderr.contains("but this provider is known to use `"), "{outcome}");
     assert!(!outcome.stderr.contains("could not be compared"), "{outcome}");
@@ -38,9 +40,11 @@ fn later_of_two_first_runs_adds_nothing_unsigned() {
     let name = paths::filename("acme/net", "1.1.0", LINUX);
     let path = format!("/{NET}/{name}");
     server.fault(&path, Fault::Stall { after: 100 });
+
     let late = fixture.start_mirror(["--from", &server.url("/"), &format!("{NET}@1.1.0")]);
     server.wait_for(&path, 1);
     fixture.mirror([&format!("{NET}@1.0.0")]).expect_code(0);
+
     server.resume_stalled();
     let outcome = late.wait().expect_code(10);
     assert!(outcome.stderr.contains("must be signed"), "{outcome}");
@@ -52,12 +56,15 @@ fn verify_with_fix_does_not_disturb_a_run() {
     let fixture = Fixture::standard();
     fixture.mirror([&format!("{NET}@1.0.0")]).expect_code(0);
     fixture.registry.fault(&archive("2.0.0"), Fault::Stall { after: 10 });
+
     let arguments = ["mirror", "--to", "mirror", "--platform", LINUX, NET, "--all-versions"];
     let run = fixture.cx.spawn_interactive(arguments);
     run.wait_for_line(|line| line.starts_with("mirrored "));
     fixture.registry.wait_for(&archive("2.0.0"), 1);
+
     // 1.1.0 is stored, but not yet in the catalog.
     fixture.run(["mirror", "verify", "--mirror", "mirror", "--fix"]).expect_code(11);
+
     fixture.registry.resume_stalled();
     run.wait().expect_code(0);
     let outcome = fixture.run(["mirror", "verify", "--mirror", "mirror"]).expect_code(0);

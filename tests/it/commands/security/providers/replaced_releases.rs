@@ -1,4 +1,5 @@
-//! A release that was made anew under the same version: what a mirror knows of a version binds everything that adds to it.
+//! Releases that were republished under the same version. Every package that is added to a mirror
+//! must match what the mirror already knows about its version.
 
 use std::fs;
 
@@ -21,7 +22,7 @@ fn republished() -> ProviderSpec {
     net().payload_size(99).version("1.0.0")
 }
 
-/// A mirror of version 1.0.0 for Linux, whose registry is then `later`.
+/// Mirrors `first` for Linux, and then switches to a registry that serves `later`.
 fn mirror_then_republish(first: ProviderSpec, later: ProviderSpec) -> Fixture {
     let mut fixture = Fixture::with_providers([first]);
     fixture.mirror([NET]).expect_code(0);
@@ -45,7 +46,7 @@ fn archive(fixture: &Fixture) -> std::path::PathBuf {
     fixture.mirrored("net").join(name)
 }
 
-/// Runs `mirror`, and sees that the release is refused and nothing written.
+/// Runs `mirror`, and checks that it refuses the release and writes nothing.
 fn assert_rejected<const N: usize>(fixture: &Fixture, arguments: [&str; N]) {
     let before = digests(fixture);
     let usual = ["--to", "mirror", "--platform", LINUX];
@@ -70,6 +71,7 @@ fn republished_release_does_not_replace_damaged_or_missing_packages() {
     let fixture = mirror_then_republish(net().version("1.0.0"), republished());
     fs::write(archive(&fixture), "damaged").unwrap();
     assert_rejected(&fixture, [NET]);
+
     fs::remove_file(archive(&fixture)).unwrap();
     assert_rejected(&fixture, [NET]);
 }
@@ -91,10 +93,11 @@ fn accepting_a_new_key_does_not_allow_a_republished_release() {
 }
 
 #[test]
-fn new_machine_refuses_it_with_another_key_however_often_it_tries() {
+fn republished_release_with_a_new_key_stays_refused_on_a_new_machine() {
     let mut fixture =
         mirror_then_republish(net().version("1.0.0"), republished_with_untrusted_key());
     fixture.cx.env("XDG_DATA_HOME", fixture.cx.path("data-of-another-machine"));
+
     let before = digests(&fixture);
     for _ in 0..2 {
         fixture.mirror([NET, "--no-cache", "--platform", OTHER]).expect_code(10);
@@ -104,7 +107,7 @@ fn new_machine_refuses_it_with_another_key_however_often_it_tries() {
 
 #[test]
 fn file_listed_only_in_the_signed_document_is_pinned_too() {
-    // Linux stays what it was; macOS, which was never mirrored, is another one.
+    // The Linux archive stays the same. The macOS archive, which was never mirrored, changes.
     let mut fixture = Fixture::with_providers([net().version("1.0.0")]);
     fixture.mirror([NET]).expect_code(0);
     let linux = fs::read(archive(&fixture)).unwrap();
@@ -113,7 +116,7 @@ fn file_listed_only_in_the_signed_document_is_pinned_too() {
 }
 
 #[test]
-fn platforms_that_are_published_later_are_taken() {
+fn platforms_published_later_are_accepted() {
     let first = net().version("1.0.0").platforms([LINUX]);
     let fixture = mirror_then_republish(first, net().version("1.0.0"));
     fixture.mirror(["--platform", OTHER, NET]).expect_code(0);
@@ -141,6 +144,7 @@ fn document_with_fewer_packages_does_not_replace_one_with_more() {
 fn republished_release_is_accepted_with_replace() {
     let fixture = mirror_then_republish(net().version("1.0.0"), republished());
     assert_rejected(&fixture, ["--platform", OTHER, NET]);
+
     fixture.mirror(["--replace", NET]).expect_code(0);
     let published = fixture.registry.archive_bytes("acme/net", "1.0.0", LINUX);
     assert_eq!(fs::read(archive(&fixture)).unwrap(), published);

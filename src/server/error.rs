@@ -8,14 +8,15 @@ use hyper::ext::ReasonPhrase;
 use crate::diagnostic::{Diagnostic, with_causes};
 use crate::mirror::{Catalog, Entry, EntryId, Status, index};
 
-/// A status and its reason. The tools print either the reason phrase or the body, so it is both.
+/// An HTTP error status and its reason. The tools print either the reason phrase or the body, so
+/// the reason is sent as both.
 #[derive(Debug, Clone)]
-pub(super) struct Refusal {
+pub(super) struct RequestError {
     status: StatusCode,
     reason: String,
 }
 
-impl Refusal {
+impl RequestError {
     pub(super) fn new(status: StatusCode, reason: impl Into<String>) -> Self {
         Self { status, reason: reason.into() }
     }
@@ -38,6 +39,7 @@ impl Refusal {
         if entry.status.is_listed() {
             return Ok(());
         }
+
         let reason = format!("{} is {}", catalog.entry_name(entry), entry.status);
         Err(Self::new(StatusCode::GONE, reason))
     }
@@ -47,7 +49,8 @@ impl Refusal {
         match status {
             Status::Listed | Status::Pruned { .. } => Ok(()),
             Status::Denied { .. } | Status::HeldBack { .. } => {
-                let (name, version) = (catalog.name(), id.version().unwrap_or_default());
+                let name = catalog.name();
+                let version = id.version().unwrap_or_default();
                 Err(Self::new(StatusCode::GONE, format!("{name} {version} is {status}")))
             }
         }
@@ -58,6 +61,7 @@ impl Refusal {
         if catalog.entries().any(|entry| entry.status.is_listed()) {
             return Ok(());
         }
+
         let reasons = index::status_warnings(catalog);
         if reasons.is_empty() {
             Ok(())
@@ -68,14 +72,14 @@ impl Refusal {
 }
 
 /// Logs the error. The client does not get it, since it names the mirror's storage.
-impl From<Diagnostic> for Refusal {
+impl From<Diagnostic> for RequestError {
     fn from(error: Diagnostic) -> Self {
         tracing::warn!("{}", with_causes(&error));
         Self::new(StatusCode::INTERNAL_SERVER_ERROR, "the server cannot read its mirror")
     }
 }
 
-impl IntoResponse for Refusal {
+impl IntoResponse for RequestError {
     fn into_response(self) -> Response {
         let mut response = (self.status, format!("{}\n", self.reason)).into_response();
         if let Ok(phrase) = ReasonPhrase::try_from(self.reason) {

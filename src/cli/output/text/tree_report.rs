@@ -1,0 +1,26 @@
+//! Prints the report of `tree` as a tree, an inverted tree or a flowchart.
+
+use crate::cli::output::text::inverted_tree::inverted_tree_lines;
+use crate::cli::output::text::mermaid::mermaid_lines;
+use crate::cli::output::text::tree::tree_lines;
+use crate::cli::output::{Format, Printer, Report};
+use crate::diagnostic::Diagnostic;
+use crate::project::TreeReport;
+
+impl Report for TreeReport {
+    fn print_text(&self, printer: &Printer) {
+        printer.output(match self.inverted_depth {
+            Some(depth) => inverted_tree_lines(&self.trees, depth),
+            None => tree_lines(&self.trees),
+        });
+    }
+
+    /// Mermaid is the only other format of `tree`.
+    fn print_as(&self, _: Format, printer: &Printer) {
+        printer.output(mermaid_lines(&self.trees));
+    }
+
+    fn errors(&self) -> Vec<Diagnostic> {
+        self.failures.clone()
+    }
+}

@@ -1,0 +1,158 @@
+//! The steps that commands, shims and usage errors share: setting up the printer, the async runtime
+//! and the session, and turning a result into an exit code.
+
+use std::io::{self, IsTerminal};
+use std::process;
+use std::time::Duration;
+
+use tokio::runtime::{Builder, Runtime};
+
+use crate::cli::args::{ColorChoice, GlobalArgs};
+use crate::cli::definition::Cli;
+use crate::cli::interrupt::{InterruptListener, SHUTDOWN_TIMEOUT, ignore_file_size_signal};
+use crate::cli::output::{
+    AnyReport, Colour, Format, Printer, PrinterOptions, Verbosity, stdout_error,
+};
+use crate::cli::session::Session;
+use crate::diagnostic::{Diagnostic, ExitCode};
+use crate::process::kill_all;
+use crate::settings::{Environment, environment, find_invalid_duration_variable};
+
+/// Prints the result of `command`, and returns the exit code of the process.
+pub(super) fn finish(
+    printer: &Printer,
+    command: &str,
+    result: Result<AnyReport, Diagnostic>,
+) -> process::ExitCode {
+    let report = result.unwrap_or_else(|error| AnyReport::from_error(error, printer));
+    let mut code = report.print(printer, command);
+
+    if let Some(cause) = printer.take_write_error() {
+        let error = stdout_error(&cause);
+        printer.error(&error);
+        code = Some(error.exit_code());
+    }
+
+    process::ExitCode::from(code.map_or(0, ExitCode::number))
+}
+
+/// Tokio's usual runtime, but without its variable `TOKIO_WORKER_THREADS`, which panics if it is
+/// not a number.
+fn build_runtime() -> io::Result<Runtime> {
+    /// Idle threads end quickly, because the allocator keeps freed memory for each thread.
+    const THREAD_KEEP_ALIVE: Duration = Duration::from_millis(20);
+
+    let threads = std::thread::available_parallelism()?.get();
+    Builder::new_multi_thread()
+        .worker_threads(threads)
+        .thread_keep_alive(THREAD_KEEP_ALIVE)
+        .enable_all()
+        .build()
+}
+
+fn thread_start_error(cause: &io::Error) -> Diagnostic {
+    let hint = "raise the limits on processes and open files; `ulimit -u -n` shows them";
+    ExitCode::Local.error("cannot start the worker threads").caused_by(cause).hint(hint)
+}
+
+/// Runs `work` in the session of a command, until it ends or a signal interrupts it.
+pub(super) fn with_session<T>(
+    cli: &Cli,
+    environment: &Environment,
+    printer: &Printer,
+    work: impl AsyncFnOnce(&Session<'_>) -> Result<T, Diagnostic>,
+) -> Result<T, Diagnostic> {
+    if let Some(name) = environment.non_unicode_variable() {
+        let error = format!("the environment variable `{name}` is not valid UTF-8");
+        return Err(ExitCode::Usage.error(error).hint("change its value, or unset it"));
+    }
+    if let Some(name) = find_invalid_duration_variable(environment) {
+        let error = format!("the environment variable `{name}` is not a duration above 0");
+        return Err(ExitCode::Usage
+            .error(error)
+            .hint("write a number with a unit, such as `30s`, or unset it"));
+    }
+
+    let command = cli.name.clone();
+    let interrupt_printer = printer.clone();
+    let drain_timeout = cli.command.drain_timeout();
+    let interrupt =
+        InterruptListener::spawn(drain_timeout, cli.command.on_hangup(), move |error| {
+            interrupt_printer.show_bars(false);
+            finish(&interrupt_printer, &command, Err(error));
+        });
+    let interrupt = interrupt.map_err(|error| thread_start_error(&error))?;
+
+    let session = Session::new(&cli.global, &cli.command.options(), environment, printer.clone())?;
+    let runtime = build_runtime().map_err(|error| thread_start_error(&error))?;
+
+    let result = runtime.block_on(async {
+        ignore_file_size_signal();
+        tokio::select! {
+            result = async {
+                let result = work(&session).await;
+                session.note_undated_releases();
+                session.save_signing_keys().await;
+                session.cache.trim().await;
+                result
+            } => result,
+            error = interrupt.wait() => {
+                printer.show_bars(false);
+                Err(error)
+            }
+        }
+    });
+
+    // Gives blocking work time to remove its temporary files.
+    runtime.shutdown_timeout(SHUTDOWN_TIMEOUT);
+    kill_all();
+
+    result
+}
+
+/// A printer with default settings, for when there are no parsed options.
+pub(super) fn plain_printer(format: Format) -> Printer {
+    Printer::new(PrinterOptions {
+        verbosity: Verbosity::Normal,
+        colour: Colour::Off,
+        bars: false,
+        format,
+    })
+}
+
+pub(super) fn printer_options(args: &GlobalArgs, environment: &Environment) -> PrinterOptions {
+    let verbosity = match (args.quiet, args.verbose) {
+        (true, _) => Verbosity::Quiet,
+        (false, 0) => Verbosity::Normal,
+        (false, 1) => Verbosity::Verbose,
+        (false, _) => Verbosity::Debug,
+    };
+
+    let is_terminal = std::io::stderr().is_terminal();
+    let is_dumb = environment.get(environment::TERM) == Some("dumb");
+    let in_ci = environment.non_empty(environment::CI).is_some();
+
+    let coloured = match args.color {
+        ColorChoice::Always => true,
+        ColorChoice::Never => false,
+        ColorChoice::Auto => {
+            if environment.non_empty(environment::NO_COLOR).is_some() {
+                false
+            } else if environment
+                .non_empty(environment::CLICOLOR_FORCE)
+                .is_some_and(|value| value != "0")
+            {
+                true
+            } else {
+                is_terminal && !is_dumb
+            }
+        }
+    };
+
+    PrinterOptions {
+        verbosity,
+        colour: if coloured { Colour::On } else { Colour::Off },
+        bars: is_terminal && !is_dumb && !in_ci && !args.no_progress,
+        format: args.format,
+    }
+}

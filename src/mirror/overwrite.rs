@@ -1,0 +1,10 @@
+//! Whether a write may replace a stored package.
+
+/// What to do if a package exists with other bytes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Overwrite {
+    /// Fail with exit code 10.
+    Refuse,
+    /// Replace it, for a repair.
+    Replace,
+}

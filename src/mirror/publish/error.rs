@@ -1,0 +1,8 @@
+//! The error that all checks of a release share.
+
+use crate::diagnostic::{Diagnostic, ExitCode};
+
+/// The error for an invalid release, with exit code 10.
+pub(super) fn invalid(message: impl Into<String>) -> Diagnostic {
+    ExitCode::Verification.error(message)
+}

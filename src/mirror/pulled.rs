@@ -1,0 +1,35 @@
+//! How a server limits and marks the packages that it pulls.
+
+use std::fmt;
+
+use futures_util::future::BoxFuture;
+use jiff::Timestamp;
+
+use crate::diagnostic::Diagnostic;
+use crate::mirror::{Catalog, Entry, EntryId, PackageFile};
+
+/// Decides whether a pulled package may be stored.
+pub(crate) trait Quota: fmt::Debug + Send + Sync {
+    /// Makes room for `file`. Fails if there is none.
+    fn reserve<'a>(&'a self, file: &'a PackageFile) -> BoxFuture<'a, Result<(), Diagnostic>>;
+}
+
+/// Sets [`Entry::pulled`] after a pull has changed the `earlier` catalog. Marks the entries that got
+/// their first package, are listed again, or were already marked in `earlier`.
+pub(super) fn mark_pulled(catalog: &mut Catalog, earlier: &Catalog, now: Timestamp) {
+    let has_packages = |entry: &Entry| !entry.files(&earlier.id).is_empty();
+    let unmarked = catalog.entries().filter(|entry| {
+        !entry.pulled && !entry.published && entry.status.is_listed() && has_packages(entry)
+    });
+    let unmarked: Vec<EntryId> = unmarked.map(Entry::id).collect();
+
+    for id in unmarked {
+        let was_added = earlier
+            .get(&id)
+            .is_some_and(|old| !old.pulled && !old.status.is_pruned() && has_packages(old));
+        if !was_added && let Some(entry) = catalog.get_mut(&id) {
+            entry.pulled = true;
+            entry.used.get_or_insert(now);
+        }
+    }
+}

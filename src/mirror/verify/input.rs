@@ -1,0 +1,20 @@
+//! The input that all steps of verifying a whole mirror share.
+
+use std::sync::Arc;
+
+use crate::mirror::store::Mirror;
+use crate::mirror::trust::TrustPolicy;
+use crate::provider::SignaturePolicy;
+
+/// A mirror to verify, and how.
+#[derive(Debug, Clone)]
+pub struct VerifyMirrorRequest {
+    /// Is only read.
+    pub mirror: Mirror,
+    /// Which keys may sign which providers.
+    pub trust: Arc<TrustPolicy>,
+    /// Whether unsigned packages are accepted.
+    pub signatures: SignaturePolicy,
+    /// How many packages are read at once.
+    pub jobs: usize,
+}

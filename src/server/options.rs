@@ -1,0 +1,38 @@
+//! [`ServerOptions`]: the resolved settings with which a server starts.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use rustls::ServerConfig;
+
+use crate::git::GitClient;
+use crate::server::access::Access;
+use crate::server::access_log::LogFormat;
+use crate::server::activity::Activity;
+use crate::server::host_check::HostCheck;
+use crate::server::policy::LivePolicy;
+use crate::server::pull_through::PullThroughOptions;
+use crate::server::reload::Reloadable;
+use crate::server::settings::BaseUrl;
+use crate::server::upload::PublishingOptions;
+
+/// The configuration of a server.
+#[derive(Debug)]
+pub(crate) struct ServerOptions {
+    pub(crate) access: Reloadable<Access>,
+    pub(crate) host_check: HostCheck,
+    pub(crate) activity: Activity,
+    pub(crate) policy: LivePolicy,
+    pub(crate) access_log: Option<LogFormat>,
+    /// Where clients reach the proxy in front of the server.
+    pub(crate) public_url: Option<BaseUrl>,
+    /// `None` if the server serves only the packages that are already in its mirror.
+    pub(crate) pull_through: Option<PullThroughOptions>,
+    pub(crate) publishing: PublishingOptions,
+    pub(crate) listen: SocketAddr,
+    pub(crate) tls: Option<Reloadable<ServerConfig>>,
+    /// How long a client may take for the handshake or the headers, or pause in a body.
+    pub(crate) timeout: Duration,
+    /// Runs git on private copies of repositories.
+    pub(crate) git: GitClient,
+}

@@ -1,0 +1,133 @@
+//! [`Rules`]: decides the status of a version from the project file and the key lists.
+
+use jiff::Timestamp;
+
+use crate::mirror::catalog::ProviderRelease;
+use crate::mirror::policy::{age_limit, find_rule, is_old_enough};
+use crate::mirror::trust::TrustPolicy;
+use crate::mirror::{Catalog, CatalogId, Contents, Entry, EntryId, Status};
+use crate::settings::{ReleaseRules, RuleAction};
+
+/// A snapshot of the project file's rules and of the key lists.
+#[derive(Debug)]
+pub(in crate::server) struct Rules {
+    pub(in crate::server) releases: ReleaseRules,
+    pub(in crate::server) trust: TrustPolicy,
+}
+
+impl Rules {
+    /// The status of a version under these rules. Returns `None` if nothing blocks the version, and
+    /// the mirror has no package of it.
+    pub(super) fn status(
+        &self,
+        catalog: &Catalog,
+        id: &EntryId,
+        released: Option<Timestamp>,
+        now: Timestamp,
+    ) -> Option<Status> {
+        let rule = find_rule(&catalog.id, id, &self.releases);
+        let is_lifted = |entry: &Entry| {
+            matches!(entry.status, Status::HeldBack { .. })
+                && (rule.is_some() || is_old_enough(entry, now))
+        };
+        let stored = catalog.get(id).filter(|entry| !is_lifted(entry));
+        let status = stored.map(|entry| entry.status.clone());
+
+        match (&status, rule.filter(|rule| rule.action == RuleAction::Deny)) {
+            (Some(Status::Denied { .. }), _) | (Some(Status::HeldBack { .. }), None) => {
+                return status;
+            }
+            (_, Some(rule)) => return Some(Status::Denied { reason: rule.reason.clone() }),
+            (Some(Status::Listed | Status::Pruned { .. }) | None, None) => {}
+        }
+
+        let held_back = || {
+            if catalog.is_published(id) {
+                return None;
+            }
+
+            let reason =
+                age_limit(&catalog.id, id, &self.releases)?.block_reason(released?, now)?;
+            Some(Status::HeldBack { until: reason.until() })
+        };
+        stored.and_then(|entry| self.untrusted(catalog, entry)).or_else(held_back).or(status)
+    }
+
+    /// The status of a stored version whose signer the lists of keys do not accept (promise 3).
+    fn untrusted(&self, catalog: &Catalog, entry: &Entry) -> Option<Status> {
+        let CatalogId::Provider(addr) = &catalog.id else { return None };
+        let checksums = provider_release(entry)?.checksums.as_ref();
+        let key = checksums.and_then(|checksums| catalog.keys.get(&checksums.key?));
+
+        let trust = TrustPolicy { is_strict: false, ..self.trust.with_pinned_keys(catalog) };
+        let checked = match key {
+            Some(key) => trust.check_key(addr, &key.fingerprint),
+            None => trust.check_signer(addr, None),
+        };
+
+        checked.err().map(|error| Status::Denied { reason: Some(error.to_string()) })
+    }
+}
+
+pub(super) fn provider_release(entry: &Entry) -> Option<&ProviderRelease> {
+    let Contents::Provider(release) = &entry.contents else { return None };
+    Some(release)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{from_value, json};
+
+    use super::*;
+    use crate::settings::ProjectFile;
+
+    const ADDR: &str = "example.test/acme/app/any";
+
+    fn day(day: u8) -> Timestamp {
+        format!("2026-03-{day:02}T12:00:00Z").parse().unwrap()
+    }
+
+    #[test]
+    fn rules_block_versions_and_keep_stored_denials() {
+        let deny = format!("deny \"{ADDR}\" {{}}");
+        let allow = format!("allow \"{ADDR}\" {{}}");
+        let week = "min_age = \"7d\"";
+        let both = format!("min_age = \"7d\"\n{allow}");
+
+        let listed = Some(Status::Listed);
+        let denied = Some(Status::Denied { reason: None });
+        let held_back = |until| Some(Status::HeldBack { until: Some(day(until)) });
+
+        // Today is day 10.
+        for (text, stored, released, expected) in [
+            ("", &listed, Some(9), &listed),
+            (&deny, &listed, None, &denied),
+            (&deny, &None, None, &denied),
+            (&allow, &denied, None, &denied),
+            (week, &listed, Some(9), &held_back(16)),
+            (week, &None, Some(9), &held_back(16)),
+            (week, &listed, Some(3), &listed),
+            (week, &listed, None, &listed),
+            (week, &denied, Some(9), &denied),
+            (&both, &listed, Some(9), &listed),
+            ("", &held_back(11), None, &held_back(11)),
+            ("", &held_back(10), None, &None),
+            (&allow, &held_back(11), None, &None),
+        ] {
+            let mut catalog = Catalog::new(format!("modules/{ADDR}").parse().unwrap());
+            let contents = from_value(json!({ "module": { "version": "1.0.0" } })).unwrap();
+            let entry = Entry::new(contents);
+            let id = entry.id();
+            if let Some(status) = stored.clone() {
+                catalog.insert(Entry { status, ..entry });
+            }
+
+            let releases = ProjectFile::parse(text, "provender.hcl").unwrap().rules;
+            let rules = Rules { releases, trust: TrustPolicy::default() };
+
+            let status = rules.status(&catalog, &id, released.map(day), day(10));
+
+            assert_eq!(&status, expected, "{text} {stored:?} {released:?}");
+        }
+    }
+}

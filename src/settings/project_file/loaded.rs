@@ -1,0 +1,66 @@
+//! Reads one project file from disk. `find` lists the attacks that this defends against.
+
+use std::path::{Path, PathBuf};
+
+use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
+use crate::fs::{LinkedFile, ReadRoot};
+use crate::settings::checkout::find_repository_root;
+use crate::settings::project_file::file::ProjectFile;
+
+/// The maximum size of a project file, enough for more than a thousand rules.
+const MAX_BYTES: u64 = 128 << 10;
+
+/// A parsed project file and its path.
+#[derive(Debug)]
+pub(crate) struct LoadedProjectFile {
+    pub(crate) path: PathBuf,
+    pub(crate) file: ProjectFile,
+}
+
+impl LoadedProjectFile {
+    /// Reads the file that the user named.
+    pub(crate) fn read(path: PathBuf, home: Option<&Path>) -> Result<Self, Diagnostic> {
+        let mut links = path.ancestors().filter(|ancestor| ancestor.is_symlink());
+        if let Some(repository_root) =
+            links.find_map(|link| find_repository_root(link.parent()?, home))
+        {
+            return Self::read_in_repository(&path, &repository_root);
+        }
+
+        let bytes = crate::fs::read_capped(&path, MAX_BYTES)?;
+        Self::parse(path, &bytes)
+    }
+
+    pub(super) fn read_in_repository(
+        path: &Path,
+        repository_root: &Path,
+    ) -> Result<Self, Diagnostic> {
+        let unreadable = |cause| {
+            let message = format!("cannot read the project file `{}`", path.user_display());
+            ExitCode::Local.error(message).caused_by(&cause)
+        };
+        let file = ReadRoot::for_checkout(repository_root).read_following_links(path, MAX_BYTES);
+        let LinkedFile { bytes, outside } = file.map_err(unreadable)?;
+
+        match (Self::parse(path.to_owned(), &bytes), outside) {
+            // The problems would quote the file (promise 5).
+            (Err(_), Some(cause)) => Err(ExitCode::Usage
+                .error(format!("the project file `{}` is invalid", path.user_display()))
+                .caused_by(&cause)
+                .hint("to see its problems, pass the target of the link with `--config FILE`")),
+            (parsed, _) => parsed,
+        }
+    }
+
+    fn parse(path: PathBuf, bytes: &[u8]) -> Result<Self, Diagnostic> {
+        let text = String::from_utf8_lossy(bytes);
+        match ProjectFile::parse(&text, &path.user_display().to_string()) {
+            Ok(file) => Ok(Self { path, file }),
+            Err(error) => {
+                let message = format!("cannot use the project file `{}`", path.user_display());
+                let error = Diagnostic::from(error.without_snippets_if(path.is_symlink()));
+                Err(error.context(message).with_exit_code(ExitCode::Usage))
+            }
+        }
+    }
+}
