@@ -26,6 +26,7 @@ pub(super) fn report_usage(args: &[OsString], error: clap::Error) -> process::Ex
     if command != "exec" {
         remove_escape_tip(&mut error);
     }
+    suggest_whole_commands(&mut error, &command);
 
     let format = requested_format(args);
     let hint = compat_hint(args);
@@ -49,6 +50,17 @@ fn remove_escape_tip(error: &mut clap::Error) {
     if !tips.is_empty() {
         error.insert(ContextKind::Suggested, ContextValue::StyledStrs(tips));
     }
+}
+
+/// Turns the subcommands of `parent` that clap suggests into commands that can be copied.
+fn suggest_whole_commands(error: &mut clap::Error, parent: &str) {
+    let Some(ContextValue::Strings(names)) = error.get(ContextKind::SuggestedSubcommand) else {
+        return;
+    };
+
+    let prefix = format!("provender {parent}");
+    let commands = names.iter().map(|name| format!("{} {name}", prefix.trim_end())).collect();
+    error.insert(ContextKind::SuggestedSubcommand, ContextValue::Strings(commands));
 }
 
 /// The format for the error of a command line that does not parse: JSON or text.

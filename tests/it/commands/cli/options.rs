@@ -107,3 +107,15 @@ fn unknown_option_is_not_suggested_as_a_value() {
 
     assert!(!refused.stderr.contains("-- --zzz"), "{refused}");
 }
+
+#[test]
+fn mistyped_subcommand_suggests_a_whole_command() {
+    let fixture = Fixture::standard();
+
+    for (line, expected) in
+        [("update", "provender upgrade"), ("cache inof", "provender cache info")]
+    {
+        let refused = fixture.cx.run(line.split(' ')).expect_code(2);
+        assert!(refused.stderr.contains(expected), "{refused}");
+    }
+}
