@@ -1,4 +1,5 @@
-//! Keeps web pages away from a server on loopback that has private sources and no tokens.
+//! Keeps web pages away from a server on loopback that has private sources, and that serves
+//! packages without a token.
 //!
 //! A page can make its own name resolve to 127.0.0.1 (DNS rebinding), and then read the server's
 //! responses. Only the `Host` header tells its requests from those of local tools (promise 6).

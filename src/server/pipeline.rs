@@ -43,12 +43,15 @@ async fn respond(
     let original = request.uri.clone();
     let route = parse_route(state.public_url.as_ref(), &mut request);
 
+    let access = state.access.current();
     if !state.host_check.accepts(&request, state.public_url.as_ref()) {
+        // Another host can only ask for an archive, which is not public under any route.
+        access.admit(None, &request)?;
+
         let route = route.as_ref().ok();
         return Box::pin(host_check::get_foreign(&state, route, &original, &request)).await;
     }
 
-    let access = state.access.current();
     let identity = match access.admit(route.as_ref().ok(), &request) {
         Err(error) if access.sign_in.is_some() => {
             return browser::ask_to_sign_in(route.as_ref().ok(), &request).ok_or(error);

@@ -14,7 +14,7 @@ use crate::commands::fixture::{Fixture, HOST, LINUX};
 use crate::commands::module_fixture::{ModuleFixture, file, git};
 use crate::support::archive::zip;
 use crate::support::oci::{OciAuth, TestOciRegistry};
-use crate::support::serve::{MirrorServer, RawResponse};
+use crate::support::serve::{MirrorServer, RawResponse, TOKEN};
 use crate::support::{ProviderSpec, Reply, Signing, TestBucket, tree};
 
 /// Makes the URLs in the index file at `base` absolute.
@@ -383,4 +383,18 @@ fn foreign_host_reads_only_its_own_archives_from_a_private_server() {
     assert_eq!(get(location, "files.example").status(), 200);
     assert_eq!(get(location, "rebound.example").status(), 403);
     assert_eq!(get("/metrics", "files.example").status(), 403);
+
+    // With tokens, naming the archive's host does not replace one.
+    cx.write("tokens", format!("{TOKEN}\n"));
+    let mut command = cx.command(["serve", "mirror", "--upstream", "localhost:1"]);
+    command.args(["--token-file", "tokens", "--open-public-packages"]);
+    let server = MirrorServer::from_command(command);
+
+    let host = "Host: files.example";
+    let token = format!("Authorization: Bearer {TOKEN}");
+    for target in ["/latest?terraform-get=1", location] {
+        let request = format!("GET {target}");
+        assert_eq!(server.send(&request, &[host]).status(), 401, "{target}");
+        assert!(server.send(&request, &[host, &token]).status() < 300, "{target}");
+    }
 }
