@@ -1,5 +1,7 @@
 //! Sends forms to a token endpoint: one attempt, no redirects, no token.
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use reqwest::header::{ACCEPT, ACCEPT_ENCODING, CONTENT_TYPE};
 use url::{Url, form_urlencoded};
 
@@ -33,12 +35,14 @@ fn form_encode(text: &str) -> String {
 }
 
 impl Client {
-    /// Sends a form and returns the response with any status.
+    /// Sends a form and returns the response with any status. The client's login is masked in it.
     pub(crate) async fn post_form(&self, request: &PostRequest<'_>) -> Result<Response, HttpError> {
         origin::check_scheme(&request.url)?;
 
         let form =
             form_urlencoded::Serializer::new(String::new()).extend_pairs(request.fields).finish();
+        let login =
+            request.client_login.map(|(id, secret)| (form_encode(id), secret.form_encoded()));
         let timeouts = self.timeouts();
 
         tracing::info!("POST `{}`", RedactedUrl::new(&request.url));
@@ -52,8 +56,8 @@ impl Client {
                 .header(ACCEPT, "application/json")
                 .header(ACCEPT_ENCODING, "identity")
                 .body(form);
-            if let Some((id, secret)) = request.client_login {
-                builder = builder.basic_auth(form_encode(id), Some(form_encode(secret.expose())));
+            if let Some((id, secret)) = &login {
+                builder = builder.basic_auth(id, Some(secret.expose()));
             }
 
             let pending = builder.send();
@@ -71,6 +75,14 @@ impl Client {
         };
 
         let result = with_timeout(self.request_timeout(), &request.url, work).await;
-        result.map_err(|error| error.into_error(1))
+        let mut response = result.map_err(|error| error.into_error(1))?;
+
+        // An error may repeat the `Authorization` header (promise 5).
+        if let Some((id, secret)) = login {
+            let header = Secret::new(STANDARD.encode(format!("{id}:{}", secret.expose())));
+            response.body = header.redact_bytes(response.body);
+        }
+
+        Ok(response)
     }
 }

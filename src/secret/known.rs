@@ -7,7 +7,6 @@ use std::collections::BTreeSet;
 
 use parking_lot::RwLock;
 use url::Url;
-use url::form_urlencoded::byte_serialize;
 
 use crate::secret::value::{Secret, redact_ranges};
 
@@ -17,11 +16,8 @@ impl Secret {
     /// Masks this secret in all later output if `data` contains it. A short secret could be part
     /// of any text by chance, and is left alone.
     pub(crate) fn register_if_in(&self, data: &[u8]) {
-        let encoded = Self::new(byte_serialize(self.expose().as_bytes()).collect::<String>());
-        let forms = [self, &encoded];
-
-        if !self.is_short() && forms.iter().any(|form| form.redact_bytes(data.to_vec()) != data) {
-            register(forms.map(|form| form.expose().to_owned()));
+        if !self.is_short() && self.redact_bytes(data.to_vec()) != data {
+            register([self, &self.form_encoded()].map(|form| form.expose().to_owned()));
         }
     }
 }

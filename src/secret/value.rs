@@ -4,6 +4,7 @@ use std::fmt;
 use std::ops::Range;
 
 use serde_json::Value;
+use url::form_urlencoded::byte_serialize;
 
 /// A token or password. Prints as `***`.
 #[derive(Clone, PartialEq, Eq)]
@@ -20,14 +21,25 @@ impl Secret {
         self.0.len() < 8
     }
 
-    /// Masks the secret in a response body, also if it is JSON-escaped. A short secret is only
-    /// masked as a whole word. If the body has the secret, bytes that are not UTF-8 are replaced.
+    /// The secret as it appears in a form or a query.
+    pub(crate) fn form_encoded(&self) -> Self {
+        Self(byte_serialize(self.0.as_bytes()).collect())
+    }
+
+    /// Masks the secret in a response body, also if it is JSON-escaped or form-encoded. A short
+    /// secret is only masked as a whole word. If the body has the secret, bytes that are not UTF-8
+    /// are replaced.
     #[must_use]
     pub(crate) fn redact_bytes(&self, body: Vec<u8>) -> Vec<u8> {
-        let text = String::from_utf8_lossy(&body);
         let secret = Self::new(self.0.trim());
-        let plain = secret.redact_text(&text);
-        let escaped = secret.redact_json(plain.as_deref().unwrap_or(&text));
+        let body = secret.form_encoded().redact_plain_or_escaped(body);
+        secret.redact_plain_or_escaped(body)
+    }
+
+    fn redact_plain_or_escaped(&self, body: Vec<u8>) -> Vec<u8> {
+        let text = String::from_utf8_lossy(&body);
+        let plain = self.redact_text(&text);
+        let escaped = self.redact_json(plain.as_deref().unwrap_or(&text));
         escaped.or(plain).map_or(body, String::into_bytes)
     }
 

@@ -14,6 +14,8 @@ use super::reply::Reply;
 use super::request::Request;
 use super::server::{TestServer, Transport};
 
+/// The id of the server at the issuer.
+pub const CLIENT_ID: &str = "registry";
 /// The client secret. It has characters that need escaping.
 pub const CLIENT_SECRET: &str = "client+secret/0123456789";
 /// The signing secret that [`configure`] sets.
@@ -21,7 +23,6 @@ pub const SIGNING_SECRET: &str = "signing-secret-0123456789-0123456789";
 /// The path of the issuer's metadata.
 pub const METADATA_PATH: &str = "/.well-known/openid-configuration";
 
-const CLIENT_ID: &str = "registry";
 const ACCESS_TOKEN: &str = "access-token-of-the-issuer";
 
 type Form = BTreeMap<String, String>;

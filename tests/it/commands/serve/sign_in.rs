@@ -2,8 +2,11 @@
 
 use std::path::Path;
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use insta::assert_snapshot;
 use serde_json::json;
+use url::form_urlencoded::byte_serialize;
 
 use super::{NET, mirror_to, stored_token};
 use crate::commands::fixture::{Fixture, HOST};
@@ -12,7 +15,7 @@ use crate::commands::sign_in_fixture::{
     open, parameter, receive_code, redeem, setup, start, try_login,
 };
 use crate::support::Reply;
-use crate::support::oidc::{self, CLIENT_SECRET, METADATA_PATH, SIGNING_SECRET};
+use crate::support::oidc::{self, CLIENT_ID, CLIENT_SECRET, METADATA_PATH, SIGNING_SECRET};
 use crate::support::serve::{MirrorServer, TOKEN};
 
 const SETTINGS: &str = "settings/provender.tfrc";
@@ -84,14 +87,17 @@ fn failures_of_the_issuer_reach_the_tool() {
     issuer.server.route(METADATA_PATH, Reply::json(&issuer.metadata()));
     let denied = reason(&(begin_login(&server) + "&error=access_denied&error_description=no%0A"));
 
-    let error = json!({ "error": "invalid_client", "error_description": CLIENT_SECRET });
+    let encoded: String = byte_serialize(CLIENT_SECRET.as_bytes()).collect();
+    let basic = STANDARD.encode(format!("{CLIENT_ID}:{encoded}"));
+    let echo = format!("{CLIENT_SECRET}, client_secret={encoded}, Basic {basic}");
+    let error = json!({ "error": "invalid_client", "error_description": echo });
     issuer.server.route("POST /token", Reply::json(&error).with_status(401));
     let misconfigured = reason(&begin_login(&server));
 
     assert_snapshot!([down, denied, misconfigured].join("\n"), @r"
     the server got no usable response from its issuer; its log has the cause
     the issuer refused the login: `access_denied` (server message: no)
-    the issuer refused the login: `invalid_client` (server message: ***)
+    the issuer refused the login: `invalid_client` (server message: ***, client_secret=***, Basic ***)
     ");
     assert!(server.kill().contains("nobody can sign in"));
 }
