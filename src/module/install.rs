@@ -11,7 +11,7 @@ use tracing::Instrument;
 
 use crate::address::{CallKey, ModuleSource};
 use crate::configuration::{ModuleWalk, RootModule, UnresolvedCall};
-use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay, hint};
+use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use crate::lockfile::ModuleLock;
 use crate::module::cached_fetcher::CachedModuleFetcher;
 use crate::module::changes::{ChangeFinder, save_file_list};
@@ -287,15 +287,7 @@ pub(crate) fn start_walk(root: &RootModule) -> Result<ModuleWalk, Diagnostic> {
         walk.modules.get("").is_some_and(|module| module.scan.declarations.files.is_empty());
     if is_empty && !walk.has_unknown_parts() {
         let message = format!("`{}` contains no configuration files", root.dir.user_display());
-        let recursive = hint!(
-            "use `--recursive` for all root modules in `--chdir DIR` and below, or name a single one"
-        );
-        let hint = recursive.and(hint!(
-            ["install", "ADDRESS", "--dir", "DIR"],
-            " and ",
-            ["mirror", "ADDRESS"],
-            " need none"
-        ));
+        let hint = "add `--recursive` for all root modules below, or choose one with `--chdir DIR`";
         return Err(ExitCode::Local.error(message).hint(hint));
     }
 

@@ -17,7 +17,7 @@ use crate::mirror::catalog::{
 use crate::mirror::layout::PackageFile;
 use crate::mirror::policy::check_denied;
 use crate::mirror::source::reader::{MirrorReader, MirroredArchive};
-use crate::mirror::source::uncataloged::{Uncataloged, missing_package};
+use crate::mirror::source::uncataloged::Uncataloged;
 use crate::mirror::trust::{TrustError, TrustPolicy, verify_release};
 use crate::package::TrustSource;
 use crate::provider::{
@@ -97,7 +97,7 @@ impl MirrorSource {
         }
 
         let Some(source) = self.uncataloged.source(&catalog) else {
-            return Err(missing_package(&self.reader, id, entry.is_some()));
+            return Err(SourceError::not_mirrored(id, &self.reader.location, entry.is_some()));
         };
         let meta = source.package_meta(id).await?;
         self.trust.check_signer(&id.addr, None).map_err(|error| self.untrusted(id, error))?;

@@ -93,7 +93,7 @@ impl ListedArchives {
         let archives = self.archives(&id.addr).await?;
         let Some(path) = archives.get(&(id.version.clone(), id.platform.clone())) else {
             let has_version = archives.keys().any(|(version, _)| *version == id.version);
-            return Err(missing_package(&self.reader, id, has_version));
+            return Err(SourceError::not_mirrored(id, &self.reader.location, has_version));
         };
 
         let mirror = self.reader.mirror().await?;
@@ -117,22 +117,6 @@ impl ListedArchives {
             trust: SourceTrust::Trusted,
         })
     }
-}
-
-/// The error for a package that the mirror lacks. It may have the version for other platforms.
-pub(super) fn missing_package(
-    reader: &MirrorReader,
-    id: &PackageId,
-    has_version: bool,
-) -> SourceError {
-    let error = ExitCode::NotFound
-        .error(format!("the mirror `{}` does not have {id}", reader.location))
-        .hint(hint!(
-            "list the available versions with ",
-            ["versions", id.addr, "--mirror", reader.location]
-        ));
-
-    if has_version { SourceError::NoPlatform(error) } else { SourceError::NotFound(error) }
 }
 
 impl PackageSource for ListedArchives {

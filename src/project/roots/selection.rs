@@ -194,15 +194,33 @@ async fn search_root_modules(
     mode: SearchMode,
 ) -> Result<Vec<DiscoveredRootModule>, RootModulesError> {
     let discovered = search_directories(context, mode).await?;
-
-    let directories = discovered.directories.iter();
-    let libraries = directories.filter(|dir| dir.role == DirectoryRole::Library).count();
-    if libraries > 0 {
-        let libraries = pluralize(libraries, "library module");
-        context.note(&format!("note: skipped {libraries}; see `provender list --recursive`"));
-    }
+    note_libraries(context, &discovered);
 
     Ok(discovered.roots)
+}
+
+/// Names a skipped directory, because a new root module without a backend looks like a library.
+fn note_libraries(context: &RunContext<'_>, discovered: &DiscoveredRootModules) {
+    let is_named = |name: &str| {
+        let dir = fs::normalize_path(&context.dir.join(name));
+        context.settings.roots.iter().any(|root| fs::normalize_path(root) == dir)
+    };
+    let directories = discovered.directories.iter();
+    let mut skipped =
+        directories.filter(|dir| dir.role == DirectoryRole::Library && !is_named(&dir.name));
+
+    let Some(first) = skipped.next() else { return };
+    let name = if first.name.is_empty() { "." } else { &first.name };
+
+    context.note(&match skipped.count() {
+        0 => format!(
+            "note: skipped `{name}`, which has no backend or lock file; include it with `--root`"
+        ),
+        others => format!(
+            "note: skipped `{name}` and {}; see `provender list --recursive`",
+            pluralize(others, "other library module")
+        ),
+    });
 }
 
 /// Decides the role of each directory in `--chdir` and below, except the excluded ones.

@@ -1,9 +1,10 @@
 //! Errors from sources.
 
+use std::fmt::Display;
 use std::path::Path;
 
 use crate::address::PackageId;
-use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode, UserDisplay};
+use crate::diagnostic::{Classification, Classify, Diagnostic, ExitCode, UserDisplay, hint};
 use crate::fs::DiskError;
 use crate::registry::ProviderRegistryError;
 
@@ -36,6 +37,17 @@ pub enum SourceError {
 }
 
 impl SourceError {
+    /// The error for a package that a mirror lacks. It may have the version for other platforms.
+    pub(crate) fn not_mirrored(id: &PackageId, mirror: &dyn Display, has_version: bool) -> Self {
+        let release = format!("{}@{}", id.addr, id.version);
+        let add =
+            hint!("add it with ", ["mirror", release, "--platform", id.platform, "--to", mirror]);
+        let error =
+            ExitCode::NotFound.error(format!("the mirror `{mirror}` does not have {id}")).hint(add);
+
+        if has_version { Self::NoPlatform(error) } else { Self::NotFound(error) }
+    }
+
     /// The error for a package that the mirror in `dir` has only as a directory.
     pub(crate) fn only_unpacked(id: &PackageId, dir: &Path) -> Self {
         let dir = dir.user_display();

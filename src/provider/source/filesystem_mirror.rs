@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use futures_util::future::{BoxFuture, FutureExt};
 
-use crate::address::{PackageId, ProviderAddr, parse_packed_name};
+use crate::address::{PackageId, ProviderAddr};
 use crate::diagnostic::{ExitCode, UserDisplay, hint};
 use crate::fs::{ReadRoot, run_blocking};
 use crate::package::TrustSource;
@@ -90,13 +90,8 @@ impl FilesystemMirrorSource {
             packages.iter().filter(is_requested).map(|package| package.layout.clone()).collect();
 
         let Some(first) = layouts.first() else {
-            let error = ExitCode::NotFound
-                .error(format!("the directory `{}` does not have {id}", self.root.user_display()))
-                .hint(hint!("list the available versions with ", ["versions", id.addr]));
-            if packages.iter().any(|package| package.version == id.version) {
-                return Err(SourceError::NoPlatform(error));
-            }
-            return Err(SourceError::NotFound(error));
+            let has_version = packages.iter().any(|package| package.version == id.version);
+            return Err(SourceError::not_mirrored(id, &self.root.user_display(), has_version));
         };
 
         let location = match self.layouts {
@@ -145,9 +140,7 @@ fn find_archive(layout: &LocalLayout, id: &PackageId) -> Option<PathBuf> {
     };
 
     let dir = unpacked.parent()?;
-    let name = id.archive_name();
-    let path = dir.join(&name);
-    debug_assert!(parse_packed_name(&name, id.addr.ty()).is_some(), "a name of ours");
+    let path = dir.join(id.archive_name());
     path.is_file().then_some(path)
 }
 

@@ -98,8 +98,14 @@ fn recursive_shows_the_role_of_each_directory() {
 
     let arguments = ["lock", "--recursive", "--exclude", "broken,example"];
     let outcome = fixture.run(arguments).expect_code(0);
-    assert!(outcome.stderr.contains("skipped 2 library modules;"), "{outcome}");
+    let note = "skipped `modules/unused` and 1 other library module;";
+    assert!(outcome.stderr.contains(note), "{outcome}");
     assert_eq!(fixture.names("modules/unused"), ["inner/main.tf", "main.tf"]);
+
+    let named = ["--dry-run", "--root", "modules/unused/inner"];
+    let outcome = fixture.cx.run(arguments.iter().chain(&named)).expect_code(0);
+    assert!(outcome.stderr.contains("skipped `modules/unused`, which has no"), "{outcome}");
+
     fixture.run(["lock", "-C", "modules/unused"]).expect_code(0);
 
     // Terragrunt uses the lock file of a source if the unit has none (promise 3).

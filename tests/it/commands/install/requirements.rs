@@ -183,7 +183,7 @@ fn directory_without_configuration_is_refused() {
     --- stderr
     error: `.` contains no configuration files
 
-    hint: use `--recursive` for all root modules in `--chdir DIR` and below, or name a single one; `provender install ADDRESS --dir DIR` and `provender mirror ADDRESS` need none
+    hint: add `--recursive` for all root modules below, or choose one with `--chdir DIR`
     ");
 }
 
