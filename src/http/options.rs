@@ -30,7 +30,7 @@ pub struct BasicCredentials {
 /// The TLS, proxy, timeout and access settings of a client.
 #[derive(Debug, Clone)]
 pub struct ClientOptions {
-    /// The root certificates against which servers are verified.
+    /// The root certificates against which servers are verified. The default has none.
     pub trust_store: TrustStore,
     /// PEM files with CA certificates to trust in addition to the system's (`--ca-file`).
     pub ca_files: Vec<PathBuf>,
@@ -63,7 +63,7 @@ impl Default for ClientOptions {
     /// The same timeouts as the tools, where these have one (facts/providers 1.19, 1.20).
     fn default() -> Self {
         Self {
-            trust_store: TrustStore::new(None, None),
+            trust_store: TrustStore::default(),
             ca_files: Vec::new(),
             client_identity: None,
             netrc_credentials: Vec::new(),

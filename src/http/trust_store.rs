@@ -35,7 +35,7 @@ const DIRS: [&str; 2] = ["/etc/ssl/certs", "/etc/pki/tls/certs"];
 const PEM_HEADER: &str = "-----BEGIN CERTIFICATE-----";
 
 /// The files and directories with CA certificates.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 pub struct TrustStore {
     bundles: Vec<PathBuf>,
     dirs: Vec<PathBuf>,

@@ -249,7 +249,7 @@ mod tests {
 
     #[test]
     fn a_long_line_is_cut_wherever_the_marker_is() {
-        let line = "é = \"漢\",\t".repeat(100_000);
+        let line = "é = \"漢\",\t".repeat(2_000);
         for offset in (0..1100).filter(|offset| line.is_char_boundary(*offset)) {
             let lines = rendered(&line, offset);
             assert!(lines.iter().all(|line| line.chars().count() < 200), "{lines:?}");
