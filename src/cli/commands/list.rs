@@ -3,7 +3,7 @@
 use clap::Args;
 
 use crate::cli::args::{RootArgs, SourceArgs, VariableArgs};
-use crate::cli::output::{AnyReport, Format};
+use crate::cli::output::{AnyReport, Format, SbomReport};
 use crate::cli::session::{CommandOptions, Session};
 use crate::diagnostic::{Diagnostic, ExitCode, hint};
 use crate::project::{inventory, list};
@@ -33,7 +33,7 @@ impl ListArgs {
 
     pub(crate) async fn run(&self, session: &Session<'_>) -> Result<AnyReport, Diagnostic> {
         if session.printer.format() == Format::Cyclonedx {
-            return inventory(session).await.map(AnyReport::new);
+            return inventory(session).await.map(SbomReport).map(AnyReport::new);
         }
 
         if let Some(mirror) = &self.source.mirror {

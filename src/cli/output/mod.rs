@@ -26,6 +26,7 @@ mod wrap;
 pub(crate) use crate::report::{format_bytes, pluralize};
 pub(crate) use abbreviation::{Abbreviations, format_list, format_roots};
 pub(crate) use dialog::TerminalDialog;
+pub(crate) use json::SbomReport;
 pub(crate) use lines::{Lines, is_safe_line};
 pub(crate) use logger::install_logger;
 pub(crate) use printer::{Colour, Format, Printer, PrinterOptions, Verbosity};

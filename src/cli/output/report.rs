@@ -78,7 +78,7 @@ impl Printer {
     /// Prints the result and the errors of `command`, such as `cache gc`. Returns the exit code, or
     /// `None` for success.
     pub(crate) fn report(&self, command: &str, report: &impl Report) -> Option<ExitCode> {
-        let mut errors = report.errors();
+        let errors = report.errors();
         let exit_code = ExitCode::most_severe(errors.iter().map(Diagnostic::exit_code));
 
         match self.format() {
@@ -88,8 +88,6 @@ impl Printer {
                 report.print_summary(self);
             }
             Format::Json => {
-                // The first error explains the exit code.
-                errors.sort_by_key(|error| Some(error.exit_code()) != exit_code);
                 self.json(&Envelope::new(command, report, self.take_warnings(), &errors));
             }
             format @ (Format::Markdown | Format::Mermaid | Format::Cyclonedx) => {

@@ -20,22 +20,25 @@ use crate::project::{Inventory, InventoryReport, UsedProvider};
 /// The `bom-ref` of what the document describes.
 const SUBJECT: &str = "subject";
 
-impl Serialize for InventoryReport {
+/// The packages of root modules, printed as an SBOM.
+pub(crate) struct SbomReport(pub(crate) InventoryReport);
+
+impl Serialize for SbomReport {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        Sbom::new(&self.inventories).to_json().serialize(serializer)
+        Sbom::new(&self.0.inventories).to_json().serialize(serializer)
     }
 }
 
-impl Report for InventoryReport {
+impl Report for SbomReport {
     /// The document is the only form of this report.
     fn print_text(&self, printer: &Printer) {
-        if self.failures.is_empty() {
+        if self.0.failures.is_empty() {
             printer.json(self);
         }
     }
 
     fn errors(&self) -> Vec<Diagnostic> {
-        self.failures.clone()
+        self.0.failures.clone()
     }
 }
 

@@ -1,9 +1,9 @@
 //! The top level of the JSON document, which is the same for all commands.
 
-use serde::{Serialize, Serializer};
+use serde::Serialize;
 
 use crate::cli::output::error_report::ErrorReport;
-use crate::diagnostic::Diagnostic;
+use crate::diagnostic::{Diagnostic, ExitCode};
 
 /// Later versions may add fields, but do not remove any.
 #[derive(Serialize)]
@@ -12,7 +12,7 @@ pub(crate) struct Envelope<'a, R> {
     command: &'a str,
     result: &'a R,
     warnings: Vec<String>,
-    errors: &'a [Diagnostic],
+    errors: Vec<ErrorRow>,
 }
 
 impl<'a, R> Envelope<'a, R> {
@@ -20,9 +20,9 @@ impl<'a, R> Envelope<'a, R> {
         command: &'a str,
         result: &'a R,
         warnings: Vec<String>,
-        errors: &'a [Diagnostic],
+        errors: &[Diagnostic],
     ) -> Self {
-        Self { format_version: "1.0", command, result, warnings, errors }
+        Self { format_version: "1.0", command, result, warnings, errors: error_rows(errors) }
     }
 }
 
@@ -36,14 +36,22 @@ struct ErrorRow {
     hints: Vec<String>,
 }
 
-/// An error has the same parts in JSON as in text.
-impl Serialize for Diagnostic {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let ErrorReport { message, mut causes, problems, hints, .. } = ErrorReport::new(self);
+impl ErrorRow {
+    /// An error has the same parts in JSON as in text.
+    fn new(error: &Diagnostic) -> Self {
+        let ErrorReport { message, mut causes, problems, hints, .. } = ErrorReport::new(error);
         causes.extend(problems.into_iter().map(|problem| problem.message));
 
-        let code = self.exit_code();
-        let row = ErrorRow { kind: code.kind(), exit_code: code.number(), message, causes, hints };
-        row.serialize(serializer)
+        let code = error.exit_code();
+        Self { kind: code.kind(), exit_code: code.number(), message, causes, hints }
     }
+}
+
+/// The most severe errors come first, since they explain the exit code.
+fn error_rows(errors: &[Diagnostic]) -> Vec<ErrorRow> {
+    let exit_code = ExitCode::most_severe(errors.iter().map(Diagnostic::exit_code));
+    let (most_severe, others): (Vec<_>, Vec<_>) =
+        errors.iter().partition(|error| Some(error.exit_code()) == exit_code);
+
+    most_severe.into_iter().chain(others).map(ErrorRow::new).collect()
 }

@@ -4,4 +4,5 @@
 mod cyclonedx;
 mod envelope;
 
+pub(crate) use cyclonedx::SbomReport;
 pub(super) use envelope::Envelope;
