@@ -8,21 +8,21 @@ use crate::address::{DirPattern, Tool};
 use crate::cli::args::{GlobalArgs, KeyArgs, RootArgs, ToolName, VariableArgs};
 use crate::cli::output::{Abbreviations, Format, Printer, ProgressReporter, is_interactive};
 use crate::configuration::VariableArg;
-use crate::context::{Console, Recursion, RunContext, RunOptions, SourceArg};
+use crate::context::{Console, Recursion, RunOptions, SourceArg};
 use crate::diagnostic::{Diagnostic, ExitCode, shorten_paths_in};
 use crate::git::PromptTerminal;
-use crate::mirror::OpenMirrors;
+use crate::mirror::MirrorContext;
 use crate::report::Reporter;
 use crate::settings::Environment;
 
 /// The settings and clients of a run, and its printer.
 pub(crate) struct Session<'e> {
-    pub(crate) context: RunContext<'e>,
+    context: MirrorContext<'e>,
     pub(crate) printer: Printer,
 }
 
 impl<'e> Session<'e> {
-    /// Fails if the command does not support `--tool both`, or as [`RunContext::new`] does.
+    /// Fails if the command does not support `--tool both`, or as [`MirrorContext::new`] does.
     pub(crate) fn new(
         args: &GlobalArgs,
         command: &CommandOptions<'_>,
@@ -47,14 +47,13 @@ impl<'e> Session<'e> {
             .install();
 
         let console = Arc::new(printer.clone());
-        let mirrors = Arc::new(OpenMirrors::default());
-        let context = RunContext::new(&options, environment, console, mirrors)?;
+        let context = MirrorContext::new(&options, environment, console)?;
         Ok(Self { context, printer })
     }
 }
 
 impl<'e> Deref for Session<'e> {
-    type Target = RunContext<'e>;
+    type Target = MirrorContext<'e>;
 
     fn deref(&self) -> &Self::Target {
         &self.context

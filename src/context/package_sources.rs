@@ -1,6 +1,5 @@
 //! Builds package sources from the CLI configuration, in the order of its installation methods.
 
-use std::any::Any;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -40,9 +39,7 @@ pub(crate) struct Sources {
 
 /// Builds the sources that read mirrors, with the clients and signature rules of `sources`.
 /// The `mirror` module implements it, because only that module knows the format of a mirror.
-///
-/// It is [`Any`] so that commands that write a mirror can share the connections of the sources.
-pub(crate) trait MirrorSourceFactory: Any + Send + Sync {
+pub(crate) trait MirrorSourceFactory: Send + Sync {
     /// The sources of the mirror at `location`, which is opened on first use.
     fn mirror(
         &self,

@@ -50,7 +50,7 @@ pub(crate) struct SharedState {
     pub(super) signers: SeenSigners,
     pub(super) temp: Arc<TempLocation>,
     pub(crate) remote: RemoteAccess,
-    pub(crate) mirrors: Arc<dyn MirrorSourceFactory>,
+    pub(super) mirrors: Arc<dyn MirrorSourceFactory>,
 }
 
 impl<'e> RunContext<'e> {

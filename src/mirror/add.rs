@@ -13,7 +13,7 @@ use crate::mirror::policy::PolicyRun;
 use crate::mirror::providers::{mirrored_platforms, requirements_from_root};
 use crate::mirror::targets::{Requirements, TargetGroup};
 use crate::mirror::update::Update;
-use crate::mirror::{Destination, Mirror, Targets, UpdateMode, UpdateReport};
+use crate::mirror::{Destination, Mirror, MirrorContext, Targets, UpdateMode, UpdateReport};
 use crate::provider::{MissingPlatformPolicy, PlatformChoice, VersionLimit};
 use crate::report::Summary;
 use crate::settings::PROJECT_FILE_NAME;
@@ -40,7 +40,7 @@ pub(crate) struct AddRequest<'a> {
 /// Adds the targets and all that they require. A package that fails does not stop the others, and
 /// has its error in the report.
 pub(crate) async fn add(
-    context: &RunContext<'_>,
+    context: &MirrorContext<'_>,
     request: &AddRequest<'_>,
 ) -> Result<UpdateReport, Diagnostic> {
     let mut targets = request.targets;

@@ -6,7 +6,7 @@ use crate::context::{Clients, MirrorAccess, Purpose, RunContext};
 use crate::diagnostic::Diagnostic;
 use crate::mirror::providers::{PresentCheck, ProviderMirror, ProviderOptions};
 use crate::mirror::trust::{NewKeyPolicy, TrustPolicy};
-use crate::mirror::{Mirror, Overwrite, UpdateMode, open_mirror};
+use crate::mirror::{Mirror, MirrorContext, Overwrite, UpdateMode, open_mirror};
 use crate::provider::{
     MissingPlatformPolicy, PlatformChoice, ProviderFetcher, ProviderRequirement, SignaturePolicy,
     add_for_new_providers, add_signers,
@@ -47,7 +47,7 @@ pub(super) struct ProviderWriter<'a> {
 
 impl Destination<'_> {
     /// Opens the mirror, which may be new. Fails if it is also the source of the run.
-    pub(super) async fn open(&self, context: &RunContext<'_>) -> Result<Mirror, Diagnostic> {
+    pub(super) async fn open(&self, context: &MirrorContext<'_>) -> Result<Mirror, Diagnostic> {
         // Only registries add keys, so with another source a missing file is a mistake.
         if !reads_registries(context)
             && let Some(file) = context.signer_files(self.keys_file).named

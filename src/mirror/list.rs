@@ -8,10 +8,10 @@ use jiff::civil::Date;
 use serde::Serialize;
 
 use crate::address::{PackageId, Platform};
-use crate::context::{MirrorAccess, RunContext};
+use crate::context::MirrorAccess;
 use crate::diagnostic::{Diagnostic, ExitCode, hint};
 use crate::mirror::{
-    Catalog, CatalogId, Contents, Entry, Mirror, Snapshot, Status, existing_mirror,
+    Catalog, CatalogId, Contents, Entry, Mirror, MirrorContext, Snapshot, Status, existing_mirror,
 };
 use crate::report::{Action, ModuleOutcome, PackageOutcome, Summary};
 use crate::signature::Verdict;
@@ -56,7 +56,7 @@ pub(crate) struct ListRequest<'a> {
 
 /// Lists all entries. Fails if there is no catalog.
 pub(crate) async fn list(
-    context: &RunContext<'_>,
+    context: &MirrorContext<'_>,
     request: &ListRequest<'_>,
 ) -> Result<Listing, Diagnostic> {
     let location = context.required_mirror(request.mirror, MirrorAccess::Read, "--mirror")?;

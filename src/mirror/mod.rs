@@ -52,7 +52,7 @@ pub(crate) use destination::Destination;
 pub use layout::MirrorPath;
 pub(crate) use layout::PackageFile;
 pub(crate) use list::{ListRequest, list};
-pub(crate) use open::{OpenMirrors, existing_mirror, open_mirror};
+pub(crate) use open::{MirrorContext, OpenMirrors, existing_mirror, open_mirror};
 pub use overwrite::Overwrite;
 pub use plan::IndexCheck;
 pub(crate) use plan::MirrorPlan;

@@ -1,28 +1,60 @@
 //! Opens mirrors, each once per run.
 
-use std::any::Any;
+use std::ops::Deref;
 use std::sync::Arc;
 
 use tokio::sync::Mutex;
 
 use crate::address::Tool;
 use crate::bucket::BucketSettings;
-use crate::context::{MirrorLocation, RemoteAccess, RunContext, not_a_directory};
+use crate::context::{
+    Console, MirrorLocation, RemoteAccess, RunContext, RunOptions, not_a_directory,
+};
 use crate::credentials::Credentials;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::http::Client;
 use crate::mirror::backend::{BucketStore, FileBackend, HttpBackend, MirrorWrite, OciBackend};
 use crate::mirror::{Mirror, ReadOnlyMirror};
+use crate::settings::Environment;
+
+/// A [`RunContext`] with the mirrors that its package sources have opened. A command that opens one
+/// of them shares its connection and login.
+pub(crate) struct MirrorContext<'e> {
+    run: RunContext<'e>,
+    mirrors: OpenMirrors,
+}
+
+impl<'e> MirrorContext<'e> {
+    /// Fails as [`RunContext::new`] does.
+    pub(crate) fn new(
+        options: &RunOptions<'_>,
+        environment: &'e Environment,
+        console: Arc<dyn Console>,
+    ) -> Result<Self, Diagnostic> {
+        let mirrors = OpenMirrors::default();
+        let run = RunContext::new(options, environment, console, Arc::new(mirrors.clone()))?;
+
+        Ok(Self { run, mirrors })
+    }
+}
+
+impl<'e> Deref for MirrorContext<'e> {
+    type Target = RunContext<'e>;
+
+    fn deref(&self) -> &Self::Target {
+        &self.run
+    }
+}
 
 /// Opens a directory, bucket or OCI mirror, which may be new. Call it before building clients,
 /// since it decides on [`RunContext::temp_dir`].
 pub(crate) async fn open_mirror(
-    context: &RunContext<'_>,
+    context: &MirrorContext<'_>,
     location: &MirrorLocation,
 ) -> Result<Mirror, Diagnostic> {
     let MirrorLocation::Dir(dir) = location else {
-        let mirrors = OpenMirrors::from_context(context);
-        return mirrors.open(location, &context.shared.remote, &context.http_client()?).await;
+        let http = context.http_client()?;
+        return context.mirrors.open(location, &context.shared.remote, &http).await;
     };
 
     context.choose_temp_dir_for_mirror(dir)?;
@@ -34,7 +66,7 @@ pub(crate) async fn open_mirror(
 
 /// Like [`open_mirror`], but fails if a directory does not exist.
 pub(crate) async fn existing_mirror(
-    context: &RunContext<'_>,
+    context: &MirrorContext<'_>,
     location: &MirrorLocation,
 ) -> Result<Mirror, Diagnostic> {
     if let MirrorLocation::Dir(dir) = location
@@ -57,12 +89,6 @@ pub(crate) struct OpenMirrors {
 }
 
 impl OpenMirrors {
-    /// The mirrors that the package sources of `context` use.
-    fn from_context(context: &RunContext<'_>) -> Self {
-        let factory: &dyn Any = &*context.shared.mirrors;
-        factory.downcast_ref::<Self>().cloned().unwrap_or_default()
-    }
-
     /// Opens any mirror for reading. Only a web server gets a token from `credentials`.
     pub(super) async fn open_read_only(
         &self,

@@ -14,7 +14,7 @@ use futures_util::future::BoxFuture;
 use jiff::{SignedDuration, Timestamp};
 use serde::Serialize;
 
-use crate::context::{MirrorAccess, RunContext};
+use crate::context::MirrorAccess;
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::mirror::index::entry_files;
 use crate::mirror::list::{ListedEntry, Listing, no_catalogs};
@@ -22,8 +22,8 @@ use crate::mirror::policy::is_old_enough;
 use crate::mirror::prune::needed::Needed;
 use crate::mirror::prune::retention::{Retention, Step};
 use crate::mirror::{
-    Catalog, CatalogId, Entry, EntryId, Mirror, Snapshot, Status, Targets, UpdateMode,
-    existing_mirror,
+    Catalog, CatalogId, Entry, EntryId, Mirror, MirrorContext, Snapshot, Status, Targets,
+    UpdateMode, existing_mirror,
 };
 use crate::report::{Action, pluralize};
 
@@ -86,7 +86,7 @@ struct PrunePlan {
 /// Prunes a mirror. Fails, and changes nothing, if a requirement is unknown, if the user does not
 /// confirm, or if the mirror would become empty by accident.
 pub(crate) async fn prune(
-    context: &RunContext<'_>,
+    context: &MirrorContext<'_>,
     request: &PruneRequest<'_>,
 ) -> Result<PruneReport, Diagnostic> {
     let is_applied = request.mode == UpdateMode::Apply;

@@ -15,7 +15,7 @@ use crate::mirror::publish::module_files::ModuleSelection;
 use crate::mirror::publish::release::LocalFiles;
 use crate::mirror::publish::{CheckedRelease, PublishAction, Release, ReleaseId, StoreError};
 use crate::mirror::trust::{NewKeyPolicy, TrustPolicy};
-use crate::mirror::{MirrorLocation, open_mirror};
+use crate::mirror::{MirrorContext, MirrorLocation, open_mirror};
 use crate::report::WriteMode;
 
 pub(crate) struct PublishRequest<'a> {
@@ -45,7 +45,7 @@ pub(crate) struct PublishReport {
 /// Fails with exit code 10 if the release is invalid or its version has other content, and with 4
 /// if the server refuses the token. A dry run only reads the directory.
 pub(crate) async fn publish(
-    context: &RunContext<'_>,
+    context: &MirrorContext<'_>,
     request: &PublishRequest<'_>,
 ) -> Result<PublishReport, Diagnostic> {
     let id: ReleaseId = request.release.parse()?;
@@ -53,7 +53,7 @@ pub(crate) async fn publish(
 }
 
 async fn publish_release(
-    context: &RunContext<'_>,
+    context: &MirrorContext<'_>,
     request: &PublishRequest<'_>,
     id: &ReleaseId,
 ) -> Result<PublishReport, Diagnostic> {
@@ -111,7 +111,7 @@ async fn collect(
 }
 
 async fn store(
-    context: &RunContext<'_>,
+    context: &MirrorContext<'_>,
     release: &CheckedRelease,
     location: &MirrorLocation,
     new_keys: NewKeyPolicy,

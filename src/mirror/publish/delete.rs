@@ -2,13 +2,13 @@
 
 use serde::Serialize;
 
-use crate::context::{MirrorAccess, RunContext};
+use crate::context::MirrorAccess;
 use crate::diagnostic::{Diagnostic, ExitCode, hint};
 use crate::mirror::layout::unpacked_provider;
 use crate::mirror::list::ListedEntry;
 use crate::mirror::publish::ReleaseId;
 use crate::mirror::{
-    Catalog, CatalogId, Confirmation, Entry, Mirror, MirrorLocation, existing_mirror,
+    Catalog, CatalogId, Confirmation, Entry, Mirror, MirrorContext, MirrorLocation, existing_mirror,
 };
 use crate::report::WriteMode;
 
@@ -30,7 +30,7 @@ pub(crate) struct DeleteReport {
 
 /// Fails unless the version was published. A second run finishes an interrupted one (promise 10).
 pub(crate) async fn delete(
-    context: &RunContext<'_>,
+    context: &MirrorContext<'_>,
     request: &DeleteRequest<'_>,
 ) -> Result<DeleteReport, Diagnostic> {
     let id: ReleaseId = request.release.parse()?;

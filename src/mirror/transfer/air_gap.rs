@@ -18,7 +18,9 @@ use crate::mirror::transfer::export_file::ExportFile;
 use crate::mirror::transfer::import::Importer;
 use crate::mirror::trust::{NewKeyPolicy, TrustPolicy};
 use crate::mirror::update::Update;
-use crate::mirror::{Overwrite, UpdateMode, UpdateReport, existing_mirror, open_mirror};
+use crate::mirror::{
+    MirrorContext, Overwrite, UpdateMode, UpdateReport, existing_mirror, open_mirror,
+};
 use crate::provider::SignaturePolicy;
 
 const DIGEST_HINT: &str = "pass the digest that `mirror export` printed with `--digest sha256:…`; carry it separately from the file";
@@ -40,7 +42,7 @@ pub(crate) struct ReceiptReport {
 
 /// Describes what a mirror has. The mirror need not exist yet.
 pub(crate) async fn receipt(
-    context: &RunContext<'_>,
+    context: &MirrorContext<'_>,
     request: &ReceiptRequest<'_>,
 ) -> Result<ReceiptReport, Diagnostic> {
     let location = context.required_mirror(request.mirror, MirrorAccess::Read, "--mirror")?;
@@ -75,7 +77,7 @@ pub(crate) struct ExportReport {
 
 /// Writes the contents of a mirror into one file, unless the receipt has all of them.
 pub(crate) async fn export(
-    context: &RunContext<'_>,
+    context: &MirrorContext<'_>,
     request: &ExportRequest<'_>,
 ) -> Result<ExportReport, Diagnostic> {
     let since = request.since.map(|path| read_receipt(&context.resolve_path(path))).transpose()?;
@@ -120,7 +122,7 @@ pub(crate) enum DigestCheck<'a> {
 
 /// Verifies an exported file, and adds all of its contents to a mirror, or none.
 pub(crate) async fn import(
-    context: &RunContext<'_>,
+    context: &MirrorContext<'_>,
     request: &ImportRequest<'_>,
 ) -> Result<UpdateReport, Diagnostic> {
     let location = context.required_mirror(request.mirror, MirrorAccess::Write, "--mirror")?;

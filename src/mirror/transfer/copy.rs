@@ -7,7 +7,7 @@ use crate::mirror::policy::PolicyRun;
 use crate::mirror::providers::requirements_without_catalog;
 use crate::mirror::transfer::import::{CopyFilter, Importer};
 use crate::mirror::update::Update;
-use crate::mirror::{Destination, MirrorLocation, UpdateReport, existing_mirror};
+use crate::mirror::{Destination, MirrorContext, MirrorLocation, UpdateReport, existing_mirror};
 use crate::provider::{MissingPlatformPolicy, PlatformChoice};
 use crate::version::Prereleases;
 
@@ -22,7 +22,7 @@ pub(crate) struct CopyRequest<'a> {
 
 /// Verifies and copies the packages of a mirror. Fails if its files cannot be listed.
 pub(crate) async fn copy(
-    context: &RunContext<'_>,
+    context: &MirrorContext<'_>,
     request: &CopyRequest<'_>,
 ) -> Result<UpdateReport, Diagnostic> {
     let destination = request.destination;

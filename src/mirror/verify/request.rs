@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::context::{Clients, MirrorAccess, Purpose, RunContext};
+use crate::context::{Clients, MirrorAccess, Purpose};
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::mirror::providers::{PresentCheck, ProviderMirror, ProviderOptions};
 use crate::mirror::trust::TrustPolicy;
@@ -12,7 +12,7 @@ use crate::mirror::verify::input::VerifyMirrorRequest;
 use crate::mirror::verify::lock_files::{LockCheck, verify_mirrored};
 use crate::mirror::verify::repairs::Repairs;
 use crate::mirror::verify::run::verify_mirror;
-use crate::mirror::{Mirror, MirrorLocation, existing_mirror};
+use crate::mirror::{Mirror, MirrorContext, MirrorLocation, existing_mirror};
 use crate::project::{LockFileLocation, find_lock_files, hashing_jobs, locks_request};
 use crate::provider::{ProviderFetcher, SignaturePolicy};
 use crate::report::{Finding, FixState, Fixability, Reporter, VerifyReport};
@@ -36,7 +36,7 @@ pub(crate) enum VerifyScope<'a> {
 
 /// Verifies a mirror. One on a web server can only be compared with lock files, and not repaired.
 pub(crate) async fn verify(
-    context: &RunContext<'_>,
+    context: &MirrorContext<'_>,
     request: &VerifyRequest<'_>,
 ) -> Result<VerifyReport, Diagnostic> {
     let access = if request.fix { MirrorAccess::Write } else { MirrorAccess::Read };
@@ -66,7 +66,7 @@ pub(crate) async fn verify(
 }
 
 struct Verifier<'a> {
-    context: &'a RunContext<'a>,
+    context: &'a MirrorContext<'a>,
     trust: Arc<TrustPolicy>,
     reporter: Box<dyn Reporter>,
     fix: bool,
@@ -75,7 +75,7 @@ struct Verifier<'a> {
 impl<'a> Verifier<'a> {
     /// Fails if `keys_file` does not exist.
     fn new(
-        context: &'a RunContext<'a>,
+        context: &'a MirrorContext<'a>,
         keys_file: Option<&Path>,
         fix: bool,
     ) -> Result<Self, Diagnostic> {

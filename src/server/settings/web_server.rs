@@ -5,9 +5,9 @@ use std::path::Path;
 use serde::Serialize;
 
 use crate::address::Hostname;
-use crate::context::{MirrorAccess, RunContext};
+use crate::context::MirrorAccess;
 use crate::diagnostic::{Diagnostic, ExitCode};
-use crate::mirror::existing_mirror;
+use crate::mirror::{MirrorContext, existing_mirror};
 use crate::server::settings::{BaseUrl, ClientSettings};
 
 /// Stands for the directory in the nginx configuration of a mirror that is not on this machine.
@@ -44,7 +44,7 @@ pub(crate) struct SettingsReport {
 
 /// Reads the catalogs of a mirror. Fails if an included host is not one of its registries.
 pub(crate) async fn mirror_settings(
-    context: &RunContext<'_>,
+    context: &MirrorContext<'_>,
     request: &SettingsRequest<'_>,
 ) -> Result<SettingsReport, Diagnostic> {
     let location = context.required_mirror(request.mirror, MirrorAccess::Read, "--mirror")?;

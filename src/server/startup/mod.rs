@@ -12,8 +12,8 @@ use std::path::{Path, PathBuf};
 pub(crate) use access::AccessRequest;
 pub(crate) use request::{PullThroughRequest, ServeRequest};
 
-use crate::context::RunContext;
 use crate::diagnostic::Diagnostic;
+use crate::mirror::MirrorContext;
 use crate::server::listener::Server;
 use crate::server::settings::{BaseUrl, ClientSetup};
 use crate::server::startup::checks::{check_pulling, check_serving};
@@ -37,7 +37,7 @@ pub(crate) struct ServerStart {
 /// Fails before calling `on_start` if the mirror, a file or the address cannot be used, or if the
 /// server would expose tokens or private packages.
 pub(crate) async fn serve(
-    context: &RunContext<'_>,
+    context: &MirrorContext<'_>,
     request: ServeRequest,
     stop: impl Future<Output = ()>,
     on_start: &dyn Fn(&ServerStart),

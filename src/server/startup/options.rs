@@ -7,7 +7,7 @@ use crate::context::{MirrorAccess, RunContext};
 use crate::diagnostic::{Diagnostic, ExitCode};
 use crate::git::GitClient;
 use crate::mirror::trust::TrustPolicy;
-use crate::mirror::{Mirror, MirrorLocation, existing_mirror, open_mirror};
+use crate::mirror::{Mirror, MirrorContext, MirrorLocation, existing_mirror, open_mirror};
 use crate::server::activity::{Activity, ActivityMode};
 use crate::server::options::ServerOptions;
 use crate::server::origin_factory::origin_factory;
@@ -26,7 +26,7 @@ const DEFAULT_LIST_TTL: Duration = Duration::from_secs(5 * 60);
 
 /// Opens the mirror, and reads the files that `request` names.
 pub(super) async fn resolve_options(
-    context: &RunContext<'_>,
+    context: &MirrorContext<'_>,
     request: ServeRequest,
 ) -> Result<(Mirror, ServerOptions), Diagnostic> {
     let access = load_access(context, request.access.clone())?;
@@ -69,7 +69,7 @@ pub(super) async fn resolve_options(
 
 /// Opens the mirror, and returns it with the pull-through options if the server pulls.
 async fn open_served_mirror(
-    context: &RunContext<'_>,
+    context: &MirrorContext<'_>,
     request: &ServeRequest,
     accepts_uploads: bool,
 ) -> Result<(Mirror, Option<PullThroughOptions>), Diagnostic> {
