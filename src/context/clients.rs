@@ -8,7 +8,6 @@ use crate::address::{ProviderAddr, Tool};
 use crate::archive::ModuleLimits;
 use crate::cache::PackageCache;
 use crate::configuration::plugin_dirs;
-use crate::context::credentials::CredentialsPaths;
 use crate::context::mirror_location::MirrorLocation;
 use crate::context::options::not_a_directory;
 use crate::context::package_sources::{PackageSources, Sources};
@@ -173,7 +172,7 @@ impl RunContext<'_> {
             }
         }
 
-        let credentials = CredentialsPaths::new(self).credentials(self.environment, &config);
+        let credentials = self.credentials(&config);
         let with_token =
             credentials.hosts().filter(|host| credentials.configured_token(host).is_some());
         let access =

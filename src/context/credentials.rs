@@ -1,53 +1,40 @@
-//! Locates the user's credentials, for `login`, `logout`, `auth` and the registry clients.
-
-use std::path::PathBuf;
+//! Gives the user's credentials to the registry clients, and to `login`, `logout` and `auth`.
 
 use crate::context::run_context::RunContext;
-use crate::credentials::{Credentials, CredentialsHelper};
+use crate::credentials::{Credentials, CredentialsPaths};
 use crate::diagnostic::Diagnostic;
-use crate::settings::{CliConfig, Environment, credentials_file, helper_dirs, home_dir};
+use crate::login::AuthSession;
+use crate::settings::CliConfig;
 
-/// Where the credentials file and the credentials helpers of the context's tool are.
-pub(crate) struct CredentialsPaths {
-    pub(crate) file: Option<PathBuf>,
-    helper_dirs: Vec<PathBuf>,
-}
-
-impl CredentialsPaths {
-    pub(crate) fn new(context: &RunContext<'_>) -> Self {
-        let home = home_dir(context.environment);
-        let tool = context.tool;
-        let environment = context.environment;
-
-        Self {
-            file: credentials_file(tool, environment, home.as_deref()),
-            // A helper is a program, so it must not come from the repository.
-            helper_dirs: helper_dirs(tool, environment, home.as_deref())
-                .into_iter()
-                .filter(|dir| !context.settings.checkout.contains(dir))
-                .collect(),
-        }
+impl RunContext<'_> {
+    /// The tokens in variables, in `config` and in its helper.
+    pub(crate) fn credentials(&self, config: &CliConfig) -> Credentials {
+        self.credentials_paths().credentials(self.environment, config)
     }
 
-    /// Variables, files and the helper, in this order. Logs a warning if the helper is not
-    /// installed.
-    pub(crate) fn credentials(&self, environment: &Environment, config: &CliConfig) -> Credentials {
-        let mut credentials = Credentials::new(environment, config);
-        match self.helper(config) {
-            Some(Ok(helper)) => credentials = credentials.with_helper(helper),
-            Some(Err(error)) => tracing::warn!("ignoring the credentials helper: {error}"),
-            None => {}
+    /// Reads the CLI configuration and prints its warnings. Fails if the HTTP client cannot be built.
+    pub(crate) fn auth_session(&self) -> Result<AuthSession, Diagnostic> {
+        let config = self.cli_config();
+        for warning in &config.warnings {
+            tracing::warn!("{warning}");
         }
-        credentials
+
+        let http = self.http_client()?;
+        let discovery = self.discovery(self.tool, &http, &config, Credentials::default());
+
+        Ok(AuthSession {
+            tool: self.tool,
+            config,
+            paths: self.credentials_paths(),
+            http,
+            discovery,
+            environment: self.environment.clone(),
+            working_dir: self.settings.working_dir.clone(),
+            is_online: self.is_online(),
+        })
     }
 
-    /// The helper of `config`. If it has several, returns the first by name; the configuration
-    /// reader has already warned.
-    pub(crate) fn helper(
-        &self,
-        config: &CliConfig,
-    ) -> Option<Result<CredentialsHelper, Diagnostic>> {
-        let setting = config.helpers.values().next()?;
-        Some(CredentialsHelper::find(setting, &self.helper_dirs))
+    fn credentials_paths(&self) -> CredentialsPaths {
+        CredentialsPaths::new(self.tool, self.environment, &self.settings.checkout)
     }
 }

@@ -28,7 +28,6 @@ mod temp_dir;
 
 pub(crate) use clients::Clients;
 pub(crate) use console::Console;
-pub(crate) use credentials::CredentialsPaths;
 pub(crate) use mirror_choice::{MirrorAccess, resolve_mirror};
 pub(crate) use mirror_location::MirrorLocation;
 pub(crate) use options::{Recursion, RunOptions, SourceArg, not_a_directory};

@@ -3,52 +3,38 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use crate::address::Hostname;
-use crate::context::{CredentialsPaths, RunContext};
-use crate::credentials::{Credentials, CredentialsHelper, KeyringHosts};
+use crate::address::{Hostname, Tool};
+use crate::credentials::{Credentials, CredentialsHelper, CredentialsPaths, KeyringHosts};
 use crate::diagnostic::Diagnostic;
 use crate::http::Client;
 use crate::login::context::LoginContext;
 use crate::registry::DiscoveryClient;
-use crate::settings::{CliConfig, Environment, user_data_dir};
+use crate::settings::{CliConfig, Environment, home_dir, user_data_dir};
 
 /// The user's credentials settings, and the clients that use them.
-pub(super) struct AuthSession {
-    pub(super) config: CliConfig,
-    paths: CredentialsPaths,
-    http: Client,
-    discovery: DiscoveryClient,
-    environment: Environment,
+pub(crate) struct AuthSession {
+    pub(crate) tool: Tool,
+    pub(crate) config: CliConfig,
+    pub(crate) paths: CredentialsPaths,
+    pub(crate) http: Client,
+    /// Must have no credentials, since the host's old token may have expired.
+    pub(crate) discovery: DiscoveryClient,
+    pub(crate) environment: Environment,
+    /// Base of the relative paths in the variables that name the CLI configuration.
+    pub(crate) working_dir: PathBuf,
+    /// `false` under `--offline`.
+    pub(crate) is_online: bool,
 }
 
 impl AuthSession {
-    /// Reads the CLI configuration and prints its warnings.
-    pub(super) fn new(context: &RunContext<'_>) -> Result<Self, Diagnostic> {
-        let config = context.cli_config();
-        for warning in &config.warnings {
-            tracing::warn!("{warning}");
-        }
-
-        let http = context.http_client()?;
-        let discovery = context.discovery(context.tool, &http, &config, Credentials::default());
-
-        Ok(Self {
-            config,
-            paths: CredentialsPaths::new(context),
-            http,
-            discovery,
-            environment: context.environment.clone(),
-        })
-    }
-
-    pub(super) fn login_context<'a>(&'a self, context: &RunContext<'_>) -> LoginContext<'a> {
+    pub(super) fn login_context(&self) -> LoginContext<'_> {
         LoginContext {
             http: &self.http,
             discovery: &self.discovery,
             config: &self.config,
             environment: &self.environment,
             credentials_file: self.paths.file.clone(),
-            is_online: context.is_online(),
+            is_online: self.is_online,
             data_dir: user_data_dir(&self.environment),
         }
     }
@@ -69,6 +55,15 @@ impl AuthSession {
 
     pub(super) fn credentials(&self) -> Credentials {
         self.paths.credentials(&self.environment, &self.config)
+    }
+
+    /// The credentials that the CLI configuration has now, after an edit.
+    pub(super) fn reload_credentials(&self) -> Credentials {
+        let home = home_dir(&self.environment);
+        let config =
+            CliConfig::load(self.tool, &self.environment, home.as_deref(), &self.working_dir);
+
+        self.paths.credentials(&self.environment, &config)
     }
 
     /// The main CLI configuration file, if it exists.

@@ -7,7 +7,6 @@ use std::time::Duration;
 use url::Url;
 
 use crate::address::Hostname;
-use crate::context::RunContext;
 use crate::credentials::{EditOutcome, TokenStorage, token_variable_name};
 use crate::diagnostic::{Diagnostic, ExitCode, UserDisplay};
 use crate::login::auth_session::AuthSession;
@@ -59,12 +58,11 @@ pub(crate) struct LoginOutcome {
 
 /// Logs in and stores the token. Checks first that the storage works, so that no token is lost.
 pub(crate) async fn log_in(
-    run: &RunContext<'_>,
+    auth: &AuthSession,
     request: &LoginRequest,
     dialog: Arc<dyn LoginDialog>,
 ) -> Result<LoginOutcome, Diagnostic> {
-    let auth = AuthSession::new(run)?;
-    let context = &auth.login_context(run);
+    let context = &auth.login_context();
     let host = &request.host;
 
     let storage = TokenStorage::for_host(

@@ -4,7 +4,6 @@ use std::path::PathBuf;
 
 use serde::Serialize;
 
-use crate::context::RunContext;
 use crate::credentials::{HELPER_NAME, install_helper};
 use crate::diagnostic::Diagnostic;
 use crate::login::auth_session::AuthSession;
@@ -22,11 +21,9 @@ pub(crate) struct InstalledHelper {
 }
 
 /// Links this program where the tool looks for helpers. Fails without a home directory.
-pub(crate) fn install_as_helper(context: &RunContext<'_>) -> Result<InstalledHelper, Diagnostic> {
-    let auth = AuthSession::new(context)?;
-
-    let home = home_dir(context.environment);
-    let dir = helper_install_dir(context.tool, context.environment, home.as_deref());
+pub(crate) fn install_as_helper(auth: &AuthSession) -> Result<InstalledHelper, Diagnostic> {
+    let home = home_dir(&auth.environment);
+    let dir = helper_install_dir(auth.tool, &auth.environment, home.as_deref());
     let path = install_helper(&current_program()?, dir)?;
 
     Ok(InstalledHelper {

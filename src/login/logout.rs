@@ -2,7 +2,6 @@
 //! itself stays valid on the server, as with the tools.
 
 use crate::address::Hostname;
-use crate::context::{CredentialsPaths, RunContext};
 use crate::credentials::{CredentialsSource, TokenStorage};
 use crate::diagnostic::Diagnostic;
 use crate::login::auth_session::AuthSession;
@@ -20,11 +19,10 @@ pub(crate) struct LogoutOutcome {
 
 /// Deletes the stored token of `host`. Fails if the user has configured it by hand.
 pub(crate) async fn log_out(
-    run: &RunContext<'_>,
+    auth: &AuthSession,
     host: &Hostname,
 ) -> Result<LogoutOutcome, Diagnostic> {
-    let auth = AuthSession::new(run)?;
-    let context = &auth.login_context(run);
+    let context = &auth.login_context();
     let storage = TokenStorage::for_host(
         host,
         context.config,
@@ -49,7 +47,7 @@ pub(crate) async fn log_out(
     }
 
     // Read all sources again, since the deleted token may have hidden another one.
-    let credentials = CredentialsPaths::new(run).credentials(run.environment, &run.cli_config());
+    let credentials = auth.reload_credentials();
     let status = host_status(host.clone(), &credentials).await;
     if let Some(failure) = &status.failure {
         tracing::warn!("the credentials helper may still have a token: {failure}");

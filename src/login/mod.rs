@@ -27,6 +27,7 @@ mod open_browser;
 mod status;
 mod token;
 
+pub(crate) use auth_session::AuthSession;
 pub(crate) use authorization_code::BrowserMode;
 pub(crate) use dialog::LoginDialog;
 pub(crate) use flow::{LoginOutcome, LoginRequest, TokenSource, log_in};

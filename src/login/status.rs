@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 
 use crate::address::Hostname;
-use crate::context::RunContext;
 use crate::credentials::{Credentials, CredentialsSource};
 use crate::diagnostic::{Diagnostic, ExitCode, hint};
 use crate::login::auth_session::AuthSession;
@@ -33,10 +32,9 @@ pub(crate) struct AuthStatus {
 
 /// The status of `hosts`. Without hosts, it covers all hosts in variables, files and the keyring.
 pub(crate) async fn auth_status(
-    context: &RunContext<'_>,
+    auth: &AuthSession,
     hosts: &[Hostname],
 ) -> Result<AuthStatus, Diagnostic> {
-    let auth = AuthSession::new(context)?;
     let credentials = auth.credentials();
 
     let selected: BTreeSet<Hostname> = if hosts.is_empty() {
@@ -77,11 +75,8 @@ pub(super) async fn host_status(host: Hostname, credentials: &Credentials) -> Ho
 }
 
 /// The token that requests to `host` would use. Fails if there is none, or if the helper fails.
-pub(crate) async fn auth_token(
-    context: &RunContext<'_>,
-    host: &Hostname,
-) -> Result<Secret, Diagnostic> {
-    let credentials = AuthSession::new(context)?.credentials();
+pub(crate) async fn auth_token(auth: &AuthSession, host: &Hostname) -> Result<Secret, Diagnostic> {
+    let credentials = auth.credentials();
 
     if let Some(credential) = credentials.configured_token(host) {
         return Ok(credential.token);

@@ -10,9 +10,9 @@ use walkdir::WalkDir;
 const LAYERS: [&str; 6] = [
     "secret diagnostic process version hash address json fs hcl archive http",
     "lockfile settings configuration",
-    "signature credentials registry oci bucket git",
+    "signature credentials registry login oci bucket git",
     "package report cache provider module",
-    "context login project mirror",
+    "context project mirror",
     "server cli",
 ];
 

@@ -55,11 +55,15 @@ impl AuthArgs {
         match &self.command {
             AuthCommand::Login(args) => args.run(session).await.map(AnyReport::new),
             AuthCommand::Logout(args) => args.run(session).await.map(AnyReport::new),
-            AuthCommand::Status { hosts } => auth_status(session, hosts).await.map(AnyReport::new),
-            AuthCommand::InstallHelper => install_as_helper(session).map(AnyReport::new),
+            AuthCommand::Status { hosts } => {
+                auth_status(&session.auth_session()?, hosts).await.map(AnyReport::new)
+            }
+            AuthCommand::InstallHelper => {
+                install_as_helper(&session.auth_session()?).map(AnyReport::new)
+            }
             AuthCommand::Token { host } => {
                 // Reports are serializable, so a token is never part of one.
-                session.printer.print_secret(&auth_token(session, host).await?);
+                session.printer.print_secret(&auth_token(&session.auth_session()?, host).await?);
                 Ok(AnyReport::new(()))
             }
         }

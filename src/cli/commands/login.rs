@@ -60,6 +60,7 @@ impl LoginArgs {
         };
         let request = LoginRequest { host: self.host.clone(), token_source };
 
-        log_in(session, &request, Arc::new(TerminalDialog::new(session.printer.clone()))).await
+        let dialog = Arc::new(TerminalDialog::new(session.printer.clone()));
+        log_in(&session.auth_session()?, &request, dialog).await
     }
 }

@@ -17,6 +17,6 @@ pub(crate) struct LogoutArgs {
 
 impl LogoutArgs {
     pub(crate) async fn run(&self, session: &Session<'_>) -> Result<LogoutOutcome, Diagnostic> {
-        log_out(session, &self.host).await
+        log_out(&session.auth_session()?, &self.host).await
     }
 }

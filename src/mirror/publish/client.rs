@@ -8,7 +8,7 @@ use serde::de::DeserializeOwned;
 use url::Url;
 
 use crate::address::Hostname;
-use crate::context::{CredentialsPaths, RunContext};
+use crate::context::RunContext;
 use crate::credentials::token_variable_name;
 use crate::diagnostic::{Diagnostic, ExitCode, Hint, hint};
 use crate::http::{DocumentRequest, Method, RequestBody, Response, RetryPolicy};
@@ -34,7 +34,7 @@ pub(super) async fn upload(
     let id = &release.files.id;
     let http = context.http_client()?;
     let config = context.cli_config();
-    let credentials = CredentialsPaths::new(context).credentials(context.environment, &config);
+    let credentials = context.credentials(&config);
     let discovery = context.discovery(context.tool, &http, &config, credentials);
 
     let url = upload_url(&*discovery.services(id.host()).await?, id)?;

@@ -1,0 +1,51 @@
+//! Locates the user's credentials, for `login`, `logout`, `auth` and the registry clients.
+
+use std::path::PathBuf;
+
+use crate::address::Tool;
+use crate::credentials::{Credentials, CredentialsHelper};
+use crate::diagnostic::Diagnostic;
+use crate::settings::{Checkout, CliConfig, Environment, credentials_file, helper_dirs, home_dir};
+
+/// Where the credentials file and the credentials helpers of a tool are.
+pub(crate) struct CredentialsPaths {
+    pub(crate) file: Option<PathBuf>,
+    helper_dirs: Vec<PathBuf>,
+}
+
+impl CredentialsPaths {
+    pub(crate) fn new(tool: Tool, environment: &Environment, checkout: &Checkout) -> Self {
+        let home = home_dir(environment);
+
+        Self {
+            file: credentials_file(tool, environment, home.as_deref()),
+            // A helper is a program, so it must not come from the repository.
+            helper_dirs: helper_dirs(tool, environment, home.as_deref())
+                .into_iter()
+                .filter(|dir| !checkout.contains(dir))
+                .collect(),
+        }
+    }
+
+    /// Variables, files and the helper, in this order. Logs a warning if the helper is not
+    /// installed.
+    pub(crate) fn credentials(&self, environment: &Environment, config: &CliConfig) -> Credentials {
+        let mut credentials = Credentials::new(environment, config);
+        match self.helper(config) {
+            Some(Ok(helper)) => credentials = credentials.with_helper(helper),
+            Some(Err(error)) => tracing::warn!("ignoring the credentials helper: {error}"),
+            None => {}
+        }
+        credentials
+    }
+
+    /// The helper of `config`. If it has several, returns the first by name; the configuration
+    /// reader has already warned.
+    pub(crate) fn helper(
+        &self,
+        config: &CliConfig,
+    ) -> Option<Result<CredentialsHelper, Diagnostic>> {
+        let setting = config.helpers.values().next()?;
+        Some(CredentialsHelper::find(setting, &self.helper_dirs))
+    }
+}
