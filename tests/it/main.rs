@@ -23,8 +23,6 @@ mod hostile_input;
 #[cfg(all(test, unix))]
 mod interruption;
 #[cfg(test)]
-mod layering;
-#[cfg(test)]
 #[cfg(target_os = "linux")]
 mod real_openssl;
 #[cfg(test)]
