@@ -69,34 +69,65 @@
 
 #![cfg_attr(test, expect(clippy::disallowed_methods, reason = "tests may start programs"))]
 
+#[path = "foundation/address/mod.rs"]
 pub mod address;
+#[path = "foundation/archive/mod.rs"]
 pub mod archive;
+#[path = "protocols/bucket/mod.rs"]
 mod bucket;
+#[path = "packages/cache/mod.rs"]
 pub mod cache;
+#[path = "cli/lib.rs"]
 pub mod cli;
+#[path = "configuration/lib.rs"]
 pub mod configuration;
+#[path = "packages/context/mod.rs"]
 mod context;
+#[path = "protocols/credentials/mod.rs"]
 pub mod credentials;
+#[path = "foundation/diagnostic/mod.rs"]
 pub mod diagnostic;
+#[path = "foundation/fs/mod.rs"]
 pub mod fs;
+#[path = "protocols/git/mod.rs"]
 pub mod git;
+#[path = "foundation/hash/mod.rs"]
 pub mod hash;
+#[path = "foundation/hcl/mod.rs"]
 pub mod hcl;
+#[path = "protocols/http/mod.rs"]
 pub mod http;
+#[path = "foundation/json/mod.rs"]
 pub mod json;
+#[path = "configuration/lockfile/mod.rs"]
 pub mod lockfile;
+#[path = "protocols/login/mod.rs"]
 pub mod login;
+#[path = "mirror/lib.rs"]
 pub mod mirror;
+#[path = "packages/module/mod.rs"]
 pub mod module;
+#[path = "protocols/oci/mod.rs"]
 mod oci;
+#[path = "packages/package/mod.rs"]
 pub mod package;
+#[path = "foundation/process/mod.rs"]
 mod process;
+#[path = "project/lib.rs"]
 pub mod project;
+#[path = "packages/provider/mod.rs"]
 pub mod provider;
+#[path = "protocols/registry/mod.rs"]
 pub mod registry;
+#[path = "packages/report/mod.rs"]
 pub mod report;
+#[path = "foundation/secret/mod.rs"]
 pub mod secret;
+#[path = "server/lib.rs"]
 mod server;
+#[path = "foundation/settings/mod.rs"]
 pub mod settings;
+#[path = "protocols/signature/mod.rs"]
 pub mod signature;
+#[path = "foundation/version/mod.rs"]
 pub mod version;
